@@ -5,6 +5,7 @@
 //! a copy of this value. A revert returns to the copy, and [`Revert`] adds the traces that Kafka's undo leaves.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// A state that a timeline can hold.
 pub trait Revert: Clone {
@@ -21,7 +22,9 @@ pub trait Revert: Clone {
 pub struct Timeline<S> {
     initial: S,
     current: S,
-    snapshots: BTreeMap<i64, S>,
+    /// A copy of the current state, until this state changes. Most records change nothing, so their snapshots share it.
+    saved: Option<Arc<S>>,
+    snapshots: BTreeMap<i64, Arc<S>>,
 }
 
 /// Errors of the in-memory snapshots.
@@ -50,10 +53,11 @@ pub enum TimelineError {
 impl<S: Revert> Timeline<S> {
     /// A timeline with the state `initial`, which is also the snapshot at −1.
     pub fn new(initial: S) -> Self {
-        let snapshots = BTreeMap::from([(-1, initial.clone())]);
+        let snapshots = BTreeMap::from([(-1, Arc::new(initial.clone()))]);
         Timeline {
             current: initial.clone(),
             initial,
+            saved: None,
             snapshots,
         }
     }
@@ -64,6 +68,7 @@ impl<S: Revert> Timeline<S> {
 
     /// The current state, for changes.
     pub fn current_mut(&mut self) -> &mut S {
+        self.saved = None;
         &mut self.current
     }
 
@@ -77,7 +82,10 @@ impl<S: Revert> Timeline<S> {
             }),
             Some((latest, _)) if *latest == offset => Ok(()),
             _ => {
-                self.snapshots.insert(offset, self.current.clone());
+                let saved = self
+                    .saved
+                    .get_or_insert_with(|| Arc::new(self.current.clone()));
+                self.snapshots.insert(offset, saved.clone());
                 Ok(())
             }
         }
@@ -91,29 +99,41 @@ impl<S: Revert> Timeline<S> {
                 known: self.snapshots.keys().copied().collect(),
             });
         };
-        self.current = self.current.reverted_to(state);
+        *self.current_mut() = self.current.reverted_to(state);
         self.snapshots.split_off(&(offset + 1));
         Ok(())
     }
 
     /// The state at `offset`, if there is a snapshot.
     pub fn state_at(&self, offset: i64) -> Option<&S> {
-        self.snapshots.get(&offset)
+        self.snapshots.get(&offset).map(AsRef::as_ref)
     }
 
     /// Removes the snapshots below `offset`.
     pub fn delete_below(&mut self, offset: i64) {
-        self.snapshots = self.snapshots.split_off(&offset);
-        match self.snapshots.first_key_value() {
-            Some((_, earliest)) => self.current.forget(earliest),
-            None => self.current.forget(&self.current.clone()),
+        let before = self.snapshots.values().next().cloned();
+        while let Some(old) = self
+            .snapshots
+            .first_entry()
+            .filter(|old| *old.key() < offset)
+        {
+            old.remove();
+        }
+        let earliest = match self.snapshots.values().next() {
+            Some(earliest) => earliest,
+            None => self
+                .saved
+                .get_or_insert_with(|| Arc::new(self.current.clone())),
+        };
+        if before.is_none_or(|before| !Arc::ptr_eq(&before, earliest)) {
+            self.current.forget(earliest);
         }
     }
 
     /// Removes all snapshots and returns to the initial state.
     pub fn reset(&mut self) {
         self.snapshots.clear();
-        self.current = self.current.reverted_to(&self.initial);
+        *self.current_mut() = self.current.reverted_to(&self.initial);
     }
 
     /// The offsets with a snapshot, in order.

@@ -3,7 +3,7 @@ use std::collections::VecDeque;
 use listener::AppendError;
 use raft_log::batch::{BATCH_OVERHEAD, Batch, BatchBuilder};
 use records::EncodeError;
-use records::metadata::VersionedRecord;
+use records::metadata::{USUAL_SIZE, VersionedRecord};
 
 use crate::SharedBatches;
 use crate::buffer_pool::{BufferId, BufferPool};
@@ -295,7 +295,7 @@ fn unwritable(index: usize, error: &EncodeError) -> AppendError {
 fn encode(records: &[VersionedRecord]) -> Result<Vec<Vec<u8>>, AppendError> {
     let mut values = Vec::with_capacity(records.len());
     for (index, record) in records.iter().enumerate() {
-        let mut value = Vec::new();
+        let mut value = Vec::with_capacity(USUAL_SIZE);
         record
             .encode(&mut value)
             .map_err(|error| unwritable(index, &error))?;

@@ -89,12 +89,17 @@ impl BatchLoader {
 
     /// Restarts from an image. All collected changes and an open transaction are discarded.
     pub fn reset_to(&mut self, image: MetadataImage, provenance: &Provenance) {
+        self.accumulated = image;
+        self.continue_after(provenance);
+    }
+
+    /// The collected image becomes the one to which the next changes are applied.
+    fn continue_after(&mut self, provenance: &Provenance) {
+        self.image = self.accumulated.clone();
         self.has_seen_record = match self.record_seen_rule {
             RecordSeen::AnyImageReset => true,
-            RecordSeen::ImageNotEmpty => !image.is_empty(),
+            RecordSeen::ImageNotEmpty => !self.image.is_empty(),
         };
-        self.accumulated = image.clone();
-        self.image = image;
         self.delta = Delta::default();
         self.last_offset = provenance.last_contained_offset;
         self.last_epoch = provenance.last_contained_epoch;
@@ -177,9 +182,8 @@ impl BatchLoader {
             last_contained_log_time_ms: self.last_log_time_ms,
             alignment,
         };
-        let image = self.accumulated.clone();
         let publication = Publication {
-            image: image.clone(),
+            image: self.accumulated.clone(),
             provenance,
             delta: std::mem::take(&mut self.delta),
             manifest: Manifest::LogDelta {
@@ -188,7 +192,7 @@ impl BatchLoader {
             },
         };
         publish(self, publication)?;
-        self.reset_to(image, &provenance);
+        self.continue_after(&provenance);
         Ok(())
     }
 

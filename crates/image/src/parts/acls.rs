@@ -18,9 +18,7 @@ pub struct AclsImage {
     entries: OrdMap<Uuid, Arc<AccessControlEntryRecord>>,
 }
 
-fn entry_of(record: AccessControlEntryRecord) -> (i16, MetadataRecord) {
-    (0, MetadataRecord::AccessControlEntry(record))
-}
+const HASHED_VERSION: i16 = 0;
 
 impl AclsImage {
     /// All entries, by id.
@@ -46,7 +44,7 @@ impl AclsImage {
         delta.touch(Part::Acls);
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
-        insert(&mut self.entries, record.id, entry, hash, entry_of);
+        insert(&mut self.entries, record.id, entry, hash, HASHED_VERSION);
     }
 
     pub(crate) fn remove(
@@ -56,7 +54,7 @@ impl AclsImage {
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
         delta.touch(Part::Acls);
-        match remove(&mut self.entries, &record.id, hash, entry_of) {
+        match remove(&mut self.entries, &record.id, hash, HASHED_VERSION) {
             Some(_) => Ok(()),
             None => Err(ApplyError::UnknownAcl { id: record.id }),
         }

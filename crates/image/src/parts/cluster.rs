@@ -25,13 +25,9 @@ pub struct ClusterImage {
     pub(crate) controllers: OrdMap<NodeId, Arc<RegisterControllerRecord>>,
 }
 
-fn broker_entry(record: RegisterBrokerRecord) -> (i16, MetadataRecord) {
-    (4, MetadataRecord::RegisterBroker(record))
-}
+const HASHED_BROKER_VERSION: i16 = 4;
 
-fn controller_entry(record: RegisterControllerRecord) -> (i16, MetadataRecord) {
-    (0, MetadataRecord::RegisterController(record))
-}
+const HASHED_CONTROLLER_VERSION: i16 = 0;
 
 impl ClusterImage {
     /// The registration of a broker, as a snapshot would contain it.
@@ -81,7 +77,7 @@ impl ClusterImage {
         in_map_order(&mut entry.features, |f| &f.name, features);
         let id = NodeId(record.broker_id);
         delta.brokers.insert(id);
-        insert(&mut self.brokers, id, entry, hash, broker_entry);
+        insert(&mut self.brokers, id, entry, hash, HASHED_BROKER_VERSION);
         Ok(())
     }
 
@@ -93,7 +89,7 @@ impl ClusterImage {
     ) {
         let id = NodeId(record.broker_id);
         delta.brokers.insert(id);
-        remove(&mut self.brokers, &id, hash, broker_entry);
+        remove(&mut self.brokers, &id, hash, HASHED_BROKER_VERSION);
     }
 
     pub(crate) fn register_controller(
@@ -110,7 +106,13 @@ impl ClusterImage {
         in_map_order(&mut entry.features, |f| &f.name, HashTable::new());
         let id = NodeId(record.controller_id);
         delta.controllers.insert(id);
-        insert(&mut self.controllers, id, entry, hash, controller_entry);
+        insert(
+            &mut self.controllers,
+            id,
+            entry,
+            hash,
+            HASHED_CONTROLLER_VERSION,
+        );
         Ok(())
     }
 
@@ -122,7 +124,7 @@ impl ClusterImage {
     ) {
         let id = NodeId(record.controller_id);
         delta.controllers.insert(id);
-        remove(&mut self.controllers, &id, hash, controller_entry);
+        remove(&mut self.controllers, &id, hash, HASHED_CONTROLLER_VERSION);
     }
 
     pub(crate) fn fence(
@@ -217,7 +219,7 @@ impl ClusterImage {
         let mut next = (**current).clone();
         change(&mut next);
         delta.brokers.insert(id);
-        insert(&mut self.brokers, id, next, hash, broker_entry);
+        insert(&mut self.brokers, id, next, hash, HASHED_BROKER_VERSION);
         Ok(())
     }
 
@@ -259,17 +261,19 @@ impl ClusterImage {
 /// 3.9 to 4.4), and a snapshot writes them in the iteration order of these maps. If a name appears twice, only its
 /// last value is kept.
 fn in_map_order<T>(items: &mut Vec<T>, name: impl Fn(&T) -> &String, table: HashTable) {
-    let mut places = BTreeMap::new();
-    let mut kept: Vec<T> = Vec::with_capacity(items.len());
-    for item in items.drain(..) {
-        let place = *places.entry(name(&item).clone()).or_insert(kept.len());
-        match kept.get_mut(place) {
-            Some(earlier) => *earlier = item,
-            None => kept.push(item),
+    let mut names: Vec<&String> = items.iter().map(&name).collect();
+    names.sort_unstable();
+    if names.windows(2).any(|pair| pair[0] == pair[1]) {
+        let mut places = BTreeMap::new();
+        for item in std::mem::take(items) {
+            let place = *places.entry(name(&item).clone()).or_insert(items.len());
+            match items.get_mut(place) {
+                Some(earlier) => *earlier = item,
+                None => items.push(item),
+            }
         }
     }
-    table.sort(&mut kept, |item| hash_string(name(item)));
-    *items = kept;
+    table.sort(items, |item| hash_string(name(item)));
 }
 
 /// A listener must use one of four protocols (`4.4:clients/…/common/security/auth/SecurityProtocol.java`).

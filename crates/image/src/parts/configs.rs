@@ -1,5 +1,7 @@
 //! Dynamic configuration (`4.4:metadata/…/image/ConfigurationsImage.java`, `ConfigurationsDelta.java`).
 
+use std::sync::Arc;
+
 use determinism::java::{HashTable, hash_string};
 use imbl::OrdMap;
 use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord};
@@ -12,12 +14,12 @@ pub const TOPIC: i8 = 2;
 pub const BROKER: i8 = 4;
 
 /// A resource with a configuration: the id of its type, and its name.
-pub type Resource = (i8, String);
+pub type Resource = (i8, Arc<str>);
 
 /// All configuration values by resource and name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConfigsImage {
-    resources: OrdMap<Resource, OrdMap<String, String>>,
+    resources: OrdMap<Resource, OrdMap<Arc<str>, Arc<str>>>,
 }
 
 fn entry_of(resource: &Resource, name: &str, value: &str) -> u64 {
@@ -36,19 +38,15 @@ fn entry_of(resource: &Resource, name: &str, value: &str) -> u64 {
 impl ConfigsImage {
     /// A config of a resource.
     pub fn get(&self, resource_type: i8, resource_name: &str, name: &str) -> Option<&str> {
-        let configs = self
-            .resources
-            .get(&(resource_type, resource_name.to_owned()))?;
-        configs.get(name).map(String::as_str)
+        let configs = self.resources.get(&(resource_type, resource_name.into()))?;
+        configs.get(name).map(AsRef::as_ref)
     }
 
     /// All configs of a resource, by name.
     pub fn of(&self, resource_type: i8, resource_name: &str) -> impl Iterator<Item = (&str, &str)> {
-        let configs = self
-            .resources
-            .get(&(resource_type, resource_name.to_owned()));
+        let configs = self.resources.get(&(resource_type, resource_name.into()));
         let configs = configs.into_iter().flatten();
-        configs.map(|(name, value)| (name.as_str(), value.as_str()))
+        configs.map(|(name, value)| (&**name, &**value))
     }
 
     /// Iterates over all values: resource type, resource name, configuration name, value.
@@ -56,7 +54,7 @@ impl ConfigsImage {
         self.resources.iter().flat_map(|((kind, owner), configs)| {
             configs
                 .iter()
-                .map(|(name, value)| (*kind, owner.as_str(), name.as_str(), value.as_str()))
+                .map(|(name, value)| (*kind, &**owner, &**name, &**value))
         })
     }
 
@@ -67,14 +65,14 @@ impl ConfigsImage {
 
     pub(crate) fn apply(&mut self, record: &ConfigRecord, delta: &mut Delta, hash: &mut u64) {
         delta.touch(Part::Configs);
-        let resource = (record.resource_type, record.resource_name.clone());
+        let resource = (record.resource_type, record.resource_name.as_str().into());
         let mut configs = self.resources.get(&resource).cloned().unwrap_or_default();
         let old = match &record.value {
             Some(value) => {
                 *hash = hash.wrapping_add(entry_of(&resource, &record.name, value));
-                configs.insert(record.name.clone(), value.clone())
+                configs.insert(record.name.as_str().into(), value.as_str().into())
             }
-            None => configs.remove(&record.name),
+            None => configs.remove(record.name.as_str()),
         };
         if let Some(old) = old {
             *hash = hash.wrapping_sub(entry_of(&resource, &record.name, &old));
@@ -88,7 +86,7 @@ impl ConfigsImage {
 
     /// Removes the configuration of a topic together with the topic.
     pub(crate) fn remove_topic(&mut self, name: &str, delta: &mut Delta, hash: &mut u64) {
-        let resource = (TOPIC, name.to_owned());
+        let resource = (TOPIC, name.into());
         if let Some(configs) = self.resources.remove(&resource) {
             delta.touch(Part::Configs);
             for (name, value) in &configs {
@@ -104,9 +102,9 @@ impl ConfigsImage {
             for (name, value) in entries {
                 let record = ConfigRecord {
                     resource_type: *resource_type,
-                    resource_name: resource_name.clone(),
-                    name: name.clone(),
-                    value: Some(value.clone()),
+                    resource_name: resource_name.to_string(),
+                    name: name.to_string(),
+                    value: Some(value.to_string()),
                     ..Default::default()
                 };
                 out.push(VersionedRecord {

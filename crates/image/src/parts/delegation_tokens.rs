@@ -19,9 +19,7 @@ pub struct DelegationTokensImage {
     tokens: OrdMap<String, Arc<DelegationTokenRecord>>,
 }
 
-fn entry_of(record: DelegationTokenRecord) -> (i16, MetadataRecord) {
-    (0, MetadataRecord::DelegationToken(record))
-}
+const HASHED_VERSION: i16 = 0;
 
 impl DelegationTokensImage {
     /// All tokens, by id.
@@ -47,7 +45,7 @@ impl DelegationTokensImage {
             record.token_id.clone(),
             entry,
             hash,
-            entry_of,
+            HASHED_VERSION,
         );
     }
 
@@ -58,7 +56,7 @@ impl DelegationTokensImage {
         hash: &mut u64,
     ) {
         delta.touch(Part::DelegationTokens);
-        remove(&mut self.tokens, &record.token_id, hash, entry_of);
+        remove(&mut self.tokens, &record.token_id, hash, HASHED_VERSION);
     }
 
     pub(crate) fn write(&self, options: &WriteOptions, out: &mut Vec<VersionedRecord>) {

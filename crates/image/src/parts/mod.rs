@@ -14,39 +14,36 @@ pub mod producer_ids;
 pub mod scram;
 pub mod topics;
 
+use std::fmt::Debug;
 use std::sync::Arc;
 
-use records::metadata::MetadataRecord;
+use records::metadata::RecordBody;
 
 use crate::entry_hash;
 
-/// Inserts an entry and updates the hash. `record` returns the record from which the hash is computed.
-pub(crate) fn insert<K: Ord + Clone, R: Clone>(
+/// Inserts an entry and updates the hash. The hash is computed from the bytes of the record in this `version`.
+pub(crate) fn insert<K: Ord + Clone, R: RecordBody + Debug>(
     map: &mut imbl::OrdMap<K, Arc<R>>,
     key: K,
     value: R,
     hash: &mut u64,
-    record: impl Fn(R) -> (i16, MetadataRecord),
+    version: i16,
 ) {
-    let of = |value: R| {
-        let (version, record) = record(value);
-        entry_hash::of_record(version, record)
-    };
-    *hash = hash.wrapping_add(of(value.clone()));
+    *hash = hash.wrapping_add(entry_hash::of_record(version, &value));
     if let Some(old) = map.insert(key, Arc::new(value)) {
-        *hash = hash.wrapping_sub(of((*old).clone()));
+        *hash = hash.wrapping_sub(entry_hash::of_record(version, &*old));
     }
 }
 
 /// Removes an entry and updates the hash.
-pub(crate) fn remove<K: Ord + Clone, R: Clone>(
+pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Debug>(
     map: &mut imbl::OrdMap<K, Arc<R>>,
     key: &K,
     hash: &mut u64,
-    record: impl Fn(R) -> (i16, MetadataRecord),
+    version: i16,
 ) -> Option<Arc<R>> {
     let old = map.remove(key)?;
-    let (version, record) = record((*old).clone());
-    *hash = hash.wrapping_sub(entry_hash::of_record(version, record));
+
+    *hash = hash.wrapping_sub(entry_hash::of_record(version, &*old));
     Some(old)
 }

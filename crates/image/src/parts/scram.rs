@@ -19,9 +19,7 @@ pub struct ScramImage {
     credentials: OrdMap<(i8, String), Arc<UserScramCredentialRecord>>,
 }
 
-fn entry_of(record: UserScramCredentialRecord) -> (i16, MetadataRecord) {
-    (0, MetadataRecord::UserScramCredential(record))
-}
+const HASHED_VERSION: i16 = 0;
 
 /// SCRAM-SHA-256 is 1, and SCRAM-SHA-512 is 2. Every other number is read as 0, "unknown"
 /// (`4.4:clients/…/clients/admin/ScramMechanism.java`).
@@ -63,7 +61,7 @@ impl ScramImage {
             (entry.mechanism, record.name.clone()),
             entry,
             hash,
-            entry_of,
+            HASHED_VERSION,
         );
     }
 
@@ -78,7 +76,7 @@ impl ScramImage {
             &mut self.credentials,
             &(known(record.mechanism), record.name.clone()),
             hash,
-            entry_of,
+            HASHED_VERSION,
         );
     }
 

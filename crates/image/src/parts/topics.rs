@@ -25,7 +25,7 @@ const MIGRATING: Uuid = Uuid::ZERO;
 /// A topic with its partitions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TopicImage {
-    name: String,
+    name: Arc<str>,
     id: Uuid,
     partitions: OrdMap<i32, Arc<PartitionRecord>>,
 }
@@ -53,13 +53,11 @@ impl TopicImage {
 /// The topics of the cluster, with an index by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TopicsImage {
-    by_id: OrdMap<Uuid, TopicImage>,
-    by_name: OrdMap<String, Uuid>,
+    by_id: OrdMap<Uuid, Arc<TopicImage>>,
+    by_name: OrdMap<Arc<str>, Uuid>,
 }
 
-fn partition_entry(record: PartitionRecord) -> (i16, MetadataRecord) {
-    (2, MetadataRecord::Partition(record))
-}
+const HASHED_VERSION: i16 = 2;
 
 fn topic_hash(name: &str, id: Uuid) -> u64 {
     entry_hash::of_parts("topic", &[name.as_bytes(), id.as_bytes()])
@@ -68,17 +66,17 @@ fn topic_hash(name: &str, id: Uuid) -> u64 {
 impl TopicsImage {
     /// The topic with this name.
     pub fn named(&self, name: &str) -> Option<&TopicImage> {
-        self.by_id.get(self.by_name.get(name)?)
+        self.with_id(*self.by_name.get(name)?)
     }
 
     /// The topic with this id.
     pub fn with_id(&self, id: Uuid) -> Option<&TopicImage> {
-        self.by_id.get(&id)
+        self.by_id.get(&id).map(AsRef::as_ref)
     }
 
     /// All topics, by id.
     pub fn iter(&self) -> impl Iterator<Item = &TopicImage> {
-        self.by_id.values()
+        self.by_id.values().map(AsRef::as_ref)
     }
 
     pub fn is_empty(&self) -> bool {
@@ -87,18 +85,18 @@ impl TopicsImage {
 
     pub(crate) fn add_topic(&mut self, record: &TopicRecord, delta: &mut Delta, hash: &mut u64) {
         self.forget(record.topic_id, hash);
-        if let Some(older) = self.by_name.get(&record.name).copied() {
+        if let Some(older) = self.by_name.get(record.name.as_str()).copied() {
             // A new topic replaces an older one with the same name, which cannot be found by name any more.
             self.forget(older, hash);
         }
         *hash = hash.wrapping_add(topic_hash(&record.name, record.topic_id));
         let topic = TopicImage {
-            name: record.name.clone(),
+            name: record.name.as_str().into(),
             id: record.topic_id,
             partitions: OrdMap::new(),
         };
-        self.by_id.insert(record.topic_id, topic);
-        self.by_name.insert(record.name.clone(), record.topic_id);
+        self.by_name.insert(topic.name.clone(), record.topic_id);
+        self.by_id.insert(record.topic_id, Arc::new(topic));
         delta.topics.insert(record.topic_id);
     }
 
@@ -121,11 +119,10 @@ impl TopicsImage {
         let topic = self.by_id.remove(&id)?;
         *hash = hash.wrapping_sub(topic_hash(&topic.name, id));
         for partition in topic.partitions.values() {
-            let (version, record) = partition_entry((**partition).clone());
-            *hash = hash.wrapping_sub(entry_hash::of_record(version, record));
+            *hash = hash.wrapping_sub(entry_hash::of_record(HASHED_VERSION, &**partition));
         }
         self.by_name.remove(&topic.name);
-        Some(topic.name)
+        Some(topic.name.to_string())
     }
 
     pub(crate) fn add_partition(
@@ -145,11 +142,11 @@ impl TopicsImage {
         check_directories("PartitionRecord", &record.replicas, &record.directories)?;
         normalize(&mut entry);
         insert(
-            &mut topic.partitions,
+            &mut Arc::make_mut(topic).partitions,
             record.partition_id,
             entry,
             hash,
-            partition_entry,
+            HASHED_VERSION,
         );
         delta.topics.insert(id);
         Ok(())
@@ -181,11 +178,11 @@ impl TopicsImage {
         let next = merge(current, record);
         check_directories("PartitionChangeRecord", &next.replicas, &next.directories)?;
         insert(
-            &mut topic.partitions,
+            &mut Arc::make_mut(topic).partitions,
             record.partition_id,
             next,
             hash,
-            partition_entry,
+            HASHED_VERSION,
         );
         delta.topics.insert(id);
         Ok(())
@@ -201,10 +198,15 @@ impl TopicsImage {
             self.by_id.keys().copied().collect()
         } else {
             let name = record.topic_name.clone();
-            vec![*self.by_name.get(&name).ok_or(ApplyError::UnknownTopic {
-                name,
-                record: "ClearElrRecord",
-            })?]
+            vec![
+                *self
+                    .by_name
+                    .get(name.as_str())
+                    .ok_or(ApplyError::UnknownTopic {
+                        name,
+                        record: "ClearElrRecord",
+                    })?,
+            ]
         };
         for id in ids {
             self.clear_elr_of(id, delta, hash)?;
@@ -250,7 +252,7 @@ impl TopicsImage {
         topics.sort_by_key(|topic| topic.id.hash_code());
         for topic in topics {
             let record = TopicRecord {
-                name: topic.name.clone(),
+                name: topic.name.to_string(),
                 topic_id: topic.id,
                 ..Default::default()
             };

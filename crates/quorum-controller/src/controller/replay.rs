@@ -35,6 +35,9 @@ impl Controller {
             }
             record => replay_checks::check(self.view(), record)?,
         }
+        if matches!(record.record, MetadataRecord::NoOp(_)) {
+            return Ok(());
+        }
         let dialect = self.dialect;
         let was_registered = match &record.record {
             MetadataRecord::RegisterBroker(record) => self.is_registered(record.broker_id),

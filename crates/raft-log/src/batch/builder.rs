@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use records::EncodeError;
 use records::control::ControlRecord;
-use records::metadata::VersionedRecord;
+use records::metadata::{USUAL_SIZE, VersionedRecord};
 
 use super::{ATTRIBUTES_AT, BATCH_OVERHEAD, Batch, CONTROL_BIT, COUNT_AT, CRC_AT};
 use super::{LAST_OFFSET_DELTA_AT, LENGTH_AT, LOG_OVERHEAD};
@@ -90,7 +90,7 @@ impl BatchBuilder {
 
     /// Appends a metadata record, and returns its offset.
     pub fn append_data(&mut self, record: &VersionedRecord) -> Result<i64, EncodeError> {
-        let mut value = Vec::new();
+        let mut value = Vec::with_capacity(USUAL_SIZE);
         record.encode(&mut value)?;
         Ok(self.append(None, Some(&value)))
     }

@@ -186,13 +186,30 @@ impl Batch {
 
     /// The metadata records of a data batch.
     pub fn data_records(&self) -> Result<Vec<VersionedRecord>, RecordError> {
-        self.records().map(|record| record?.data(self)).collect()
+        // Most batches have one record. The count in the header is not used, because it can be wrong.
+        let mut records = Vec::with_capacity(1);
+        for record in self.records() {
+            records.push(record?.data(self)?);
+        }
+        Ok(records)
     }
 
     /// The control records of a control batch.
     pub fn control_records(&self) -> Result<Vec<ControlRecord>, RecordError> {
         self.records().map(|record| record?.control(self)).collect()
     }
+}
+
+/// The same result as [`slice::partition_point`], but the search begins at the end. Readers of a log nearly always want
+/// its last batches, so their time does not depend on the length of the log.
+pub fn partition_point_near_end<T>(log: &[T], is_before: impl Fn(&T) -> bool) -> usize {
+    let (mut end, mut step) = (log.len(), 1);
+    while end >= step && !is_before(&log[end - step]) {
+        end -= step;
+        step *= 2;
+    }
+    let start = (end + 1).saturating_sub(step);
+    start + log[start..end].partition_point(is_before)
 }
 
 impl std::fmt::Debug for Batch {

@@ -215,3 +215,16 @@ proptest! {
         prop_assert_eq!(read.len(), records.len());
     }
 }
+
+#[test]
+fn a_search_from_the_end_finds_every_place() {
+    for length in 0..40 {
+        let log: Vec<usize> = (0..length).collect();
+        for place in 0..=length {
+            assert_eq!(
+                super::partition_point_near_end(&log, |at| *at < place),
+                place
+            );
+        }
+    }
+}

@@ -66,6 +66,9 @@ fn stem(id: OffsetAndEpoch) -> String {
 
 /// The letters from number `from` up to number `to`; `None` if there are fewer.
 fn letters(name: &str, from: usize, to: usize) -> Option<&str> {
+    if name.is_ascii() {
+        return name.get(from..to);
+    }
     let mut ends = name.char_indices().map(|(at, _)| at).chain([name.len()]);
     let begin = ends.nth(from)?;
     let end = ends.nth(to - from - 1)?;

@@ -3,7 +3,7 @@
 use records::control::{
     ControlRecord, KRaftVersionRecord, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
 };
-use records::metadata::VersionedRecord;
+use records::metadata::{USUAL_SIZE, VersionedRecord};
 use records::{EncodeError, OffsetAndEpoch};
 
 use crate::batch::{BATCH_OVERHEAD, Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
@@ -168,7 +168,7 @@ impl CheckpointWriter {
         }
         let mut values = Vec::with_capacity(records.len());
         for record in records {
-            let mut value = Vec::new();
+            let mut value = Vec::with_capacity(USUAL_SIZE);
             record.encode(&mut value)?;
             values.push(value);
         }

@@ -1,7 +1,7 @@
 //! One segment of the log: a file of batches and their positions.
 
 use crate::Corrupt;
-use crate::batch::Batch;
+use crate::batch::{Batch, partition_point_near_end};
 
 const LOG_SUFFIX: &str = ".log";
 
@@ -51,6 +51,7 @@ fn can_hold(base_offset: i64, offset: i64) -> bool {
 #[derive(Clone, Debug)]
 pub struct Segment {
     base_offset: i64,
+    file_name: String,
     entries: Vec<Entry>,
     size: u64,
     created_ms: i64,
@@ -67,6 +68,7 @@ impl Segment {
     pub(super) fn new(base_offset: i64, created_ms: i64) -> Segment {
         Segment {
             base_offset,
+            file_name: segment_file_name(base_offset),
             entries: Vec::new(),
             size: 0,
             created_ms,
@@ -80,7 +82,7 @@ impl Segment {
 
     /// The base offset with twenty digits, and `.log`.
     pub fn file_name(&self) -> String {
-        segment_file_name(self.base_offset)
+        self.file_name.clone()
     }
 
     /// Size of the file in bytes.
@@ -102,8 +104,7 @@ impl Segment {
     }
 
     fn index_of(&self, offset: i64) -> usize {
-        self.entries
-            .partition_point(|entry| entry.batch.last_offset() < offset)
+        partition_point_near_end(&self.entries, |entry| entry.batch.last_offset() < offset)
     }
 
     /// Offset after the last record.

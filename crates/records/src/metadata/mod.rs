@@ -20,5 +20,5 @@ pub use controller::*;
 pub use record::{MetadataRecord, RecordKind};
 pub use security::*;
 pub use topic::*;
-pub use versioned_record::VersionedRecord;
+pub use versioned_record::{RecordBody, USUAL_SIZE, VersionedRecord};
 pub use versions::{record_version_for, valid_versions};

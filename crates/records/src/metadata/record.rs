@@ -108,6 +108,10 @@ macro_rules! metadata_records {
         }
 
         $(
+            impl super::RecordBody for super::$record {
+                const KIND: RecordKind = RecordKind::$variant;
+            }
+
             impl From<super::$record> for MetadataRecord {
                 fn from(record: super::$record) -> Self {
                     MetadataRecord::$variant(record)

@@ -2,11 +2,42 @@
 
 use super::{MetadataRecord, RecordKind};
 use crate::visit::Visitor;
-use crate::wire::{FieldTrace, Path, Reader, write_uvarint};
+use crate::wire::{Described, FieldTrace, Layout, Path, Reader, write_uvarint};
 use crate::{DecodeError, EncodeError};
 
 /// The frame version that every release since 3.0 writes before a record.
 const FRAME_VERSION: u32 = 1;
+/// Nearly all records have fewer bytes. A buffer of this size seldom has to grow.
+pub const USUAL_SIZE: usize = 384;
+
+/// The fields of one kind of metadata record.
+pub trait RecordBody: Described {
+    const KIND: RecordKind;
+
+    /// Appends the same bytes as [`VersionedRecord::encode`], and does not need a copy of the record.
+    fn encode_as(&self, version: i16, out: &mut Vec<u8>) -> Result<(), EncodeError> {
+        framed(Self::KIND, version, out, |out| {
+            self.write_fields(Layout::flexible(version), out)
+        })
+    }
+}
+
+fn framed(
+    kind: RecordKind,
+    version: i16,
+    out: &mut Vec<u8>,
+    body: impl FnOnce(&mut Vec<u8>) -> Result<(), EncodeError>,
+) -> Result<(), EncodeError> {
+    let Ok(version) = u32::try_from(version) else {
+        let record = kind.name();
+        return Err(EncodeError::NegativeVersion { record, version });
+    };
+    let start = out.len();
+    write_uvarint(out, FRAME_VERSION);
+    write_uvarint(out, kind.api_key());
+    write_uvarint(out, version);
+    body(out).inspect_err(|_| out.truncate(start))
+}
 
 /// A metadata record with the version of its schema: Kafka's `ApiMessageAndVersion`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,24 +57,14 @@ impl VersionedRecord {
 
     /// Appends the frame version, api key, version and body to `out`. An error leaves `out` unchanged.
     pub fn encode(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        let Ok(version) = u32::try_from(self.version) else {
-            return Err(EncodeError::NegativeVersion {
-                record: self.record.name(),
-                version: self.version,
-            });
-        };
-        let start = out.len();
-        write_uvarint(out, FRAME_VERSION);
-        write_uvarint(out, self.record.api_key());
-        write_uvarint(out, version);
-        self.record
-            .write(self.version, out)
-            .inspect_err(|_| out.truncate(start))
+        framed(self.record.kind(), self.version, out, |out| {
+            self.record.write(self.version, out)
+        })
     }
 
     /// Number of bytes that [`encode`](Self::encode) appends.
     pub fn encoded_len(&self) -> Result<usize, EncodeError> {
-        let mut out = Vec::new();
+        let mut out = Vec::with_capacity(USUAL_SIZE);
         self.encode(&mut out)?;
         Ok(out.len())
     }
