@@ -87,6 +87,18 @@ impl Script {
         }
     }
 
+    /// Each action that follows a wait gets the time at which it `began`, so that the wait is not needed.
+    pub(super) fn with_fixed_times(&self, began: &[Time]) -> Self {
+        let fixed = |(command, at): (&Command, &Time)| match command {
+            Command::Action(_) if *at > Time::ZERO => {
+                Timing::At(*at, Box::new(command.clone())).into()
+            }
+            _ => command.clone(),
+        };
+        let commands = self.commands.iter().zip(began).map(fixed).collect();
+        Script { commands }
+    }
+
     /// One `run` up to `end` instead of all that let time pass; `None` where something is done between them.
     pub(super) fn with_one_run(&self, end: Time) -> Option<Self> {
         let lets_pass = |command: &Command| {

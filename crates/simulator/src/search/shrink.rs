@@ -118,6 +118,8 @@ struct Found {
     hash: u64,
     /// Whether every command could be carried out up to there.
     is_clean: bool,
+    /// The time at which each command began.
+    began: Vec<Time>,
 }
 
 impl Found {
@@ -128,6 +130,7 @@ impl Found {
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
             is_clean: trial.failures.is_empty(),
+            began: trial.began.clone(),
         })
     }
 }
@@ -266,7 +269,8 @@ impl Search<'_> {
     /// Lets the scenario end in the second in which it fails.
     fn end_at_once(&mut self) {
         let end = whole_seconds(self.found.violation.at);
-        self.take(1, &|script, _| script.with_one_run(end));
+        let timed = self.script.with_fixed_times(&self.found.began);
+        self.take(1, &|_, _| timed.with_one_run(end));
     }
 
     /// Looks for a seed under which the failure depends on less chance: then less depends on each command, too.

@@ -75,3 +75,14 @@ fn a_scenario_that_holds_is_not_shrunk() {
     let shrunk = shrink(&scenario, &Given::new(), &one_by_one, EFFORT);
     assert_eq!(shrunk, Ok(None));
 }
+
+#[test]
+fn waits_between_actions_become_times() {
+    let text = "controllers 1 2 3\nrelease 4.4.0\nwith KAFKA-15489\nformat all\nstart all\n\
+                run until quiet within 30s\nisolate leader\nrun 30s\n";
+    let text = shrunk(&parse(text).expect("it can be read"), 50_000)
+        .scenario
+        .to_string();
+    assert_eq!(text.matches("run ").count(), 1, "{text}");
+    assert!(text.contains("s isolate leader"), "{text}");
+}

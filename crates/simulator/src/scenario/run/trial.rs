@@ -1,5 +1,7 @@
 //! Runs a scenario up to its first violation.
 
+use determinism::Time;
+
 use super::executor::{Executor, LoadFiles, Options};
 use super::stage::{TrialEnd, is_violated};
 use crate::run::{Problem, Run};
@@ -12,6 +14,8 @@ pub(crate) struct Trial {
     pub(crate) run: Run,
     /// Commands and expectations that failed before that.
     pub(crate) failures: Vec<Problem>,
+    /// The time at which each command began.
+    pub(crate) began: Vec<Time>,
 }
 
 /// Runs a scenario until an invariant is violated, for at most `most_events` events.
@@ -28,7 +32,9 @@ pub(crate) fn trial(
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.stage.trial = Some(TrialEnd { most_events });
+    let mut began = Vec::new();
     for statement in scenario.statements() {
+        began.push(executor.run.now());
         let done = executor.statement(statement);
         if is_violated(&executor.run) {
             break;
@@ -39,5 +45,6 @@ pub(crate) fn trial(
     Ok(Trial {
         run: executor.run,
         failures: executor.stage.failures,
+        began,
     })
 }
