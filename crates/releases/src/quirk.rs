@@ -245,7 +245,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
                   advertises the name of its machine. Other nodes may not be able to resolve this name, \
                   although controller.quorum.voters contains the controller's address.",
         source: "core/src/main/scala/kafka/server/KafkaConfig.scala of these releases",
-        scenario: None,
+        scenario: Some("simulations/museum/KAFKA-20380.scenario"),
         apply: |rules| rules.config.unadvertised_controller = UnadvertisedController::AtMachineName,
     },
     Quirk {
@@ -273,7 +273,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
                   loader publishes the records of this transaction.",
         source: "metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java (replay, \
                  maybeFlushBatches)",
-        scenario: None,
+        scenario: Some("simulations/museum/ABORTED-RECORDS.scenario"),
         apply: |rules| rules.loader.aborted_records = AbortedRecords::ForgottenAtFlush,
     },
     Quirk {

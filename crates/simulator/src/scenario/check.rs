@@ -385,6 +385,7 @@ impl Checker {
             Looking::Files(nodes)
             | Looking::Log(nodes, _)
             | Looking::Image(nodes)
+            | Looking::Registrations(nodes)
             | Looking::Callbacks(nodes)
             | Looking::Versions(nodes) => self.nodes(nodes),
             Looking::Diff(a, b) => {

@@ -31,6 +31,7 @@ pub(super) fn lines(run: &Run, looking: &Looking) -> Vec<String> {
         }
         Looking::Quorum => quorum(run),
         Looking::Image(nodes) => each_node(run, nodes, show::image),
+        Looking::Registrations(nodes) => each_node(run, nodes, show::registrations),
         Looking::Diff(a, b) => {
             let first = |selector| run.select(selector).first().copied();
             let machine = |selector| first(selector).and_then(|id| run.world().machine(id));

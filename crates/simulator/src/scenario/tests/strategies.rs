@@ -379,6 +379,7 @@ fn looking() -> Made<Looking> {
         Just(Looking::Quorum),
         nodes().prop_map(Looking::Image),
         (node(), node()).prop_map(|(a, b)| Looking::Diff(a, b)),
+        nodes().prop_map(Looking::Registrations),
         nodes().prop_map(Looking::Callbacks),
         Just(Looking::Timeline),
         nodes().prop_map(Looking::Versions),

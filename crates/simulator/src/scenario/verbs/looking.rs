@@ -21,6 +21,8 @@ pub enum Looking {
     Quorum,
     /// `image NODES`: the committed metadata.
     Image(Nodes),
+    /// `registrations NODES`: the addresses with which the controllers have registered.
+    Registrations(Nodes),
     /// `diff 1 2`: the differences between the logs and files of two nodes.
     Diff(Spanned<NodeSelector>, Spanned<NodeSelector>),
     /// `callbacks NODES`: the events that the listeners received.
@@ -39,6 +41,7 @@ pub(crate) fn looking(input: &mut Input<'_>) -> Parsed<Looking> {
             .map(|(nodes, from)| Looking::Log(nodes, from)),
         keyword("quorum").value(Looking::Quorum),
         after("image", nodes).map(Looking::Image),
+        after("registrations", nodes).map(Looking::Registrations),
         after("diff", (node, node)).map(|(a, b)| Looking::Diff(a, b)),
         after("callbacks", nodes).map(Looking::Callbacks),
         keyword("timeline").value(Looking::Timeline),
@@ -55,6 +58,7 @@ impl fmt::Display for Looking {
             Looking::Log(nodes, Some(from)) => write!(f, "log {nodes} from {from}"),
             Looking::Quorum => f.write_str("quorum"),
             Looking::Image(nodes) => write!(f, "image {nodes}"),
+            Looking::Registrations(nodes) => write!(f, "registrations {nodes}"),
             Looking::Diff(a, b) => write!(f, "diff {a} {b}"),
             Looking::Callbacks(nodes) => write!(f, "callbacks {nodes}"),
             Looking::Timeline => f.write_str("timeline"),

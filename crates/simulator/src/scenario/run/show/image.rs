@@ -46,6 +46,24 @@ pub fn image(node: &Node) -> Vec<String> {
     table.lines()
 }
 
+/// The listeners of each registered controller, according to the node's loader.
+pub fn registrations(node: &Node) -> Vec<String> {
+    let mut lines = Vec::new();
+    for controller in node.image().cluster().controllers() {
+        for listener in &controller.end_points {
+            let (name, host, port) = (&listener.name, &listener.host, listener.port);
+            lines.push(format!(
+                "controller {}: {name}://{host}:{port}",
+                controller.controller_id
+            ));
+        }
+    }
+    if lines.is_empty() {
+        lines.push("no controller is registered".to_owned());
+    }
+    lines
+}
+
 fn list(ids: &[i32]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     if ids.is_empty() {

@@ -1,7 +1,8 @@
 use raft_log::batch::Batch;
 
 use crate::describe;
-use crate::observer::log_reader::{batches, is_no_op};
+use crate::invariants::is_no_op;
+use crate::observer::log_reader::batches;
 use crate::scenario::run::table::Table;
 use crate::world::Machine;
 
