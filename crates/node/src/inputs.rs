@@ -3,6 +3,7 @@
 use determinism::Time;
 use quorum_controller::RequestError;
 use raft::message::{Errors, Inbound, InboundRequest, Request, Response};
+use releases::Mutant;
 
 use crate::Node;
 use crate::asker::{Asker, ControllerAsker};
@@ -95,7 +96,14 @@ impl Node {
     ) {
         let api = request.api();
         let api_version = match versions {
-            Versions::Newest(rules) => api.common_version(&self.rules.raft, rules),
+            Versions::Newest(rules) => {
+                let too_new = self.rules.has(Mutant::RequestVersionTooNew);
+                let version = api.common_version(&self.rules.raft, rules) + i16::from(too_new);
+                if !self.request_versions.contains(&(api, version)) {
+                    self.request_versions.push((api, version));
+                }
+                version
+            }
             Versions::Exactly(version) => version,
         };
         let Ok(request) = request.at_version(api_version) else {

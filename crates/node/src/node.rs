@@ -57,6 +57,8 @@ pub struct Node {
     pub(crate) asking: BTreeMap<quorum_controller::RequestId, ControllerAsker>,
     /// The listener events of the last run, for an observer.
     pub(crate) heard: Vec<(Hearer, Heard)>,
+    /// See [`Self::request_versions`].
+    pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
     pub(crate) violation: Option<listener::BrokenContract>,
 }
@@ -83,6 +85,7 @@ impl Node {
             next_token: 0,
             asking: BTreeMap::new(),
             heard: Vec::new(),
+            request_versions: Vec::new(),
             violation: None,
         };
         node.collect_messages();

@@ -6,6 +6,7 @@ use image::{Loader, MetadataImage};
 use listener::LeaderAndEpoch;
 use quorum_controller::{Activation, Controller};
 use raft::Replica;
+use raft::message::ApiKey;
 use records::NodeId;
 use releases::{Mutant, Rules};
 
@@ -83,6 +84,11 @@ impl Node {
     /// Number of messages that wait for raft.
     pub fn inbox_length(&self) -> usize {
         self.inbound.len()
+    }
+
+    /// The versions in which requests of raft have reached this process, each once, in the order of their first arrival.
+    pub fn request_versions(&self) -> &[(ApiKey, i16)] {
+        &self.request_versions
     }
 
     /// The listener events of the last run, in order.

@@ -243,6 +243,10 @@ mutants! {
             "An activation writes the bootstrap records in the opposite order.";
         DivergenceOverlooked "DIVERGENCE-OVERLOOKED" in "raft-log/src/log/read.rs":
             "A leader does not notice that the log of a follower differs from its own, if it is not longer.";
+        LastBatchWrittenAgain "LAST-BATCH-WRITTEN-AGAIN" in "raft/src/replica/open.rs":
+            "A leader that restarts writes its last batch again, with the same offset and epoch, but another time.";
+        RequestVersionTooNew "REQUEST-VERSION-TOO-NEW" in "node/src/inputs.rs":
+            "Two nodes use the version of a request that comes after the newest one that both support.";
         EpochsNotNoted "EPOCHS-NOT-NOTED" in "raft-log/src/log/append.rs":
             "A log does not note where a new epoch starts.";
         LeaderToldEarly "LEADER-TOLD-EARLY" in "raft/src/replica/listeners.rs":
@@ -251,6 +255,8 @@ mutants! {
             "An upgrade of kraft.version writes the voters, but not the version.";
         FormatLosesAVoter "FORMAT-LOSES-A-VOTER" in "storage-tool/src/plan.rs":
             "The storage tool leaves out the last voter.";
+        FormatPutsVersionLast "FORMAT-PUTS-VERSION-LAST" in "storage-tool/src/plan.rs":
+            "The storage tool writes metadata.version after the other features.";
         FormatLosesAFeature "FORMAT-LOSES-A-FEATURE" in "storage-tool/src/plan.rs":
             "The storage tool leaves out the last feature.";
     }

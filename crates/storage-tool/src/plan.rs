@@ -154,6 +154,9 @@ pub fn plan(
     if rules.has(Mutant::FormatLosesAFeature) && bootstrap_records.len() > 1 {
         bootstrap_records.pop();
     }
+    if rules.has(Mutant::FormatPutsVersionLast) {
+        bootstrap_records.reverse();
+    }
     if rules.safeguards.scram_is_written.is_present() {
         bootstrap_records.extend(credentials(rules, version, &request.scram, draws)?);
     }

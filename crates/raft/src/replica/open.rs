@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::Disk;
+use raft_log::batch::BatchBuilder;
 use raft_log::log::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps, Step};
 use releases::raft::SingleVoterStart;
 use releases::{Mutant, Rules, Safeguard};
@@ -120,6 +121,9 @@ impl Replica {
         let log_end = self.shared.end_of_log()?;
         let stored = self.read_election(cx)?;
         let state = self.initial_state(cx, &stored, log_end)?;
+        if state.role() == Role::Resigned && self.shared.rules.has(Mutant::LastBatchWrittenAgain) {
+            write_last_batch_again(&mut self.shared.log, cx)?;
+        }
         self.durable_transition_to(cx, state, Mutant::FirstRoleNotStored)?;
         match self.shared.rules.raft.single_voter_start {
             SingleVoterStart::CandidateAtStart => {
@@ -153,6 +157,21 @@ impl Replica {
             _ => Ok(()),
         }
     }
+}
+
+/// A planted bug: the last batch gets the current time.
+fn write_last_batch_again(log: &mut MetadataLog, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
+    let Some(last) = log.batches().next_back().filter(|last| !last.is_control()) else {
+        return Ok(());
+    };
+    let (offset, epoch) = (last.base_offset(), last.leader_epoch());
+    let mut again = BatchBuilder::data(offset, epoch, cx.now_ms);
+    for record in last.records() {
+        again.append(None, record?.value.as_deref());
+    }
+    log.truncate_to(cx.disk, offset, cx.now_ms)?;
+    log.append_as_leader(cx.disk, &[again.finish()], epoch, cx.now_ms)?;
+    Ok(log.flush(cx.disk)?)
 }
 
 fn safety_steps(rules: &Rules) -> SafetySteps {

@@ -68,15 +68,15 @@ impl FileContent {
             }
             let start = (from - base) as usize;
             let stop = extent.len().min((end - base) as usize);
-            parts.push(extent.slice(start..stop));
+            let part = extent.slice(start..stop);
+            if parts.is_empty() && base + stop as u64 == end {
+                return part;
+            }
+            parts.push(part);
             base += extent.len() as u64;
             from = base.min(end);
         }
-        match parts.len() {
-            0 => Bytes::new(),
-            1 => parts.remove(0),
-            _ => parts.concat().into(),
-        }
+        parts.concat().into()
     }
 }
 

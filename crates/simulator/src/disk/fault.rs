@@ -73,6 +73,19 @@ pub enum FaultEffect {
     FlipBit(u64),
 }
 
+impl FaultEffect {
+    /// The kind of effect in a few words.
+    pub(super) fn name(&self) -> &'static str {
+        match self {
+            FaultEffect::Crash => "crash",
+            FaultEffect::PowerLoss(_) => "power loss",
+            FaultEffect::Fail(_) => "error",
+            FaultEffect::IgnoreSync => "no effect",
+            FaultEffect::FlipBit(_) => "wrong bit",
+        }
+    }
+}
+
 /// A fault at a disk operation, such as "crash at the third sync of quorum-state".
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskFault {

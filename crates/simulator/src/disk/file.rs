@@ -3,6 +3,8 @@ use determinism::Rng;
 
 use super::content::FileContent;
 
+pub(super) type FileId = u32;
+
 /// One file: its current content, and the content that survives a power loss.
 #[derive(Clone, Debug, Default)]
 pub(super) struct File {

@@ -4,9 +4,11 @@
 //! disk trait), `file` (one file, written and durable), `content` (its bytes as shared byte strings), `sight` (what an observer sees), [`DiskFault`]
 //! (an operation at which the process dies or gets an error), [`DiskState`] (a disk that is full, read-only or slow).
 
+mod appends;
 mod content;
 mod fault;
 mod file;
+mod names;
 mod operations;
 mod sight;
 mod sim_disk;

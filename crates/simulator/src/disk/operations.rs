@@ -4,7 +4,8 @@ use bytes::Bytes;
 use disk::{Disk, DiskError, Entry, EntryKind, Operation, Result, Via, path as paths};
 
 use super::file::{File, Mode};
-use super::sim_disk::{Name, SimDisk, below, direct, failed, is_root, key, prefix_of};
+use super::names::{Name, below, direct, is_root, key, prefix_of};
+use super::sim_disk::{SimDisk, failed};
 use super::state::{DiskState, NO_SPACE};
 
 impl Disk for SimDisk {
@@ -45,7 +46,7 @@ impl Disk for SimDisk {
         self.check(Operation::Create, path)?;
         if is_root(path) || self.names.contains_key(path) {
             let id = self.writable(Operation::Create, path)?;
-            self.file_mut(id).truncate(0);
+            self.truncate_file(id, 0);
             return Ok(());
         }
         self.directory(Operation::Create, paths::parent(path))?;
@@ -66,6 +67,7 @@ impl Disk for SimDisk {
             return Err(failed(Operation::Append, path, NO_SPACE));
         }
         self.file_mut(id).written.append(bytes.clone());
+        self.appends.note(id, self.operations());
         Ok(())
     }
 
@@ -75,6 +77,7 @@ impl Disk for SimDisk {
         let id = self.existing(Operation::Sync, path)?;
         if works {
             self.file_mut(id).sync();
+            self.appends.note(id, self.operations());
             self.sync_sizes();
         }
         Ok(())
@@ -82,7 +85,7 @@ impl Disk for SimDisk {
 
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
         let (from, to) = (&*key(from), &*key(to));
-        self.check(Operation::Rename, to)?;
+        self.check_names(Operation::Rename, to, Some(from))?;
         match self.names.get(from).copied() {
             None => {
                 return Err(DiskError::NotFound {
@@ -143,7 +146,7 @@ impl Disk for SimDisk {
                 "the file is shorter than that",
             ));
         }
-        self.file_mut(id).truncate(size);
+        self.truncate_file(id, size);
         Ok(())
     }
 

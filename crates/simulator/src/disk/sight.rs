@@ -4,7 +4,9 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use super::sim_disk::{FileId, Name, SimDisk, is_root, key};
+use super::file::FileId;
+use super::names::{Name, is_root, key};
+use super::sim_disk::SimDisk;
 
 /// A file on the disk, as [`SimDisk::files_in`] finds it.
 #[derive(Clone, Copy, Debug)]
@@ -24,8 +26,13 @@ impl FileSight<'_> {
     }
 
     pub fn content(&self) -> Bytes {
+        self.content_from(0)
+    }
+
+    /// The content from byte `at` on.
+    pub(crate) fn content_from(&self, at: u64) -> Bytes {
         let file = self.disk.files.get(&self.id);
-        file.map_or_else(Bytes::new, |file| file.written.read_at(0, u64::MAX))
+        file.map_or_else(Bytes::new, |file| file.written.read_at(at, u64::MAX))
     }
 
     /// Whether the whole current content would survive a power loss.
@@ -72,6 +79,23 @@ impl SimDisk {
             Name::File(id) => Some(self.files.get(id)?.written.read_at(at, u64::MAX)),
             Name::Directory => None,
         }
+    }
+
+    /// The file at this clean path, if the disk has changed only by appends to it and syncs of it, `since` it had so many
+    /// [operations](Self::operations).
+    pub(crate) fn only_appended_to<'a>(
+        &'a self,
+        path: &'a str,
+        since: u64,
+    ) -> Option<FileSight<'a>> {
+        let id = self.appends.file_between(since, self.operations())?;
+        let file = FileSight {
+            name: path,
+            disk: self,
+            path,
+            id,
+        };
+        (self.names.get(path) == Some(&Name::File(id))).then_some(file)
     }
 
     /// All files below `dir`, sorted by path.

@@ -1,23 +1,15 @@
-use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::ops::Bound;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use determinism::{Rng, Time};
 use disk::{DiskError, Operation, Result, path as paths};
 
+use super::appends::Appends;
 use super::fault::{DiskFault, FaultEffect};
-use super::file::{File, Mode};
+use super::file::{File, FileId, Mode};
+use super::names::{Name, below, is_root, key, prefix_of};
 use super::state::DiskState;
-
-pub(super) type FileId = u32;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Name {
-    Directory,
-    File(FileId),
-}
 
 /// The disk of a machine, in memory.
 ///
@@ -37,7 +29,11 @@ pub struct SimDisk {
     unsynced_names: Vec<NameChange>,
     next_file: FileId,
     faults: Vec<DiskFault>,
+    happened: Vec<(&'static str, Operation)>,
     operations: u64,
+    pub(super) appends: Appends,
+    /// Whether a file was truncated since the last sync of any file.
+    has_truncations: bool,
     /// The recorded operations since the last call of `take_kept`, if recording is enabled.
     kept: Option<Vec<(Operation, Arc<str>)>>,
     crash_at_operation: Option<u64>,
@@ -77,6 +73,17 @@ impl SimDisk {
             waiting.operation == fault.operation && waiting.name == fault.name
         };
         self.faults.iter().any(same)
+    }
+
+    /// The kinds of faults that have changed the result of an operation, each with this operation.
+    pub(crate) fn faults_that_happened(&self) -> &[(&'static str, Operation)] {
+        &self.happened
+    }
+
+    fn note_fault(&mut self, kind: &'static str, operation: Operation) {
+        if !self.happened.contains(&(kind, operation)) {
+            self.happened.push((kind, operation));
+        }
     }
 
     pub(super) fn has_faults(&self) -> bool {
@@ -141,6 +148,7 @@ impl SimDisk {
     }
 
     fn lose_unsynced(&mut self, mut draws: Option<Rng>) {
+        self.appends.interrupt(self.operations);
         let changes = std::mem::take(&mut self.unsynced_names);
         let mut has_all_names = changes.is_empty();
         if let Some(draws) = &mut draws {
@@ -171,7 +179,8 @@ impl SimDisk {
     /// Something was synced, so all earlier truncations are durable. A file system with a journal writes names and sizes in order, so the
     /// changes of names before a durable truncation are durable, too.
     pub(super) fn sync_sizes(&mut self) {
-        if self.files.values().any(File::is_cut) {
+        if std::mem::take(&mut self.has_truncations) && self.files.values().any(File::is_cut) {
+            self.appends.interrupt(self.operations);
             let changes = std::mem::take(&mut self.unsynced_names);
             self.keep_names(changes);
             self.files.values_mut().for_each(File::sync_size);
@@ -189,6 +198,7 @@ impl SimDisk {
 
     /// Makes all written data durable. This is used after loading files from outside.
     pub fn settle(&mut self) {
+        self.appends.interrupt(self.operations);
         self.durable_names = self.names.clone();
         self.unsynced_names.clear();
         self.drop_unnamed_files();
@@ -199,6 +209,7 @@ impl SimDisk {
 
     /// Creates a durable file with its directories. This is for preparing a simulation, not for processes.
     pub fn put(&mut self, path: &str, bytes: Bytes) {
+        self.appends.interrupt(self.operations);
         let path = &*key(path);
         self.make_directories(paths::parent(path));
         let id = self.new_file(File::at_rest(bytes));
@@ -236,14 +247,18 @@ impl SimDisk {
     }
 
     pub(super) fn drop_unnamed_files(&mut self) {
-        let (live, durable) = (&self.names, &self.durable_names);
-        let unsynced = &self.unsynced_names;
-        self.files.retain(|id, _| {
-            let named =
-                |map: &BTreeMap<Arc<str>, Name>| map.values().any(|name| *name == Name::File(*id));
-            let mut changed = unsynced.iter().flatten();
-            named(live) || named(durable) || changed.any(|(_, name)| *name == Some(Name::File(*id)))
-        });
+        let unsynced = self.unsynced_names.iter().flatten();
+        let unsynced = unsynced.filter_map(|(_, name)| name.as_ref());
+        let names = self.names.values().chain(self.durable_names.values());
+        let mut names: Vec<Name> = names.chain(unsynced).copied().collect();
+        names.sort_unstable();
+        self.files
+            .retain(|id, _| names.binary_search(&Name::File(*id)).is_ok());
+    }
+
+    pub(super) fn truncate_file(&mut self, id: FileId, size: u64) {
+        self.has_truncations = true;
+        self.file_mut(id).truncate(size);
     }
 
     pub(super) fn make_directories(&mut self, dir: &str) {
@@ -257,6 +272,16 @@ impl SimDisk {
 
     /// Counts the operation, and returns an error if a fault is due.
     pub(super) fn check(&mut self, operation: Operation, path: &str) -> Result<()> {
+        self.check_names(operation, path, None)
+    }
+
+    /// The same for a file that can have two names: a fault at a rename can mean the old name or the new one.
+    pub(super) fn check_names(
+        &mut self,
+        operation: Operation,
+        path: &str,
+        old: Option<&str>,
+    ) -> Result<()> {
         if self.state == Power::Crashed {
             return Err(DiskError::Crash);
         }
@@ -277,13 +302,14 @@ impl SimDisk {
                 self.lag += by;
             }
             if let Some(reason) = self.disk_state.refuses(operation) {
+                self.note_fault(reason, operation);
                 return Err(failed(operation, path, reason));
             }
         }
         if self.faults.is_empty() {
             return Ok(());
         }
-        self.bite(operation, path)
+        self.bite(operation, path, old)
     }
 
     /// The same for a sync. Returns whether it must do its work.
@@ -305,10 +331,11 @@ impl SimDisk {
         bytes.into()
     }
 
-    fn bite(&mut self, operation: Operation, path: &str) -> Result<()> {
+    fn bite(&mut self, operation: Operation, path: &str, old: Option<&str>) -> Result<()> {
         let mut bitten = None;
         for (at, fault) in self.faults.iter_mut().enumerate() {
-            if fault.concerns(operation, path) {
+            let concerns = |path| fault.concerns(operation, path);
+            if concerns(path) || old.is_some_and(concerns) {
                 if fault.after == 0 {
                     bitten = bitten.or(Some(at));
                 } else {
@@ -317,7 +344,9 @@ impl SimDisk {
             }
         }
         let Some(at) = bitten else { return Ok(()) };
-        match self.faults.remove(at).effect {
+        let effect = self.faults.remove(at).effect;
+        self.note_fault(effect.name(), operation);
+        match effect {
             FaultEffect::Crash => {
                 self.state = Power::Crashed;
                 Err(DiskError::Crash)
@@ -382,49 +411,4 @@ pub(super) fn failed(operation: Operation, path: &str, reason: &str) -> DiskErro
         path: path.to_owned(),
         reason: reason.to_owned(),
     }
-}
-
-/// The path in the form of the map keys.
-pub(super) fn key(path: &str) -> Cow<'_, str> {
-    // Every operation comes here, so one pass finds all paths that may have another form.
-    let bytes = path.as_bytes();
-    let tidy = !path.starts_with("./")
-        && !bytes
-            .windows(2)
-            .any(|two| two[0] == b'/' && matches!(two[1], b'/' | b'.'))
-        && (path == "/" || !path.ends_with(['/', '.']));
-    if tidy {
-        Cow::Borrowed(path)
-    } else {
-        Cow::Owned(paths::clean(path))
-    }
-}
-
-/// The common prefix of all paths below the directory.
-pub(super) fn prefix_of(dir: &str) -> String {
-    match dir {
-        "" | "/" => dir.to_owned(),
-        _ => [dir, "/"].concat(),
-    }
-}
-
-pub(super) fn is_root(dir: &str) -> bool {
-    dir.is_empty() || dir == "/"
-}
-
-pub(super) fn below<'a>(
-    names: &'a BTreeMap<Arc<str>, Name>,
-    prefix: &'a str,
-) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
-    names
-        .range::<str, _>((Bound::Included(prefix), Bound::Unbounded))
-        .take_while(move |(path, _)| path.starts_with(prefix))
-}
-
-/// The direct entries of a directory. `prefix` is its path with a `/` at the end.
-pub(super) fn direct<'a>(
-    names: &'a BTreeMap<Arc<str>, Name>,
-    prefix: &'a str,
-) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
-    below(names, prefix).filter(move |(path, _)| !path[prefix.len()..].contains('/'))
 }

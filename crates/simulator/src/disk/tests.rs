@@ -181,3 +181,45 @@ fn one_read_returns_a_wrong_bit() {
     let reads = [(); 3].map(|()| disk.read("/d/log").unwrap());
     assert_eq!(reads, ["aaaa", "a`aa", "aaaa"]);
 }
+
+#[test]
+fn a_fault_at_a_rename_can_use_either_name() {
+    for (name, strikes) in [("a.part", true), ("a", true), ("b", false)] {
+        let mut d = disk();
+        d.create("/d/a.part").unwrap();
+        d.arm(DiskFault {
+            operation: Some(Operation::Rename),
+            name: NamePattern::new(name),
+            after: 0,
+            effect: FaultEffect::Crash,
+        });
+        assert_eq!(d.rename("/d/a.part", "/d/a").is_err(), strikes, "{name}");
+        assert_eq!(
+            d.faults_that_happened() == [("crash", Operation::Rename)],
+            strikes
+        );
+    }
+}
+
+#[test]
+fn appends_do_not_hide_other_changes() {
+    let only_appended = |change: fn(&mut SimDisk)| {
+        let (mut d, bytes) = (disk(), Bytes::from_static(b"one"));
+        d.put("/d/a", bytes.clone());
+        d.put("/d/b", bytes.clone());
+        d.truncate("/d/b", 1).unwrap();
+        d.append("/d/a", &bytes).unwrap();
+        let since = d.operations();
+        change(&mut d);
+        d.append("/d/a", &bytes).unwrap();
+        assert!(d.only_appended_to("/d/b", since).is_none());
+        d.only_appended_to("/d/a", since).is_some()
+    };
+    assert!(only_appended(|_| ()));
+    assert!(!only_appended(|d| d.truncate("/d/a", 0).unwrap()));
+    assert!(!only_appended(|d| d.append("/d/b", &Bytes::new()).unwrap()));
+    assert!(!only_appended(|d| d.put("/d/c", Bytes::new())));
+    assert!(!only_appended(SimDisk::power_loss));
+    // This sync also makes the truncation of the other file durable.
+    assert!(!only_appended(|d| d.sync("/d/a").unwrap()));
+}

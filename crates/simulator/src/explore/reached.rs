@@ -136,6 +136,12 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
             all.insert(role(before, now));
         }
     }
+    for machine in run.world().machines() {
+        let faults = machine.disk().faults_that_happened().iter();
+        all.extend(
+            faults.map(|(kind, at)| reached("disk fault", format!("{}: {kind}", at.name()))),
+        );
+    }
     let lost = run.world().network().lost_kinds().iter();
     all.extend(lost.map(|kind| reached(LOST, *kind)));
     for (listener, before, after) in run.observer().callback_orders() {

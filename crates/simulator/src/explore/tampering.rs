@@ -3,13 +3,15 @@
 use bytes::Bytes;
 use determinism::Time;
 use disk::Disk as _;
+use raft_log::batch::BatchBuilder;
 use records::NodeId;
 use releases::Release;
 
 use super::outcome::SeedOutcome;
 use crate::SimDisk;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
-use crate::run::action::QuorumKind;
+use crate::observer::log_reader;
+use crate::run::action::{Nodes, ProcessAction, QuorumKind};
 use crate::run::condition::Fact;
 
 const FOLDER: &str = "/data/__cluster_metadata-0";
@@ -105,4 +107,54 @@ fn a_node_that_knows_something_else() {
     for id in ["BOOT-2", "SNAP-3"] {
         assert!(violated.contains(&id), "{violated:?}");
     }
+}
+
+/// Three controllers with about 4,000 no-op records, and a checkpoint after each 500.
+fn old() -> Cluster {
+    let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
+    let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
+    let mut cluster = shape.cluster(Supervision::OfAll);
+    cluster.start_all(|| Time::ZERO);
+    cluster.run_for(Time::from_secs(2_000));
+    cluster
+}
+
+fn restart(cluster: &mut Cluster, id: NodeId) {
+    cluster
+        .director
+        .act_at(cluster.run.now(), ProcessAction::Crash(Nodes::one(id)));
+    cluster.run_for(Time::from_secs(10));
+    assert!(cluster.run.is_up(id));
+}
+
+#[test]
+fn old_no_op_records_are_forgotten() {
+    let mut cluster = old();
+    let (observer, machine) = (cluster.run.observer(), cluster.machine(NodeId(2)));
+    let logs = observer.invariants().logs();
+    assert!(logs.committed_end() > 3_900 && logs.committed().len() < 3_000);
+    assert!(logs.of(NodeId(2)).unwrap().batch_at(500).is_none());
+    assert_eq!(observer.log_content(machine), log_reader::content(machine));
+    restart(&mut cluster, NodeId(2));
+    assert_eq!(violated(cluster), Vec::<&str>::new());
+}
+
+#[test]
+fn a_forgotten_batch_that_changes() {
+    let mut cluster = old();
+    let mut log = log_reader::batches(cluster.machine(NodeId(2)));
+    let mut other = BatchBuilder::data(log[500].base_offset(), log[500].leader_epoch(), 1);
+    other
+        .append_data(&log[500].data_records().unwrap()[0])
+        .unwrap();
+    log[500] = other.finish();
+    let bytes: Bytes = log
+        .iter()
+        .flat_map(|batch| batch.bytes().to_vec())
+        .collect();
+    tamper(&mut cluster, NodeId(2), |disk| {
+        disk.put(&format!("{FOLDER}/{LOG}"), bytes.clone());
+    });
+    restart(&mut cluster, NodeId(2));
+    assert_eq!(violated(cluster), ["LOG-2"]);
 }

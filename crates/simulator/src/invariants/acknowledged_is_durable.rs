@@ -24,6 +24,7 @@ impl Invariant for AcknowledgedIsDurable {
         "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java (log.flush); TLA+: CommittedIsDurable"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::NotDurable(what) => Err(format!(

@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use image::parts::configs::TOPIC;
-use raft_log::batch::Batch;
 use records::control::{ControlRecord, VotersRecord};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::MetadataRecord;
 use records::{NodeId, ReplicaKey, Uuid};
 
-use super::content::records;
+use super::content::CommittedBatch;
 use super::logs::Logs;
 use super::observation::{Answer, Wish};
 use super::{Invariant, Observation, Observed};
@@ -63,6 +62,7 @@ impl Invariant for AnswersAreTrue {
         "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::Asked { number, wish } => {
@@ -129,7 +129,7 @@ impl AnswersAreTrue {
         }
     }
 
-    fn committed(&mut self, batch: &Batch) -> Result<(), String> {
+    fn committed(&mut self, batch: &CommittedBatch) -> Result<(), String> {
         if batch.is_control() {
             let records = batch.control_records().unwrap_or_default();
             return records.iter().try_for_each(|record| match record {
@@ -137,7 +137,8 @@ impl AnswersAreTrue {
                 _ => Ok(()),
             });
         }
-        records(batch)
+        batch
+            .metadata()
             .iter()
             .try_for_each(|record| match &record.record {
                 MetadataRecord::BeginTransaction(_) => {

@@ -3,7 +3,7 @@
 use records::metadata::MetadataRecord;
 use records::metadata::VersionedRecord;
 
-use super::content::{records, sets_metadata_version};
+use super::content::sets_metadata_version;
 use super::logs::Logs;
 use super::{Invariant, Observation, Observed, ObservedActivation};
 use crate::invariants::SourceKind;
@@ -37,16 +37,16 @@ impl Invariant for BootstrapAsFormatted {
         "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::Activated(activation) => self.activated(activation),
             Observed::Committed(batch) if !batch.is_control() => {
                 let epoch = batch.leader_epoch();
-                let records = records(batch);
-                self.is_whole(epoch, batch.base_offset(), &records)?;
-                (batch.base_offset()..)
-                    .zip(records)
-                    .try_for_each(|(offset, record)| self.committed(epoch, offset, &record))
+                self.is_whole(epoch, batch.base_offset(), batch.metadata())?;
+                batch
+                    .with_offsets()
+                    .try_for_each(|(offset, record)| self.committed(epoch, offset, record))
             }
             _ => Ok(()),
         }

@@ -40,6 +40,7 @@ impl<const K: u8> Invariant for CallbackContract<K> {
         }
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::Contract(violation) if violation.id() == self.id() => {

@@ -37,63 +37,54 @@ struct Own {
     now: Box<dyn OwnInvariant>,
 }
 
-#[derive(Clone, Debug, Default)]
-struct Checkers {
-    single_leader: single_leader::SingleLeader,
-    monotonic_epoch: monotonic_epoch::MonotonicEpoch,
-    log_matching: log_matching::LogMatching,
-    committed_is_kept: committed_is_kept::CommittedIsKept,
+/// Declares the built-in invariants, in the order in which they receive an observation.
+macro_rules! checkers {
+    ($($name:ident: $kind:ty,)*) => {
+        #[derive(Clone, Debug, Default)]
+        struct Checkers {
+            $($name: $kind,)*
+        }
+
+        impl Checkers {
+            fn all(&self) -> Vec<&dyn Invariant> {
+                vec![$(&self.$name,)*]
+            }
+
+            /// Each invariant ignores most observations. With direct calls, the compiler removes that work.
+            fn observe(&mut self, logs: &Logs, seen: &Observation<'_>, broken: &mut dyn FnMut(&dyn Invariant, String)) {
+                $(if let Err(what) = self.$name.observe(logs, seen) {
+                    broken(&self.$name, what);
+                })*
+            }
+        }
+    };
+}
+
+checkers! {
     metadata_version_first: metadata_version_first::MetadataVersionFirst,
+    stable_memory: image_ladder::ImageLadder<2>,
     bootstrap_as_formatted: bootstrap_as_formatted::BootstrapAsFormatted,
     load: callback_contract::CallbackContract<1>,
     while_active: callback_contract::CallbackContract<2>,
     activates: callback_contract::CallbackContract<3>,
-    majority_holds: majority_holds::MajorityHolds,
     acknowledged_is_durable: acknowledged_is_durable::AcknowledgedIsDurable,
     memory_is_stored: memory_is_stored::MemoryIsStored,
-    leader_is_heard: leader_is_heard::LeaderIsHeard,
-    answers_are_true: answers_are_true::AnswersAreTrue,
-    checkpoint_of_committed: checkpoints::CheckpointOfCommitted,
-    checkpoint_at_log_start: checkpoints::CheckpointAtLogStart,
-    checkpoint_voters: checkpoint_voters::CheckpointVoters,
-    one_voter_change: one_voter_change::OneVoterChange,
     versions_allowed: versions_allowed::VersionsAllowed,
     told_features: told_features::ToldFeatures,
     formatted_as_asked: formatted_as_asked::FormattedAsAsked,
-    transactions_hidden: image_ladder::ImageLadder<1>,
-    stable_memory: image_ladder::ImageLadder<2>,
+    single_leader: single_leader::SingleLeader,
+    monotonic_epoch: monotonic_epoch::MonotonicEpoch,
+    leader_is_heard: leader_is_heard::LeaderIsHeard,
+    answers_are_true: answers_are_true::AnswersAreTrue,
+    committed_is_kept: committed_is_kept::CommittedIsKept,
+    log_matching: log_matching::LogMatching,
+    majority_holds: majority_holds::MajorityHolds,
+    one_voter_change: one_voter_change::OneVoterChange,
+    checkpoint_of_committed: checkpoints::CheckpointOfCommitted,
+    checkpoint_at_log_start: checkpoints::CheckpointAtLogStart,
+    checkpoint_voters: checkpoint_voters::CheckpointVoters,
     images_agree: image_ladder::ImageLadder<3>,
-}
-
-impl Checkers {
-    fn all(&mut self) -> [&mut dyn Invariant; 24] {
-        [
-            &mut self.metadata_version_first,
-            &mut self.stable_memory,
-            &mut self.bootstrap_as_formatted,
-            &mut self.load,
-            &mut self.while_active,
-            &mut self.activates,
-            &mut self.acknowledged_is_durable,
-            &mut self.memory_is_stored,
-            &mut self.versions_allowed,
-            &mut self.told_features,
-            &mut self.formatted_as_asked,
-            &mut self.single_leader,
-            &mut self.monotonic_epoch,
-            &mut self.leader_is_heard,
-            &mut self.answers_are_true,
-            &mut self.committed_is_kept,
-            &mut self.log_matching,
-            &mut self.majority_holds,
-            &mut self.one_voter_change,
-            &mut self.checkpoint_of_committed,
-            &mut self.checkpoint_at_log_start,
-            &mut self.checkpoint_voters,
-            &mut self.images_agree,
-            &mut self.transactions_hidden,
-        ]
-    }
+    transactions_hidden: image_ladder::ImageLadder<1>,
 }
 
 impl Invariants {
@@ -113,14 +104,33 @@ impl Invariants {
     pub fn observe(&mut self, now: Time, seen: &Observation<'_>) -> usize {
         let before = self.violations.len();
         self.follow_disks(seen);
-        let committed = self.logs.observe(seen);
-        self.tell(now, seen);
-        for batch in committed {
-            let seen = Observation {
-                node: seen.node,
-                what: Observed::Committed(&batch),
-            };
-            self.tell(now, &seen);
+        let known = self.logs.observe(seen);
+        let node = seen.node;
+        let mut broken = |invariant: &dyn Invariant, what| {
+            let id = invariant.id();
+            if self.violations.iter().all(|known| known.id != id) {
+                self.violations.push(Violation {
+                    id,
+                    at: now,
+                    node: Some(node),
+                    what,
+                    sentence: invariant.sentence(),
+                    source: invariant.source(),
+                });
+            }
+        };
+        let mut tell = |seen: &Observation<'_>| {
+            self.checkers.observe(&self.logs, seen, &mut broken);
+            for own in &mut self.own {
+                if let Err(what) = own.now.observe(&self.logs, seen) {
+                    broken(&*own.now, what);
+                }
+            }
+        };
+        tell(seen);
+        for batch in &self.logs.committed()[known..] {
+            let what = Observed::Committed(batch);
+            tell(&Observation { node, what });
         }
         self.violations.len() - before
     }
@@ -144,28 +154,6 @@ impl Invariants {
                 }
             }
             _ => {}
-        }
-    }
-
-    fn tell(&mut self, now: Time, seen: &Observation<'_>) {
-        let own = self.own.iter_mut();
-        let own = own.map(|own| -> &mut dyn Invariant { &mut *own.now });
-        for invariant in self.checkers.all().into_iter().chain(own) {
-            let Err(what) = invariant.observe(&self.logs, seen) else {
-                continue;
-            };
-            let id = invariant.id();
-            if self.violations.iter().all(|known| known.id != id) {
-                let (sentence, source) = (invariant.sentence(), invariant.source());
-                self.violations.push(Violation {
-                    id,
-                    at: now,
-                    node: Some(seen.node),
-                    what,
-                    sentence,
-                    source,
-                });
-            }
         }
     }
 
@@ -212,11 +200,11 @@ impl Invariants {
 
     /// Id, description and source of all invariants, sorted by id.
     pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
-        let mut checkers = Checkers::default();
-        let watching = checkers.all();
+        let checkers = Checkers::default();
+        let watching = checkers.all().into_iter();
         let watching = watching.map(|one| (one.id(), one.sentence(), one.source()));
         let judged = JUDGED.map(|one| (one.id, one.sentence, one.source));
-        let mut all: Vec<_> = watching.into_iter().chain(judged).collect();
+        let mut all: Vec<_> = watching.chain(judged).collect();
         all.sort_unstable();
         all
     }

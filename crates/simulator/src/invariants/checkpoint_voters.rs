@@ -31,6 +31,7 @@ impl Invariant for CheckpointVoters {
         "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::Committed(batch) if batch.is_control() => {

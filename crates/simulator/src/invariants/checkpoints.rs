@@ -24,6 +24,7 @@ impl Invariant for CheckpointOfCommitted {
         "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let Observed::Checkpoint { id, alignment } = seen.what else {
             return Ok(());
@@ -75,6 +76,7 @@ impl Invariant for CheckpointAtLogStart {
         "KIP-630; Kafka's raft simulation: SnapshotAtLogStart"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let Observed::LogBegins(LogBegin { start, latest }) = seen.what else {
             return Ok(());

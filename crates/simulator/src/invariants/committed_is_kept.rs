@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 
+use super::content::from_offset;
 use super::logs::{Logs, identity};
 use super::{Invariant, Observation, Observed};
 
@@ -36,6 +37,7 @@ impl Invariant for CommittedIsKept {
         "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let process = self.processes.entry(seen.node).or_default();
         match seen.what {
@@ -74,6 +76,12 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String>
     let mut offset = from;
     while offset < end {
         let Some(committed) = logs.committed_at(offset) else {
+            if offset < logs.forgotten_before()
+                && let [next, ..] = from_offset(logs.committed(), offset)
+            {
+                offset = next.base_offset();
+                continue;
+            }
             return match log.batch_at(offset) {
                 Some(_) => Ok(()),
                 None if offset < log.end_offset() => Ok(()),

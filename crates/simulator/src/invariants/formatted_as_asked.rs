@@ -27,6 +27,7 @@ impl Invariant for FormattedAsAsked {
         "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::Formatted(disk) => judge(&disk),

@@ -49,6 +49,7 @@ impl<const K: u8> Invariant for ImageLadder<K> {
         }
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match (K, seen.what) {
             (1 | 3, Observed::Image(known)) | (2, Observed::Stable(known)) => {
@@ -72,9 +73,9 @@ impl<const K: u8> ImageLadder<K> {
         match (K, ladders.rung(known)) {
             // The active controller has replayed the end of its own transaction before the first part is committed, so
             // its stable state may be from inside it.
-            (1, Some(Rung::InsideTransaction)) => Err(format!(
-                "what is known at offset {offset} is from inside a transaction"
-            )),
+            (1, Some(Rung::InsideTransaction)) if offset >= logs.forgotten_before() => Err(
+                format!("what is known at offset {offset} is from inside a transaction"),
+            ),
             (2 | 3, Some(Rung::Hash(hash))) if hash != known.hash => Err(format!(
                 "what is known at offset {offset} is not what a replay of the committed log gives"
             )),
@@ -89,9 +90,7 @@ impl<const K: u8> ImageLadder<K> {
 
 /// Whether the log up to this offset is known from its beginning, and committed.
 fn is_known(logs: &Logs, offset: i64) -> bool {
-    let first = logs.committed().first();
-    let from_the_beginning = first.is_none_or(|first| first.base_offset() == 0);
-    from_the_beginning && (0..logs.committed_end()).contains(&offset)
+    logs.begins_at_zero() && (0..logs.committed_end()).contains(&offset)
 }
 
 /// Compares a checkpoint with the committed log before its end offset.

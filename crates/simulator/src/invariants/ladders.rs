@@ -1,14 +1,15 @@
 //! Replays of the committed records, for comparison with the metadata of the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use image::{Delta, Dialect, MetadataImage};
-use raft_log::batch::Batch;
+use raft_log::batch::partition_point_near_end;
 use records::metadata::MetadataRecord;
 
-use super::content::records;
+use super::content::{CommittedBatch, from_offset};
 use super::observation::{KnownUpTo, Observed};
-use super::plain_state::{PlainHistory, PlainState};
+use super::plain_state::PlainHistory;
 
 /// The result of the replay at an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,15 +35,16 @@ pub(super) struct Ladders {
     off: bool,
 }
 
-/// The replay of the committed log by one release. It has one entry for each offset outside transactions.
+/// The replay of the committed log by one release. It has a hash for each offset outside transactions.
 #[derive(Clone, Debug, Default)]
 struct Ladder {
     image: MetadataImage,
     /// The image before the open transaction.
     before: Option<MetadataImage>,
-    rungs: BTreeMap<i64, u64>,
-    /// Number of replayed committed batches.
-    folded: usize,
+    /// The hash of the image at these offsets, in order.
+    rungs: Vec<(Range<i64>, u64)>,
+    /// The offset after the last replayed batch.
+    folded: i64,
 }
 
 impl Ladders {
@@ -52,8 +54,13 @@ impl Ladders {
             .of
             .get(known.rules.release.name())
             .filter(|_| !self.off)?;
-        let hash = ladder.rungs.get(&known.offset);
-        Some(hash.map_or(Rung::InsideTransaction, |hash| Rung::Hash(*hash)))
+        let at =
+            partition_point_near_end(&ladder.rungs, |(offsets, _)| offsets.end <= known.offset);
+        let rung = ladder
+            .rungs
+            .get(at)
+            .filter(|(offsets, _)| offsets.start <= known.offset);
+        Some(rung.map_or(Rung::InsideTransaction, |(_, hash)| Rung::Hash(*hash)))
     }
 
     /// In what the last observed image differs from the plain state at its offset.
@@ -67,7 +74,7 @@ impl Ladders {
     }
 
     /// Handles an observation, with all committed batches so far.
-    pub(super) fn observe(&mut self, committed: &[Batch], what: &Observed<'_>) {
+    pub(super) fn observe(&mut self, committed: &[CommittedBatch], what: &Observed<'_>) {
         match what {
             Observed::RecordsFromZeroCheckpoint => self.off = true,
             Observed::Image(known) | Observed::Stable(known) => {
@@ -91,8 +98,7 @@ impl Ladders {
         if self.agreed.contains(&(known.hash, number)) {
             return;
         }
-        let found = PlainState::of_image(known.image);
-        self.difference = self.plain.state(number).difference(&found);
+        self.difference = self.plain.state(number).difference_of_image(known.image);
         if self.difference.is_none() {
             self.agreed.insert((known.hash, number));
         }
@@ -101,19 +107,19 @@ impl Ladders {
 
 impl Ladder {
     /// Replays the new committed batches.
-    fn climb(&mut self, committed: &[Batch], dialect: &Dialect) {
-        for batch in committed.get(self.folded..).unwrap_or_default() {
+    fn climb(&mut self, committed: &[CommittedBatch], dialect: &Dialect) {
+        for batch in from_offset(committed, self.folded) {
             self.fold(batch, dialect);
+            self.folded = batch.next_offset();
         }
-        self.folded = committed.len();
     }
 
-    fn fold(&mut self, batch: &Batch, dialect: &Dialect) {
+    fn fold(&mut self, batch: &CommittedBatch, dialect: &Dialect) {
         if batch.is_control() {
             self.rung(batch.last_offset());
             return;
         }
-        for (offset, record) in (batch.base_offset()..).zip(records(batch)) {
+        for (offset, record) in batch.with_offsets() {
             match &record.record {
                 MetadataRecord::BeginTransaction(_) => self.before = Some(self.image.clone()),
                 MetadataRecord::EndTransaction(_) => self.before = None,
@@ -125,7 +131,7 @@ impl Ladder {
                 _ => {
                     // If the record cannot be applied, a node ends because of it. This is not an error of the
                     // comparison.
-                    let _ = self.image.apply(&record, dialect, &mut Delta::default());
+                    let _ = self.image.apply(record, dialect, &mut Delta::default());
                 }
             }
             self.rung(offset);
@@ -133,8 +139,13 @@ impl Ladder {
     }
 
     fn rung(&mut self, offset: i64) {
-        if self.before.is_none() {
-            self.rungs.insert(offset, self.image.hash());
+        if self.before.is_some() {
+            return;
+        }
+        let (hash, next) = (self.image.hash(), offset.saturating_add(1));
+        match self.rungs.last_mut() {
+            Some((offsets, same)) if (offsets.end, *same) == (offset, hash) => offsets.end = next,
+            _ => self.rungs.push((offset..next, hash)),
         }
     }
 }

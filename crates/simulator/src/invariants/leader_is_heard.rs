@@ -43,6 +43,7 @@ impl Invariant for LeaderIsHeard {
         "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let leadership = match seen.what {
             Observed::Leading(leadership) => leadership,

@@ -1,5 +1,6 @@
 //! LOG-2.
 
+use raft_log::batch::partition_point_near_end;
 use records::NodeId;
 
 use super::logs::Logs;
@@ -29,20 +30,11 @@ struct SeenBatch {
 impl LogMatching {
     /// The first batch at the same place, which can be this one.
     fn first(&mut self, new: SeenBatch) -> SeenBatch {
-        if self.seen.last().is_none_or(|last| last.place < new.place) {
-            self.seen.push(new);
-            return new;
+        let at = partition_point_near_end(&self.seen, |batch| batch.place < new.place);
+        if self.seen.get(at).is_none_or(|next| next.place != new.place) {
+            self.seen.insert(at, new);
         }
-        match self
-            .seen
-            .binary_search_by_key(&new.place, |batch| batch.place)
-        {
-            Ok(at) => self.seen[at],
-            Err(at) => {
-                self.seen.insert(at, new);
-                new
-            }
-        }
+        self.seen[at]
     }
 }
 
@@ -59,6 +51,7 @@ impl Invariant for LogMatching {
         "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let Observed::Appended(batch) = seen.what else {
             return Ok(());
@@ -69,8 +62,14 @@ impl Invariant for LogMatching {
         let Some(held) = log.last() else {
             return Ok(());
         };
-        let whole = log.batch_at(0).is_some();
-        let prefix = if whole { held.prefix } else { 0 };
+        let is_forgotten = |batch: &SeenBatch| batch.place.0 < logs.forgotten_before();
+        if self.seen.first().is_some_and(is_forgotten) {
+            self.seen.retain(|batch| !is_forgotten(batch));
+        }
+        if batch.last_offset() < logs.forgotten_before() {
+            return Ok(());
+        }
+        let prefix = if log.is_whole() { held.prefix } else { 0 };
         let place = (batch.last_offset(), batch.leader_epoch());
         let identity = super::logs::identity(batch);
         let first = self.first(SeenBatch {

@@ -1,13 +1,22 @@
 //! The batches in the log of every replica, and the committed batches.
+//!
+//! An idle quorum writes two no-op records in each second. They are forgotten some time after a checkpoint covers them on every
+//! node, so the memory of the invariants does not grow with time. All other batches stay. LOG-2 still notices a change of a
+//! forgotten batch, because the digest of each later batch includes it.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use determinism::Digest;
-use raft_log::batch::Batch;
+use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
+use super::content::{CommittedBatch, from_offset, is_no_op};
 use super::ladders::Ladders;
 use super::observation::{Observation, Observed};
+
+/// At least so many records before the latest checkpoints are not forgotten.
+const KEPT_RECORDS: i64 = 1_000;
 
 /// A batch in the log of a replica.
 #[derive(Clone, Debug)]
@@ -24,6 +33,9 @@ pub struct ReplicaLog {
     start: i64,
     held: Vec<Held>,
     high_watermark: Option<i64>,
+    /// The end of the latest durable checkpoint, or 0; `None` if no process has opened the log.
+    checkpoint_end: Option<i64>,
+    forgotten_before: i64,
 }
 
 impl ReplicaLog {
@@ -39,11 +51,9 @@ impl ReplicaLog {
         self.start
     }
 
-    /// The batch that contains `offset`.
+    /// The batch that contains `offset`. See also [`Logs::forgotten_before`].
     pub fn batch_at(&self, offset: i64) -> Option<&Held> {
-        let at = self
-            .held
-            .partition_point(|held| held.batch.last_offset() < offset);
+        let at = partition_point_near_end(&self.held, |held| held.batch.last_offset() < offset);
         self.held
             .get(at)
             .filter(|held| held.batch.base_offset() <= offset)
@@ -53,6 +63,13 @@ impl ReplicaLog {
     pub fn end_before(&self, is_one: impl Fn(&Batch) -> bool) -> i64 {
         let last = self.held.iter().rev().find(|held| !is_one(&held.batch));
         last.map_or(self.start, |held| held.batch.next_offset())
+    }
+
+    /// Whether the log contains offset 0.
+    pub(super) fn is_whole(&self) -> bool {
+        self.held
+            .first()
+            .is_some_and(|first| first.batch.base_offset() == 0)
     }
 
     /// The last batch.
@@ -108,7 +125,8 @@ pub fn identity(batch: &Batch) -> u64 {
 #[derive(Clone, Debug, Default)]
 pub struct Logs {
     replicas: BTreeMap<NodeId, ReplicaLog>,
-    committed: Vec<Batch>,
+    committed: Vec<CommittedBatch>,
+    forgotten_before: i64,
     committed_end: i64,
     ladders: Ladders,
 }
@@ -120,18 +138,26 @@ impl Logs {
     }
 
     /// The batches below any high watermark so far, in the order of their offsets.
-    pub fn committed(&self) -> &[Batch] {
+    pub fn committed(&self) -> &[CommittedBatch] {
         &self.committed
     }
 
     /// The committed batch that contains `offset`.
     pub fn committed_at(&self, offset: i64) -> Option<&Batch> {
-        let at = self
-            .committed
-            .partition_point(|batch| batch.last_offset() < offset);
+        let next = from_offset(&self.committed, offset).first()?;
+        (next.base_offset() <= offset).then_some(next)
+    }
+
+    /// Whether the committed log is known from its beginning.
+    pub(super) fn begins_at_zero(&self) -> bool {
         self.committed
-            .get(at)
-            .filter(|batch| batch.base_offset() <= offset)
+            .first()
+            .is_none_or(|first| first.base_offset() == 0)
+    }
+
+    /// Before this offset, batches of no-op records can be missing, among the committed ones and in each log.
+    pub fn forgotten_before(&self) -> i64 {
+        self.forgotten_before
     }
 
     /// The highest high watermark so far.
@@ -144,8 +170,8 @@ impl Logs {
         &self.ladders
     }
 
-    /// Handles an observation, and returns the newly committed batches.
-    pub(super) fn observe(&mut self, seen: &Observation<'_>) -> Vec<Batch> {
+    /// Handles an observation, and returns the number of committed batches before it.
+    pub(super) fn observe(&mut self, seen: &Observation<'_>) -> usize {
         let log = self.replicas.entry(seen.node).or_default();
         match seen.what {
             Observed::Started | Observed::DiskReplaced => *log = ReplicaLog::default(),
@@ -154,23 +180,49 @@ impl Logs {
             Observed::LogStart(start) => log.advance_start(start),
             Observed::HighWatermark(offset) => {
                 log.high_watermark = Some(offset);
-                // The log is sorted by offset, and only its end is new.
-                let behind = |end: i64| {
-                    log.held
-                        .partition_point(|held| held.batch.base_offset() < end)
-                };
-                let new = log.held[behind(self.committed_end)..].iter();
-                let new = new.map(|held| &held.batch);
-                let new: Vec<Batch> = new
-                    .take_while(|batch| batch.last_offset() < offset)
-                    .cloned()
-                    .collect();
-                self.committed.extend(new.iter().cloned());
+                let known = self.committed.len();
+                let is_old = |held: &Held| held.batch.base_offset() < self.committed_end;
+                let new = log.held[partition_point_near_end(&log.held, is_old)..].iter();
+                for held in new.take_while(|held| held.batch.last_offset() < offset) {
+                    let batch = CommittedBatch::new(held.batch.clone(), self.committed.last());
+                    self.committed.push(batch);
+                }
                 self.committed_end = self.committed_end.max(offset);
-                return new;
+                return known;
+            }
+            Observed::LogBegins(begin) => {
+                log.checkpoint_end = Some(begin.latest.map_or(0, |id| id.offset));
+                self.forget_no_ops();
             }
             what => self.ladders.observe(&self.committed, &what),
         }
-        Vec::new()
+        self.committed.len()
+    }
+
+    fn forget_no_ops(&mut self) {
+        let ends = self.replicas.values().filter_map(|log| log.checkpoint_end);
+        let end = ends
+            .fold(self.committed_end, i64::min)
+            .saturating_sub(KEPT_RECORDS);
+        if end < self.forgotten_before + KEPT_RECORDS {
+            return;
+        }
+        let from = std::mem::replace(&mut self.forgotten_before, end);
+        forget(&mut self.committed, |batch| batch, from..end);
+        for log in self.replicas.values_mut() {
+            let from = std::mem::replace(&mut log.forgotten_before, end);
+            forget(&mut log.held, |held| &held.batch, from..end);
+        }
+    }
+}
+
+/// Removes the batches of no-op records at these offsets. The first batch and the last one stay, because they say where the
+/// log begins and ends.
+fn forget<T>(log: &mut Vec<T>, batch: fn(&T) -> &Batch, offsets: Range<i64>) {
+    let place = |offset| log.partition_point(|one| batch(one).last_offset() < offset);
+    let places = place(offsets.start).max(1)..place(offsets.end).min(log.len().saturating_sub(1));
+    if !places.is_empty() {
+        log.extract_if(places, |one| is_no_op(batch(one)))
+            .for_each(drop);
     }
 }

@@ -23,6 +23,7 @@ impl Invariant for MajorityHolds {
         "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let Observed::Commits { offset, voters } = seen.what else {
             return Ok(());

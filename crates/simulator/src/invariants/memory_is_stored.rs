@@ -23,6 +23,7 @@ impl Invariant for MemoryIsStored {
         "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let Observed::Beliefs { memory, files } = seen.what else {
             return Ok(());

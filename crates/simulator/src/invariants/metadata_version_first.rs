@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use raft_log::batch::Batch;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 use records::metadata::VersionedRecord;
 
-use super::content::{records, sets_metadata_version};
+use super::content::{CommittedBatch, from_offset, sets_metadata_version};
 use super::logs::Logs;
 use super::observation::SnapshotContent;
 use super::{Invariant, Observation, Observed};
@@ -22,8 +21,8 @@ pub struct MetadataVersionFirst {
     /// The committed log does not begin at offset 0: a checkpoint stands for what came before.
     begins_later: bool,
     open: Option<Open>,
-    /// Number of committed batches that were followed.
-    told: usize,
+    /// The offset after the last committed batch that was followed.
+    told: i64,
     /// Nodes whose controllers loaded a snapshot, with the information whether it sets metadata.version.
     by_snapshot: BTreeMap<NodeId, SnapshotContent>,
     /// Nodes whose activation is not checked yet: the epoch, and the log end offset after the activation.
@@ -51,6 +50,7 @@ impl Invariant for MetadataVersionFirst {
         "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::Started => {
@@ -101,7 +101,7 @@ impl MetadataVersionFirst {
             return Ok(());
         }
         // The batches below this high watermark are observed immediately after it.
-        let untold = &logs.committed()[self.told..];
+        let untold = from_offset(logs.committed(), self.told);
         let open = self.open.as_ref().is_some_and(|open| open.known);
         let untold = untold
             .iter()
@@ -116,15 +116,11 @@ impl MetadataVersionFirst {
         ))
     }
 
-    fn committed(&mut self, node: NodeId, batch: &Batch) -> Result<(), String> {
+    fn committed(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), String> {
         self.begins_later |= self.told == 0 && batch.base_offset() > 0;
-        self.told += 1;
-        if batch.is_control() {
-            return Ok(());
-        }
-        let records = records(batch);
-        (batch.base_offset()..)
-            .zip(&records)
+        self.told = batch.next_offset();
+        batch
+            .with_offsets()
             .try_for_each(|(offset, record)| self.record(node, offset, record))
     }
 
@@ -163,15 +159,15 @@ impl MetadataVersionFirst {
 }
 
 /// Whether a batch sets metadata.version.
-fn tells(batch: &Batch) -> bool {
-    !batch.is_control() && records(batch).iter().any(sets_metadata_version)
+fn tells(batch: &CommittedBatch) -> bool {
+    batch.metadata().iter().any(sets_metadata_version)
 }
 
 /// Whether a batch commits a transaction.
-fn ends(batch: &Batch) -> bool {
+fn ends(batch: &CommittedBatch) -> bool {
     let is_end =
         |record: &VersionedRecord| matches!(record.record, MetadataRecord::EndTransaction(_));
-    !batch.is_control() && records(batch).iter().any(is_end)
+    batch.metadata().iter().any(is_end)
 }
 
 #[cfg(test)]

@@ -71,7 +71,8 @@ pub mod versions_allowed;
 mod violation;
 
 pub use checkers::Invariants;
-pub(crate) use content::{records, sets_metadata_version};
+pub use content::CommittedBatch;
+pub(crate) use content::{is_no_op, records, sets_metadata_version};
 pub use invariant::{Invariant, OwnInvariant};
 pub use judged::{JUDGED, Judged};
 pub use observation::{Observation, Observed, ObservedActivation};

@@ -27,6 +27,7 @@ impl Invariant for MonotonicEpoch {
         "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let node = seen.node;
         let (place, epochs, epoch) = match seen.what {

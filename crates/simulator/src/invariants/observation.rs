@@ -1,6 +1,7 @@
 //! The events and state changes that an observer can see.
 
 use listener::BrokenContract;
+use raft::message::ApiKey;
 use raft_log::batch::Batch;
 use records::control::VotersRecord;
 use records::metadata::VersionedRecord;
@@ -13,6 +14,7 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::Rules;
 use releases::raft::SnapshotAlignment;
 
+use super::content::CommittedBatch;
 use super::source_kind::SourceKind;
 
 /// An event or a state change on one node.
@@ -49,7 +51,7 @@ pub enum Observed<'a> {
     HighWatermark(i64),
     /// A batch was committed: a high watermark covers it for the first time. Batches are reported in the order of
     /// their offsets.
-    Committed(&'a Batch),
+    Committed(&'a CommittedBatch),
     /// A controller completed its activation.
     Activated(&'a ObservedActivation),
     /// The controller loaded a snapshot of committed records. The value says whether it sets metadata.version.
@@ -72,6 +74,13 @@ pub enum Observed<'a> {
     },
     /// A replica leads. This is reported from time to time.
     Leading(Leadership),
+    /// A process received a request of raft in this version for the first time.
+    Request {
+        api: ApiKey,
+        version: i16,
+        /// The rules of the release that received it.
+        receiver: &'a Rules,
+    },
     /// An administrator asked for a change.
     Asked {
         /// The number of the request.

@@ -36,6 +36,7 @@ impl Invariant for OneVoterChange {
         "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let sets = self.sets.entry(seen.node).or_default();
         match seen.what {

@@ -4,11 +4,11 @@
 //! This second replay shares no code with it.
 
 use std::fmt;
+use std::sync::Arc;
 
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use imbl::OrdMap;
-use raft_log::batch::Batch;
 use records::Uuid;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{
@@ -16,7 +16,7 @@ use records::metadata::{
     VersionedRecord,
 };
 
-use super::content::records;
+use super::content::{CommittedBatch, from_offset};
 
 /// Finalized features, controllers, brokers, topics, configs, SCRAM credentials and producer ids. Of partitions, the map has
 /// only the numbers. It does not contain quotas, access control entries and tokens.
@@ -28,7 +28,7 @@ pub(crate) struct PlainState(OrdMap<Key, Value>);
 /// What an entry describes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
-    Feature(String),
+    Feature(Arc<str>),
     Controller(i32),
     Broker(i32),
     /// Whether the broker is fenced.
@@ -36,9 +36,9 @@ enum Key {
     Topic(Uuid),
     Partition(Uuid, i32),
     /// The kind of resource, its name, and the name of the config.
-    Config(i8, String, String),
+    Config(i8, Arc<str>, Arc<str>),
     /// The mechanism and the user.
-    Credential(i8, String),
+    Credential(i8, Arc<str>),
     NextProducerId,
 }
 
@@ -48,11 +48,11 @@ enum Value {
     Exists,
     Fenced(bool),
     Number(i64),
-    Text(String),
+    Text(Arc<str>),
     /// The run of a broker's process, and its epoch.
     Process(Uuid, i64),
-    Controller(Box<RegisterControllerRecord>),
-    Credential(Box<UserScramCredentialRecord>),
+    Controller(Arc<RegisterControllerRecord>),
+    Credential(Arc<UserScramCredentialRecord>),
 }
 
 impl fmt::Display for Key {
@@ -73,6 +73,75 @@ impl fmt::Display for Key {
     }
 }
 
+type Entry = (Key, Value);
+
+fn feature(name: &str, level: i16) -> Entry {
+    (Key::Feature(name.into()), Value::Number(level.into()))
+}
+
+/// The order of listeners and features does not count.
+fn controller(record: &RegisterControllerRecord) -> Entry {
+    let mut record = record.clone();
+    record.end_points.sort_by(|a, b| a.name.cmp(&b.name));
+    record.features.sort_by(|a, b| a.name.cmp(&b.name));
+    (
+        Key::Controller(record.controller_id),
+        Value::Controller(Arc::new(record)),
+    )
+}
+
+fn broker(record: &RegisterBrokerRecord) -> [Entry; 2] {
+    let (id, process) = (
+        record.broker_id,
+        Value::Process(record.incarnation_id, record.broker_epoch),
+    );
+    [(Key::Broker(id), process), fencing(id, record.fenced)]
+}
+
+fn fencing(id: i32, fenced: bool) -> Entry {
+    (Key::Fencing(id), Value::Fenced(fenced))
+}
+
+fn credential(record: &UserScramCredentialRecord) -> Entry {
+    let key = Key::Credential(record.mechanism, record.name.as_str().into());
+    (key, Value::Credential(Arc::new(record.clone())))
+}
+
+/// The content of an image.
+fn entries(image: &MetadataImage) -> Vec<Entry> {
+    let mut all = Vec::new();
+    let version = image.features().metadata_version();
+    all.extend(version.map(|version| feature(METADATA_VERSION, version.0)));
+    let levels = image
+        .features()
+        .levels()
+        .filter(|(name, _)| *name != KRAFT_VERSION);
+    all.extend(levels.map(|(name, level)| feature(name, level)));
+    all.extend(image.cluster().controllers().map(controller));
+    all.extend(image.cluster().brokers().flat_map(broker));
+    for topic in image.topics().iter() {
+        all.push((Key::Topic(topic.id()), Value::Text(topic.name().into())));
+    }
+    for topic in image.topics().iter() {
+        for record in topic.partitions() {
+            all.push((
+                Key::Partition(topic.id(), record.partition_id),
+                Value::Exists,
+            ));
+        }
+    }
+    for (kind, owner, name, value) in image.configs().iter() {
+        all.push((
+            Key::Config(kind, owner.into(), name.into()),
+            Value::Text(value.into()),
+        ));
+    }
+    all.extend(image.scram().iter().map(credential));
+    let next = image.producer_ids().next_producer_id();
+    all.extend(next.map(|next| (Key::NextProducerId, Value::Number(next))));
+    all
+}
+
 impl PlainState {
     /// The state after these records of a checkpoint.
     pub(crate) fn of_records(records: &[VersionedRecord]) -> Self {
@@ -83,74 +152,22 @@ impl PlainState {
         state
     }
 
-    /// The content of an image.
-    pub(crate) fn of_image(image: &MetadataImage) -> Self {
-        let mut state = PlainState::default();
-        if let Some(version) = image.features().metadata_version() {
-            state.set_feature(METADATA_VERSION, version.0);
+    /// The first entry in which an image differs from this state.
+    pub(crate) fn difference_of_image(&self, image: &MetadataImage) -> Option<String> {
+        let mut found = entries(image);
+        found.sort_by(|(one, _), (other, _)| one.cmp(other));
+        if self
+            .0
+            .iter()
+            .eq(found.iter().map(|(key, value)| (key, value)))
+        {
+            return None;
         }
-        for (name, level) in image.features().levels() {
-            if name != KRAFT_VERSION {
-                state.set_feature(name, level);
-            }
-        }
-        for registration in image.cluster().controllers() {
-            state.set_controller(registration);
-        }
-        for registration in image.cluster().brokers() {
-            state.set_broker(registration);
-        }
-        for one in image.topics().iter() {
-            state.set(Key::Topic(one.id()), Value::Text(one.name().to_owned()));
-            for record in one.partitions() {
-                state.set(Key::Partition(one.id(), record.partition_id), Value::Exists);
-            }
-        }
-        for (kind, owner, name, value) in image.configs().iter() {
-            let key = Key::Config(kind, owner.to_owned(), name.to_owned());
-            state.set(key, Value::Text(value.to_owned()));
-        }
-        for credential in image.scram().iter() {
-            state.set_credential(credential);
-        }
-        if let Some(next) = image.producer_ids().next_producer_id() {
-            state.set(Key::NextProducerId, Value::Number(next));
-        }
-        state
+        self.difference(&PlainState(found.into_iter().collect()))
     }
 
-    fn set(&mut self, key: Key, value: Value) {
+    fn set(&mut self, (key, value): Entry) {
         self.0.insert(key, value);
-    }
-
-    fn set_feature(&mut self, name: &str, level: i16) {
-        self.set(Key::Feature(name.to_owned()), Value::Number(level.into()));
-    }
-
-    /// The order of listeners and features does not count.
-    fn set_controller(&mut self, record: &RegisterControllerRecord) {
-        let mut record = Box::new(record.clone());
-        record.end_points.sort_by(|a, b| a.name.cmp(&b.name));
-        record.features.sort_by(|a, b| a.name.cmp(&b.name));
-        self.set(
-            Key::Controller(record.controller_id),
-            Value::Controller(record),
-        );
-    }
-
-    fn set_broker(&mut self, record: &RegisterBrokerRecord) {
-        let process = Value::Process(record.incarnation_id, record.broker_epoch);
-        self.set(Key::Broker(record.broker_id), process);
-        self.set_fenced(record.broker_id, record.fenced);
-    }
-
-    fn set_fenced(&mut self, id: i32, fenced: bool) {
-        self.set(Key::Fencing(id), Value::Fenced(fenced));
-    }
-
-    fn set_credential(&mut self, record: &UserScramCredentialRecord) {
-        let key = Key::Credential(record.mechanism, record.name.clone());
-        self.set(key, Value::Credential(Box::new(record.clone())));
     }
 
     fn remove_topic(&mut self, id: Uuid) {
@@ -172,51 +189,52 @@ impl PlainState {
         match record {
             MetadataRecord::FeatureLevel(record) if record.name == KRAFT_VERSION => {}
             MetadataRecord::FeatureLevel(record) if record.feature_level == 0 => {
-                self.0.remove(&Key::Feature(record.name.clone()));
+                self.0.remove(&Key::Feature(record.name.as_str().into()));
             }
             MetadataRecord::FeatureLevel(record) => {
-                self.set_feature(&record.name, record.feature_level);
+                self.set(feature(&record.name, record.feature_level));
             }
-            MetadataRecord::RegisterController(record) => self.set_controller(record),
+            MetadataRecord::RegisterController(record) => self.set(controller(record)),
             MetadataRecord::UnregisterController(record) => {
                 self.0.remove(&Key::Controller(record.controller_id));
             }
-            MetadataRecord::RegisterBroker(record) => self.set_broker(record),
+            MetadataRecord::RegisterBroker(record) => self.0.extend(broker(record)),
             MetadataRecord::UnregisterBroker(record) => {
                 self.0.remove(&Key::Broker(record.broker_id));
                 self.0.remove(&Key::Fencing(record.broker_id));
             }
-            MetadataRecord::FenceBroker(record) => self.set_fenced(record.id, true),
-            MetadataRecord::UnfenceBroker(record) => self.set_fenced(record.id, false),
+            MetadataRecord::FenceBroker(record) => self.set(fencing(record.id, true)),
+            MetadataRecord::UnfenceBroker(record) => self.set(fencing(record.id, false)),
             MetadataRecord::BrokerRegistrationChange(record) if record.fenced != 0 => {
-                self.set_fenced(record.broker_id, record.fenced > 0);
+                self.set(fencing(record.broker_id, record.fenced > 0));
             }
             MetadataRecord::Topic(record) => {
-                self.set(
-                    Key::Topic(record.topic_id),
-                    Value::Text(record.name.clone()),
-                );
+                let name = Value::Text(record.name.as_str().into());
+                self.set((Key::Topic(record.topic_id), name));
             }
             MetadataRecord::Partition(record) => {
                 let key = Key::Partition(record.topic_id, record.partition_id);
-                self.set(key, Value::Exists);
+                self.set((key, Value::Exists));
             }
             MetadataRecord::RemoveTopic(record) => self.remove_topic(record.topic_id),
             MetadataRecord::Config(record) => {
-                let (owner, name) = (record.resource_name.clone(), record.name.clone());
+                let (owner, name) = (
+                    record.resource_name.as_str().into(),
+                    record.name.as_str().into(),
+                );
                 let key = Key::Config(record.resource_type, owner, name);
                 match &record.value {
-                    Some(value) => self.set(key, Value::Text(value.clone())),
+                    Some(value) => self.set((key, Value::Text(value.as_str().into()))),
                     None => drop(self.0.remove(&key)),
                 }
             }
-            MetadataRecord::UserScramCredential(record) => self.set_credential(record),
+            MetadataRecord::UserScramCredential(record) => self.set(credential(record)),
             MetadataRecord::RemoveUserScramCredential(record) => {
-                let key = Key::Credential(record.mechanism, record.name.clone());
+                let key = Key::Credential(record.mechanism, record.name.as_str().into());
                 self.0.remove(&key);
             }
             MetadataRecord::ProducerIds(record) => {
-                self.set(Key::NextProducerId, Value::Number(record.next_producer_id));
+                self.set((Key::NextProducerId, Value::Number(record.next_producer_id)));
             }
             _ => {}
         }
@@ -254,21 +272,19 @@ pub(super) struct PlainHistory {
     now: PlainState,
     /// The state before the open transaction.
     before: Option<PlainState>,
-    /// Number of replayed committed batches.
-    folded: usize,
+    /// The offset after the last replayed batch.
+    folded: i64,
 }
 
 impl PlainHistory {
     /// Replays the new committed batches.
-    pub(super) fn follow(&mut self, committed: &[Batch]) {
-        for batch in committed.get(self.folded..).unwrap_or_default() {
-            if !batch.is_control() {
-                for (offset, record) in (batch.base_offset()..).zip(records(batch)) {
-                    self.replay(offset, &record.record);
-                }
+    pub(super) fn follow(&mut self, committed: &[CommittedBatch]) {
+        for batch in from_offset(committed, self.folded) {
+            for (offset, record) in batch.with_offsets() {
+                self.replay(offset, &record.record);
             }
+            self.folded = batch.next_offset();
         }
-        self.folded = committed.len();
     }
 
     fn replay(&mut self, offset: i64, record: &MetadataRecord) {
@@ -315,7 +331,7 @@ mod tests {
             metadata_version(22),
             end(),
         ];
-        history.follow(&[data(0, 1, &log)]);
+        history.follow(&[super::CommittedBatch::new(data(0, 1, &log), None)]);
         for (offset, level) in [(0, 20), (2, 20), (3, 20), (5, 20), (6, 22), (9, 22)] {
             let expected = PlainState::of_records(&[metadata_version(level)]);
             let found = history.state(history.number_at(offset));

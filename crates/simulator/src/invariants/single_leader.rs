@@ -27,6 +27,7 @@ impl Invariant for SingleLeader {
         "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader"
     }
 
+    #[inline]
     fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         let node = seen.node;
         match seen.what {

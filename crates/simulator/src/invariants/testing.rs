@@ -88,9 +88,9 @@ impl<I: Invariant + Default> Bench<I> {
             node: NodeId(node),
             what,
         };
-        let committed = self.logs.observe(&seen);
+        let known = self.logs.observe(&seen);
         self.invariant.observe(&self.logs, &seen)?;
-        committed.iter().try_for_each(|batch| {
+        self.logs.committed()[known..].iter().try_for_each(|batch| {
             let seen = Observation {
                 node: NodeId(node),
                 what: Observed::Committed(batch),

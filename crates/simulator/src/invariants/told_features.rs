@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
-use super::content::records;
 use super::logs::Logs;
 use super::{Invariant, Observation, Observed};
 
@@ -41,15 +40,14 @@ impl Invariant for ToldFeatures {
         "KIP-584; KAFKA-19964"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::RecordsFromZeroCheckpoint => self.incomplete = true,
             Observed::Committed(batch) => {
-                self.incomplete |= logs.committed_at(0).is_none();
-                if !batch.is_control() {
-                    for (offset, record) in (batch.base_offset()..).zip(records(batch)) {
-                        self.replay(offset, &record.record);
-                    }
+                self.incomplete |= !logs.begins_at_zero();
+                for (offset, record) in batch.with_offsets() {
+                    self.replay(offset, &record.record);
                 }
             }
             Observed::ToldFeatures { epoch, levels } if !self.incomplete => {

@@ -1,11 +1,12 @@
-//! FEAT-2, for written records.
+//! FEAT-2.
 
+use raft::message::ApiKey;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
 use records::feature::{Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
+use releases::Rules;
 
-use super::content::records;
 use super::logs::Logs;
 use super::{Invariant, Observation, Observed};
 
@@ -26,22 +27,40 @@ impl Invariant for VersionsAllowed {
     }
 
     fn sentence(&self) -> &'static str {
-        "Every written record has a version that the finalized metadata.version and kraft.version allow."
+        "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
+                request of raft has a version that its receiver supports."
     }
 
     fn source(&self) -> &'static str {
         "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java"
     }
 
+    #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         match seen.what {
             Observed::Committed(batch) if batch.is_control() => self.control(logs, batch),
-            Observed::Committed(batch) => (batch.base_offset()..)
-                .zip(records(batch))
-                .try_for_each(|(offset, record)| self.data(offset, &record)),
+            Observed::Committed(batch) => batch
+                .with_offsets()
+                .try_for_each(|(offset, record)| self.data(offset, record)),
+            Observed::Request {
+                api,
+                version,
+                receiver,
+            } => request(api, version, receiver),
             _ => Ok(()),
         }
     }
+}
+
+fn request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), String> {
+    let supported = receiver.raft.api_versions.versions(api.code());
+    if supported.is_some_and(|range| range.contains(&version)) {
+        return Ok(());
+    }
+    let release = receiver.release;
+    Err(format!(
+        "it received {api} in version {version}, which {release} does not support"
+    ))
 }
 
 impl VersionsAllowed {
@@ -49,15 +68,14 @@ impl VersionsAllowed {
         for record in batch.control_records().unwrap_or_default() {
             match record {
                 ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
-                ControlRecord::KRaftVoters(_) if self.kraft_version == 0 => {
-                    // If the log begins at a later offset, the level may have been set before.
-                    let whole = logs.committed_at(0).is_some();
-                    if whole {
-                        return Err(format!(
-                            "a voter set is committed at offset {}, and kraft.version is 0",
-                            batch.last_offset()
-                        ));
-                    }
+                // If the log begins at a later offset, the level may have been set before.
+                ControlRecord::KRaftVoters(_)
+                    if self.kraft_version == 0 && logs.begins_at_zero() =>
+                {
+                    return Err(format!(
+                        "a voter set is committed at offset {}, and kraft.version is 0",
+                        batch.last_offset()
+                    ));
                 }
                 _ => {}
             }
@@ -132,5 +150,21 @@ mod tests {
             Ok(())
         );
         assert!(bench.see(1, Observed::HighWatermark(1)).is_err());
+    }
+
+    #[test]
+    fn a_pre_vote_for_a_release_without_it() {
+        use releases::Release;
+        for (release, holds) in [(Release::V4_0_2, true), (Release::V3_9_2, false)] {
+            let request = Observed::Request {
+                api: super::ApiKey::Vote,
+                version: 2,
+                receiver: &release.rules(),
+            };
+            assert_eq!(
+                Bench::<VersionsAllowed>::new().see(1, request).is_ok(),
+                holds
+            );
+        }
     }
 }

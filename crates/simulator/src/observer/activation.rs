@@ -137,7 +137,7 @@ pub(crate) fn checkpoint_content(
 pub(super) fn data_records(file: &Bytes) -> Vec<VersionedRecord> {
     let batches = read_batches("", file, 0).map_while(Result::ok);
     let data = batches.filter(|batch| !batch.is_control());
-    data.flat_map(|batch| batch.records().map_while(Result::ok).collect::<Vec<_>>())
+    data.flat_map(|batch| batch.records().map_while(Result::ok))
         .filter_map(|record| record.value)
         .filter_map(|value| VersionedRecord::decode(&value).ok())
         .collect()

@@ -21,6 +21,12 @@ use crate::invariants::observation::{Beliefs, KnownUpTo, Leadership, LogBegin, V
 pub(super) struct SeenDeep {
     /// The checkpoints on disk; `None` before the first observation of a process.
     checkpoints: Option<Vec<OffsetAndEpoch>>,
+    /// The latest of them that is durable.
+    durable_checkpoint: Option<OffsetAndEpoch>,
+    /// Whether the log and `quorum-state` were durable.
+    pub(super) is_durable: bool,
+    /// Number of reported versions of requests.
+    request_versions: usize,
     begins: Option<LogBegin>,
     /// The log end offset at the start of the process.
     found_end: Option<i64>,
@@ -159,16 +165,13 @@ impl Look<'_> {
         if alive && !log_is_durable && seen.log.end_offset() > found_end {
             self.check(Observed::NotDurable("a batch"));
         }
-        self.checkpoints(seen, node, ids, durable);
+        seen.deep.is_durable = log_is_durable && election_is_durable;
+        seen.deep.durable_checkpoint = durable;
+        self.checkpoints(seen, node, ids);
+        self.log_begin(seen, node);
     }
 
-    fn checkpoints(
-        &mut self,
-        seen: &mut Seen,
-        node: &Node,
-        ids: Vec<OffsetAndEpoch>,
-        durable: Option<OffsetAndEpoch>,
-    ) {
+    fn checkpoints(&mut self, seen: &mut Seen, node: &Node, ids: Vec<OffsetAndEpoch>) {
         if let Some(before) = &seen.deep.checkpoints {
             let alignment = node.rules().raft.snapshot_alignment;
             for id in ids.iter().filter(|id| !before.contains(id)) {
@@ -176,15 +179,32 @@ impl Look<'_> {
                 self.checkpoint_content(*id);
             }
         }
+        seen.deep.checkpoints = Some(ids);
+    }
+
+    /// Reports the start of the log and the latest durable checkpoint, if one of them changed.
+    pub(super) fn log_begin(&mut self, seen: &mut Seen, node: &Node) {
         let begins = LogBegin {
             start: node.replica().log().start_offset(),
-            latest: durable,
+            latest: seen.deep.durable_checkpoint,
         };
         if self.machine.node().is_some() && seen.deep.begins != Some(begins) {
             self.check(Observed::LogBegins(begins));
             seen.deep.begins = Some(begins);
         }
-        seen.deep.checkpoints = Some(ids);
+    }
+
+    /// Reports the versions in which requests arrived for the first time.
+    pub(super) fn request_versions(&mut self, seen: &mut Seen, node: &Node) {
+        while let Some(&(api, version)) = node.request_versions().get(seen.deep.request_versions) {
+            seen.deep.request_versions += 1;
+            let receiver = node.rules();
+            self.check(Observed::Request {
+                api,
+                version,
+                receiver,
+            });
+        }
     }
 
     fn checkpoint_content(&mut self, id: OffsetAndEpoch) {

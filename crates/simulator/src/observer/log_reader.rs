@@ -1,12 +1,10 @@
 //! [`LogReader`]: follows the metadata log on a disk, and reads only the new parts.
 
+use bytes::Bytes;
 use raft_log::batch::{Batch, read_batches};
 use raft_log::log::check_offsets;
 
-use records::metadata::{MetadataRecord, VersionedRecord};
-
 use crate::invariants::logs::identity;
-use crate::invariants::records;
 use crate::{Machine, SimDisk};
 
 /// The state of reading a log.
@@ -17,6 +15,11 @@ pub struct LogReader {
     start: i64,
     /// The base offset of the last segment, which may be empty.
     last_segment: i64,
+    last_path: String,
+    /// The number of the known batches.
+    batches: usize,
+    /// See [`Self::join_before`].
+    joined_before: i64,
     /// The sum of the hashes of the known batches.
     sum: u64,
 }
@@ -26,6 +29,8 @@ struct KnownUpTo {
     segment: i64,
     position: u64,
     next_offset: i64,
+    /// The number of batches since the previous entry, and the sum of their hashes.
+    batches: usize,
     identity: u64,
 }
 
@@ -66,7 +71,7 @@ impl LogReader {
 
     pub(crate) fn content(&self) -> LogContent {
         LogContent {
-            batches: self.known.len(),
+            batches: self.batches,
             sum: self.sum,
         }
     }
@@ -79,7 +84,7 @@ impl LogReader {
         let (Some((first, _)), Some((last, _))) = (segments.first(), segments.last()) else {
             return changes;
         };
-        self.last_segment = *last;
+        (self.last_segment, self.last_path) = (*last, segment_path(folder, *last));
         let was_cut = self.cut(&segments);
         let begins_elsewhere = self.known.is_empty() && *first != self.start;
         if begins_elsewhere {
@@ -103,12 +108,45 @@ impl LogReader {
             if *base > from {
                 (from, position) = (*base, 0);
             }
-            if position < *size {
-                let path = segment_path(folder, *base);
-                self.append(disk, &path, (*base, position), &mut changes);
+            if position < *size
+                && let Some(bytes) = disk.look_at(&segment_path(folder, *base), position)
+            {
+                self.append(&bytes, (*base, position), &mut changes);
             }
         }
         changes
+    }
+
+    /// Reads only the end of the last segment, if nothing else has changed `since` the disk had so many operations, and the
+    /// segment is durable. The time for this does not depend on the number of files.
+    pub(super) fn read_appended(&mut self, disk: &SimDisk, since: u64) -> Option<Vec<LogChange>> {
+        let last = *self
+            .known
+            .last()
+            .filter(|last| last.segment == self.last_segment)?;
+        let file = disk.only_appended_to(&self.last_path, since)?;
+        let bytes = file.is_kept().then(|| file.content_from(last.position))?;
+        let mut changes = Vec::new();
+        self.append(&bytes, (last.segment, last.position), &mut changes);
+        Some(changes)
+    }
+
+    /// Keeps only one entry for each segment before `offset`. If the log is truncated there, the segment is read again.
+    pub(super) fn join_before(&mut self, offset: i64) {
+        if std::mem::replace(&mut self.joined_before, offset) == offset {
+            return;
+        }
+        self.known.dedup_by(|later, earlier| {
+            let joins = later.next_offset <= offset && later.segment == earlier.segment;
+            if joins {
+                *earlier = KnownUpTo {
+                    batches: earlier.batches + later.batches,
+                    identity: earlier.identity.wrapping_add(later.identity),
+                    ..*later
+                };
+            }
+            joins
+        });
     }
 
     /// Removes batches that do not exist any more. Returns whether any of them were at the end.
@@ -120,6 +158,7 @@ impl LogReader {
                 break;
             }
             self.sum = self.sum.wrapping_sub(last.identity);
+            self.batches -= last.batches;
             self.known.pop();
         }
         if let Some((first, _)) = segments.first() {
@@ -129,6 +168,7 @@ impl LogReader {
                 .take_while(|known| known.segment < *first)
                 .count();
             for known in self.known.drain(..gone) {
+                self.batches -= known.batches;
                 self.sum = self.sum.wrapping_sub(known.identity);
             }
             if gone > 0 {
@@ -139,30 +179,22 @@ impl LogReader {
         self.known.len() < before
     }
 
-    fn append(
-        &mut self,
-        disk: &SimDisk,
-        path: &str,
-        (segment, from): (i64, u64),
-        changes: &mut Vec<LogChange>,
-    ) {
-        let Some(bytes) = disk.look_at(path, from) else {
-            return;
-        };
-        let mut batches = read_batches("", &bytes, 0);
-        let position = from;
+    fn append(&mut self, bytes: &Bytes, (segment, from): (i64, u64), changes: &mut Vec<LogChange>) {
+        let mut batches = read_batches("", bytes, 0);
         while let Some(Ok(batch)) = batches.next() {
             // A server does not start if a batch does not continue the previous one.
             let offsets = (segment, self.end_of_batches());
-            if check_offsets(path, position, offsets, &batch).is_err() {
+            if check_offsets("", from, offsets, &batch).is_err() {
                 return;
             }
             let identity = identity(&batch);
             self.sum = self.sum.wrapping_add(identity);
+            self.batches += 1;
             self.known.push(KnownUpTo {
                 segment,
                 position: from + batches.position(),
                 next_offset: batch.next_offset(),
+                batches: 1,
                 identity,
             });
             changes.push(LogChange::Appended(batch));
@@ -205,15 +237,4 @@ pub fn batches(machine: &Machine) -> Vec<Batch> {
             LogChange::Start(_) | LogChange::Truncated(_) => None,
         })
         .collect()
-}
-
-/// Whether a batch contains only no-op records.
-pub(crate) fn is_no_op(batch: &Batch) -> bool {
-    let records = if batch.is_control() {
-        Vec::new()
-    } else {
-        records(batch)
-    };
-    let no_op = |record: &VersionedRecord| matches!(record.record, MetadataRecord::NoOp(_));
-    !records.is_empty() && records.iter().all(no_op)
 }

@@ -212,8 +212,12 @@ impl Look<'_> {
         // Most events change no file. After the end of a process, there may be more or fewer files than it wrote.
         let operations = Some(self.machine.disk().operations());
         let disk_changed = operations != seen.operations || self.machine.node().is_none();
-        seen.operations = operations;
-        if disk_changed {
+        let since = std::mem::replace(&mut seen.operations, operations);
+        // Most changes are durable appends to the log.
+        let appended = since
+            .filter(|_| disk_changed && seen.deep.is_durable && self.machine.node().is_some())
+            .and_then(|since| seen.log.read_appended(self.machine.disk(), since));
+        if disk_changed && appended.is_none() {
             self.election(seen);
         }
         if seen.role.is_none() {
@@ -223,7 +227,10 @@ impl Look<'_> {
             self.notes.directories.insert(self.id, directory);
         }
         self.raft(seen, node);
-        if disk_changed {
+        if let Some(changes) = appended {
+            self.log_changed(seen, seen.log.end_offset(), changes);
+            self.log_begin(seen, node);
+        } else if disk_changed {
             self.log(seen);
             self.files(seen, node);
         }
@@ -234,6 +241,7 @@ impl Look<'_> {
         self.callbacks(seen, node);
         self.controller(seen, node);
         self.knowledge(seen, node);
+        self.request_versions(seen, node);
         self.bootstrap(seen);
     }
 
@@ -292,7 +300,14 @@ impl Look<'_> {
 
     fn log(&mut self, seen: &mut Seen) {
         let before = seen.log.end_offset();
-        for change in seen.log.read(self.machine) {
+        let changes = seen.log.read(self.machine);
+        self.log_changed(seen, before, changes);
+        seen.log
+            .join_before(self.notes.invariants.logs().forgotten_before());
+    }
+
+    fn log_changed(&mut self, seen: &mut Seen, before: i64, changes: Vec<LogChange>) {
+        for change in changes {
             match &change {
                 LogChange::Start(offset) => self.check(Observed::LogStart(*offset)),
                 LogChange::Truncated(to) => {

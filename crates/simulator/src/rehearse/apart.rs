@@ -7,8 +7,8 @@ use super::journey::Journey;
 use super::loss::matters;
 use super::plan::Plan;
 use crate::describe::nodes;
+use crate::invariants::is_no_op;
 use crate::invariants::logs::identity;
-use crate::observer::log_reader::is_no_op;
 
 /// What some of the logs hold and others do not, a sentence each, as the directories were found; nothing where all hold the
 /// same but for what every start writes again.

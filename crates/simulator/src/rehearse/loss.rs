@@ -7,9 +7,9 @@ use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
+use crate::invariants::is_no_op;
 use crate::invariants::logs::{ReplicaLog, identity};
 use crate::invariants::records;
-use crate::observer::log_reader::is_no_op;
 use crate::run::Run;
 
 /// Records that some log held before a phase, and that the cluster does not have after it.
@@ -48,7 +48,10 @@ pub(super) fn losses(before: &LogsHeld, run: &Run, leader: Option<NodeId>) -> Ve
             Some(leader) => (leader, LossCause::NotOnLeader(leader)),
             None => (*node, LossCause::Cut),
         };
-        let Some(offsets) = logs.of(judge).and_then(|log| gone(batches, log)) else {
+        let Some(offsets) = logs
+            .of(judge)
+            .and_then(|log| gone(batches, log, logs.forgotten_before()))
+        else {
             continue;
         };
         let epoch = batches
@@ -70,15 +73,20 @@ pub(super) fn losses(before: &LogsHeld, run: &Run, leader: Option<NodeId>) -> Ve
 }
 
 /// From the first offset that `log` does not hold to the end, where something that matters is among them.
-fn gone(batches: &[Batch], log: &ReplicaLog) -> Option<(i64, i64)> {
+fn gone(batches: &[Batch], log: &ReplicaLog, forgotten_before: i64) -> Option<(i64, i64)> {
     let is_there = |batch: &Batch| {
         // A checkpoint stands for what lies before the log.
         let held = log.batch_at(batch.base_offset());
         batch.last_offset() < log.start_offset()
             || held.is_some_and(|held| identity(&held.batch) == identity(batch))
     };
+    let (old, new) =
+        batches.split_at(batches.partition_point(|batch| batch.last_offset() < forgotten_before));
+    let first = old
+        .iter()
+        .position(|batch| !is_there(batch) && !is_no_op(batch));
     // Where a batch is there, everything before it is.
-    let first = batches.partition_point(is_there);
+    let first = first.unwrap_or_else(|| old.len() + new.partition_point(is_there));
     let rest = &batches[first..];
     let last = rest.iter().rfind(|batch| !is_no_op(batch))?;
     rest.iter()

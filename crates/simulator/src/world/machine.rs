@@ -68,6 +68,8 @@ pub(super) enum Process {
 pub struct Machine {
     pub(super) id: NodeId,
     pub(super) config: Arc<NodeConfig>,
+    /// The same configuration as another release has read it.
+    read_again: Option<Arc<NodeConfig>>,
     /// The directory of the metadata partition.
     partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
@@ -95,8 +97,23 @@ pub struct Machine {
 }
 
 impl Machine {
+    /// The configuration for the next process. Each release reads it only once. If it refuses, the process says why.
+    pub(super) fn config_for_start(&mut self) -> Arc<NodeConfig> {
+        let fits = |config: &&Arc<NodeConfig>| config.server().release == self.rules.release;
+        if let Some(read) = [&self.config]
+            .into_iter()
+            .chain(&self.read_again)
+            .find(fits)
+        {
+            return read.clone();
+        }
+        self.read_again = self.config.read_by(&self.rules).ok().map(Arc::new);
+        self.read_again.as_ref().unwrap_or(&self.config).clone()
+    }
+
     pub(super) fn new(id: NodeId, config: Arc<NodeConfig>, rules: Arc<Rules>) -> Self {
         Machine {
+            read_again: None,
             id,
             partition_dir: partition_dir(&config),
             config,
@@ -131,6 +148,7 @@ impl Machine {
     pub(super) fn set_config(&mut self, config: Arc<NodeConfig>) {
         self.partition_dir = partition_dir(&config);
         self.config = config;
+        self.read_again = None;
     }
 
     /// The metadata log directory, which contains the legacy file and `meta.properties`.

@@ -41,7 +41,7 @@ impl World {
         machine.starts += 1;
         let (parts, chance) = made_of(root.fork(&format!("node {id} start {}", machine.starts)));
         let start = NodeStart {
-            config: machine.config.clone(),
+            config: machine.config_for_start(),
             rules: machine.rules.clone(),
             parts,
             chance,

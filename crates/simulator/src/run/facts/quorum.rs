@@ -4,7 +4,7 @@ use node::{Node, RegistrationState, Thread};
 use records::NodeId;
 
 use super::Found;
-use crate::observer::log_reader::is_no_op;
+use crate::invariants::is_no_op;
 use crate::run::Run;
 use crate::run::action::Nodes;
 use crate::world::Machine;

@@ -1,0 +1,62 @@
+//! The names on a disk. They are the keys of one sorted map.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::ops::Bound;
+use std::sync::Arc;
+
+use disk::path as paths;
+
+use super::file::FileId;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Name {
+    Directory,
+    File(FileId),
+}
+
+/// The path in the form of the map keys.
+pub(super) fn key(path: &str) -> Cow<'_, str> {
+    // Every operation comes here, so one pass finds all paths that may have another form.
+    let bytes = path.as_bytes();
+    // Without an early end, the compiler compares many bytes at once.
+    let pairs = bytes.iter().zip(bytes.get(1..).unwrap_or_default());
+    let odd = pairs.fold(false, |odd, (one, next)| {
+        odd | ((*one == b'/') & matches!(next, b'/' | b'.'))
+    });
+    let tidy = !path.starts_with("./") && !odd && (path == "/" || !path.ends_with(['/', '.']));
+    if tidy {
+        Cow::Borrowed(path)
+    } else {
+        Cow::Owned(paths::clean(path))
+    }
+}
+
+/// The common prefix of all paths below the directory.
+pub(super) fn prefix_of(dir: &str) -> String {
+    match dir {
+        "" | "/" => dir.to_owned(),
+        _ => [dir, "/"].concat(),
+    }
+}
+
+pub(super) fn is_root(dir: &str) -> bool {
+    dir.is_empty() || dir == "/"
+}
+
+pub(super) fn below<'a>(
+    names: &'a BTreeMap<Arc<str>, Name>,
+    prefix: &'a str,
+) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
+    names
+        .range::<str, _>((Bound::Included(prefix), Bound::Unbounded))
+        .take_while(move |(path, _)| path.starts_with(prefix))
+}
+
+/// The direct entries of a directory. `prefix` is its path with a `/` at the end.
+pub(super) fn direct<'a>(
+    names: &'a BTreeMap<Arc<str>, Name>,
+    prefix: &'a str,
+) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
+    below(names, prefix).filter(move |(path, _)| !path[prefix.len()..].contains('/'))
+}
