@@ -8,6 +8,7 @@
 //! Kafka), [`agree`] (judges the cells), [`lived`] (judges the lived-in clusters), [`cli`] (command lines and their
 //! output), [`kafka_files`] (the files of real Kafka), [`readers`] (the readers of files), [`hostile`] (unusual
 //! inputs), [`museum`] (Kafka's known bugs and their scenarios), [`mutants`] (planted bugs that random runs must find),
+//! [`bug_search`] (searches both kinds of bugs),
 //! [`schedules`] (comparison with Kafka's own classes, step by step), [`upgrade_paths`] (random upgrades of
 //! real servers, compared with rehearsals).
 //!
@@ -16,6 +17,7 @@
 //! ```
 
 pub mod agree;
+pub mod bug_search;
 pub mod cli;
 pub mod hostile;
 pub mod kafka_files;

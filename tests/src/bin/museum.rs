@@ -3,8 +3,9 @@
 use std::fs;
 use std::process::ExitCode;
 
+use kraftsim_tests::bug_search::{read_searches, search_all};
 use kraftsim_tests::cli::asks_for_usage;
-use kraftsim_tests::museum::{Search, page, read_searches, shows, write_searches};
+use kraftsim_tests::museum::{RESULTS, in_a_release, page, shows};
 use kraftsim_tests::repository::root;
 use releases::QUIRKS;
 
@@ -12,7 +13,7 @@ const USAGE: &str = "\
 usage: museum [--explore N] [--only ID]...
 
 Plays the scenario of every known bug with the bug and without it, and prints docs/museum.md.
-  --explore N  first run up to N seeds of every profile for each bug, and write the results to tests/museum-seeds.tsv
+  --explore N  first run up to N seeds for each bug, and write the results to tests/museum-seeds.jsonl
   --only ID    run these seeds only for this bug
 Exit status: 0 every scenario shows its bug, 1 some do not, 2 bad usage or input.
 ";
@@ -44,20 +45,18 @@ fn museum(mut args: impl Iterator<Item = String>) -> Result<ExitCode, String> {
             _ => return Err(format!("unknown option {arg}")),
         }
     }
-    let (path, page_path) = (
-        root().join("tests/museum-seeds.tsv"),
-        root().join("docs/museum.md"),
-    );
-    let read = |path| fs::read_to_string(path).map_err(|error| format!("{error}"));
-    let mut searches = read_searches(&read(&path)?);
     if let Some(seeds) = seeds {
         let asked = |id: &str| only.is_empty() || only.iter().any(|one| one == id);
-        for bug in QUIRKS.iter().filter(|bug| asked(bug.id)) {
-            searches.insert(bug.id.to_owned(), Search::of(bug, seeds));
-            fs::write(&path, write_searches(&searches)).map_err(|error| error.to_string())?;
-        }
+        let bugs: Vec<_> = QUIRKS
+            .iter()
+            .filter(|bug| asked(bug.id))
+            .map(in_a_release)
+            .collect();
+        search_all(RESULTS, &bugs, 1, seeds)?;
     }
-    print!("{}", page(&read(&page_path)?, &searches));
+    let old =
+        fs::read_to_string(root().join("docs/museum.md")).map_err(|error| error.to_string())?;
+    print!("{}", page(&old, &read_searches(RESULTS)?));
     let mut code = ExitCode::SUCCESS;
     for bug in QUIRKS {
         if let Err(problem) = shows(bug, &root()) {

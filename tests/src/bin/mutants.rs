@@ -1,23 +1,20 @@
 //! `mutants` prints docs/mutants.md, and searches planted bugs with random runs.
 
-use std::collections::BTreeMap;
-use std::fs;
 use std::process::ExitCode;
-use std::sync::Mutex;
 
+use kraftsim_tests::bug_search::{read_searches, search_all, write_searches};
 use kraftsim_tests::cli::asks_for_usage;
-use kraftsim_tests::mutants::{Search, page, read_searches, write_searches};
-use kraftsim_tests::repository::root;
-use rayon::prelude::*;
+use kraftsim_tests::mutants::{RESULTS, page, planted, search_alone};
 use releases::Mutant;
 
 const USAGE: &str = "\
-usage: mutants [--search N] [--ranges N] [--only NAME]...
+usage: mutants [--search N] [--ranges N] [--only NAME]... [--alone N]
 
-Prints docs/mutants.md from the results in tests/mutant-seeds.tsv.
-  --search N   first run up to N seeds of every profile for each mutant, and write the results to that file
-  --ranges N   do so in N ranges of seeds (default 3)
+Prints docs/mutants.md from the results in tests/mutant-seeds.jsonl.
+  --search N   first run up to N seeds for each mutant, and write the results to that file
+  --ranges N   do so in N ranges of seeds (default 5)
   --only NAME  search only the mutants whose name contains this
+  --alone N    then search for each invariant a run that violates no other one, in N runs of each mutant
 Exit status: 0 success, 1 --search did not find a mutant, 2 bad usage or input.
 ";
 
@@ -36,7 +33,7 @@ fn main() -> ExitCode {
 }
 
 fn mutants(mut args: impl Iterator<Item = String>) -> Result<ExitCode, String> {
-    let (mut seeds, mut ranges, mut only) = (None, 3, Vec::new());
+    let (mut seeds, mut ranges, mut only, mut alone) = (None, 5, Vec::new(), None);
     while let Some(arg) = args.next() {
         let value = args.next().ok_or(format!("{arg} needs a value"))?;
         let number = || {
@@ -46,31 +43,28 @@ fn mutants(mut args: impl Iterator<Item = String>) -> Result<ExitCode, String> {
         };
         match arg.as_str() {
             "--search" => seeds = Some(number()?),
-            "--ranges" => ranges = number()?.max(1),
+            "--ranges" => ranges = number()?.max(1) as usize,
+            "--alone" => alone = Some(number()?),
             "--only" => only.push(value.to_uppercase()),
             _ => return Err(format!("unknown option {arg}")),
         }
     }
-    let path = root().join("tests/mutant-seeds.tsv");
-    let text = fs::read_to_string(&path).map_err(|error| error.to_string())?;
-    let known: BTreeMap<String, Search> = read_searches(&text)
-        .into_iter()
-        .filter(|(name, _)| Mutant::named(name).is_some())
-        .collect();
-    let searches = Mutex::new(known);
     if let Some(seeds) = seeds {
         let asked =
             |one: &&Mutant| only.is_empty() || only.iter().any(|word| one.name().contains(word));
-        let asked: Vec<Mutant> = Mutant::ALL.iter().filter(asked).copied().collect();
-        asked.par_iter().try_for_each(|mutant| {
-            let search = Search::of(*mutant, ranges, seeds);
-            eprintln!("{}: {search:?}", mutant.name());
-            let mut searches = searches.lock().map_err(|error| error.to_string())?;
-            searches.insert(mutant.name().to_owned(), search);
-            fs::write(&path, write_searches(&searches)).map_err(|error| error.to_string())
-        })?;
+        let bugs: Vec<_> = Mutant::ALL
+            .iter()
+            .filter(asked)
+            .copied()
+            .map(planted)
+            .collect();
+        search_all(RESULTS, &bugs, ranges, seeds)?;
     }
-    let searches = searches.into_inner().map_err(|error| error.to_string())?;
+    let mut searches = read_searches(RESULTS)?;
+    if let Some(limit) = alone {
+        search_alone(&mut searches, limit);
+        write_searches(RESULTS, &searches)?;
+    }
     print!("{}", page(&searches));
     let all_found = searches.values().all(|search| search.median.is_some());
     Ok(if all_found || seeds.is_none() {

@@ -5,7 +5,8 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim_tests::museum::{page, read_searches, shows};
+use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::museum::{RESULTS, page, shows};
 use kraftsim_tests::repository;
 
 /// The texts between backquotes.
@@ -52,9 +53,8 @@ fn what_the_page_names_is_there() {
 fn the_page_lists_the_known_bugs() {
     let root = repository::root();
     let old = fs::read_to_string(root.join("docs/museum.md")).unwrap();
-    let searches = fs::read_to_string(root.join("tests/museum-seeds.tsv")).unwrap();
     assert!(
-        old == page(&old, &read_searches(&searches)),
+        old == page(&old, &read_searches(RESULTS).unwrap()),
         "docs/museum.md is not what `museum` prints; .ci/renew writes it anew"
     );
 }

@@ -4,16 +4,17 @@
 
 use std::fs;
 
-use kraftsim_tests::mutants::{hit, page, read_searches};
+use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::mutants::{RESULTS, caught_only_by, page, planted};
 use kraftsim_tests::repository::root;
 use releases::Mutant;
+use simulator::invariants::Invariants;
 
 #[test]
 fn the_page_names_every_mutant() {
-    let searches = fs::read_to_string(root().join("tests/mutant-seeds.tsv")).unwrap();
     let there = fs::read_to_string(root().join("docs/mutants.md")).unwrap();
     assert!(
-        there == page(&read_searches(&searches)),
+        there == page(&read_searches(RESULTS).unwrap()),
         "docs/mutants.md is not what `mutants` prints; .ci/renew writes it anew"
     );
 }
@@ -26,7 +27,30 @@ fn some_mutants_are_found_soon() {
         (Mutant::EpochNotStored, "DUR-2"),
         (Mutant::CommittedWithoutMajority, "LOG-3"),
     ] {
-        let hit = hit(mutant, 1, 20).unwrap();
-        assert_eq!(hit.invariant, invariant, "{}", mutant.name());
+        let hit = planted(mutant).search(None, 1, 20).median.unwrap();
+        assert_eq!(hit.invariants[0], invariant, "{}", mutant.name());
+    }
+}
+
+#[test]
+fn every_mutant_fails_as_recorded() {
+    let searches = read_searches(RESULTS).unwrap();
+    for mutant in Mutant::ALL {
+        let name = mutant.name();
+        let hit = searches[name].median.as_ref().expect(name);
+        assert_eq!(
+            planted(*mutant).violated_by(hit),
+            hit.invariants,
+            "if the random runs have changed, run `mutants --search 10000 --only {name}`"
+        );
+    }
+}
+
+#[test]
+fn every_invariant_catches_a_run_that_no_other_one_catches() {
+    let searches = read_searches(RESULTS).unwrap();
+    for (id, ..) in Invariants::catalogue() {
+        let (mutant, hit) = caught_only_by(id, &searches).expect(id);
+        assert_eq!(planted(mutant).violated_by(hit), [id], "{}", mutant.name());
     }
 }

@@ -1,0 +1,230 @@
+//! Searches a bug with random runs: a mutant, or a known bug of Kafka.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+use kraftsim::command::explore::shipped;
+use rayon::prelude::*;
+use releases::{QUIRKS, Release};
+use serde::{Deserialize, Serialize};
+use simulator::explore::{Exploration, Profile, SeedOutcome};
+use simulator::run::Quirks;
+use simulator::scenario::parse;
+use simulator::scenario::run::{Options, run};
+
+use crate::repository::root;
+
+/// The profiles that are searched.
+const PROFILES: [&str; 5] = ["bootstrap", "quorum", "membership", "chaos3", "swarm"];
+
+/// Commands that end a fault or start a process. A run without them fails for other reasons.
+const NO_FAULTS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
+
+/// The first seeds of two ranges are so far apart.
+const BETWEEN_RANGES: u64 = 100_000;
+
+/// A bug in a release. All other known bugs are removed, so that none of them is the reason for a failure.
+#[derive(Clone, Copy, Debug)]
+pub struct Bug {
+    /// The name for `--with`.
+    pub id: &'static str,
+    pub release: Release,
+}
+
+/// A run that fails with a bug, and holds without it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Hit {
+    pub profile: String,
+    pub seed: u64,
+    /// The violated invariants, in order.
+    pub invariants: Vec<String>,
+    /// The time for the seeds of this profile up to this one.
+    pub millis: u64,
+}
+
+impl Hit {
+    /// Number of seeds of this profile in its range, up to this one.
+    pub fn seeds(&self) -> u64 {
+        self.seed % BETWEEN_RANGES
+    }
+}
+
+/// The result of the search for one bug.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Search {
+    /// The hit with the median number of seeds; `None` if most ranges had none.
+    pub median: Option<Hit>,
+    /// Number of seed ranges in which a run failed.
+    pub found: usize,
+    /// Number of seed ranges that were searched.
+    pub ranges: usize,
+    /// The most runs in each range.
+    pub limit: u64,
+    /// The commands without which none of the found runs fails.
+    pub needs: BTreeSet<String>,
+    /// Runs that violate only one invariant, by this invariant.
+    pub alone: BTreeMap<String, Hit>,
+}
+
+/// The results of searches, by the id of the bug.
+pub type Searches = BTreeMap<String, Search>;
+
+impl Bug {
+    fn run(self, profile: &str, seed: u64, with: Option<&str>) -> SeedOutcome {
+        let others = QUIRKS
+            .iter()
+            .filter(|bug| bug.affects.contains(&self.release) && Some(bug.id) != with);
+        let quirks = Quirks {
+            with: with.into_iter().map(str::to_owned).collect(),
+            without: others.map(|bug| bug.id.to_owned()).collect(),
+        };
+        let runs = match profile.parse::<Profile>() {
+            Ok(profile) => Exploration::new(profile, &[self.release], quirks).map_err(Into::into),
+            Err(_) => Exploration::of_recipe(shipped(profile), &[self.release], quirks),
+        };
+        runs.expect("the bug and the profile are known").seed(seed)
+    }
+
+    /// The invariants that the run of an earlier hit violates now.
+    pub fn violated_by(self, hit: &Hit) -> Vec<String> {
+        violated(&self.run(&hit.profile, hit.seed, Some(self.id)))
+    }
+
+    /// The hits among `limit` runs. The next run is of the profile that had the fewest events so far.
+    fn hits(self, profiles: &[&str], range: usize, limit: u64) -> impl Iterator<Item = Hit> {
+        let before = range as u64 * BETWEEN_RANGES;
+        let mut profiles: Vec<_> = profiles
+            .iter()
+            .map(|name| (0, *name, before, Duration::ZERO))
+            .collect();
+        (0..limit).filter_map(move |_| {
+            let (events, profile, seed, time) = profiles.iter_mut().min()?;
+            *seed += 1;
+            let began = Instant::now();
+            let outcome = self.run(profile, *seed, Some(self.id));
+            *time += began.elapsed();
+            *events += outcome.events;
+            let counts = !outcome.violations.is_empty()
+                && self.run(profile, *seed, None).violations.is_empty();
+            counts.then(|| Hit {
+                profile: (*profile).to_owned(),
+                seed: *seed,
+                invariants: violated(&outcome),
+                millis: time.as_millis() as u64,
+            })
+        })
+    }
+
+    /// Searches one profile in all ranges: the given one, or else the first one that finds the bug.
+    pub fn search(self, profile: Option<&str>, ranges: usize, limit: u64) -> Search {
+        let first_of = |profiles: &[&str], range| self.hits(profiles, range, limit).next();
+        let first = profile.and_then(|name| first_of(&[name], 0));
+        let mut hits = Vec::new();
+        if let Some(first) = first.or_else(|| first_of(&PROFILES, 0)) {
+            hits.extend((1..ranges).filter_map(|range| first_of(&[&first.profile], range)));
+            hits.push(first);
+        }
+        hits.sort_by_key(|hit| (hit.seeds(), hit.seed));
+        let needs = hits
+            .iter()
+            .fold(None, |among: Option<BTreeSet<String>>, hit| {
+                let outcome = self.run(&hit.profile, hit.seed, Some(self.id));
+                Some(needs(&outcome, among.as_ref()))
+            });
+        let alone = hits.iter().filter(|hit| hit.invariants.len() == 1);
+        Search {
+            median: hits.get(ranges / 2).cloned(),
+            found: hits.len(),
+            ranges,
+            limit,
+            needs: needs.unwrap_or_default(),
+            alone: alone
+                .map(|hit| (hit.invariants[0].clone(), hit.clone()))
+                .collect(),
+        }
+    }
+
+    /// The first of `limit` runs that violates this invariant and no other.
+    pub fn alone(self, invariant: &str, limit: u64) -> Option<Hit> {
+        self.hits(&PROFILES, 0, limit)
+            .find(|hit| hit.invariants == [invariant])
+    }
+}
+
+fn violated(outcome: &SeedOutcome) -> Vec<String> {
+    outcome
+        .violations
+        .iter()
+        .map(|one| one.id.to_owned())
+        .collect()
+}
+
+/// The command that a line of a run performs at a certain time, without its arguments.
+fn deed(line: &str) -> Option<&str> {
+    let mut words = line.strip_prefix("at ")?.split(' ').skip(1);
+    words.next().filter(|verb| !NO_FAULTS.contains(verb))
+}
+
+/// The commands without which the run of a seed violates nothing. With `among`, only those are tried.
+fn needs(outcome: &SeedOutcome, among: Option<&BTreeSet<String>>) -> BTreeSet<String> {
+    let text = outcome.scenario().to_string();
+    let mut deeds: BTreeSet<&str> = text.lines().filter_map(deed).collect();
+    deeds.retain(|verb| among.is_none_or(|among| among.contains(*verb)));
+    let holds_without = |verb: &&str| {
+        let rest = text.lines().filter(|line| deed(line) != Some(*verb));
+        let rest: String = rest.flat_map(|line| [line, "\n"]).collect();
+        let scenario = parse(&rest).expect("the run of a seed is a scenario");
+        let mut load = |_: &str| Err("nothing is loaded".to_owned());
+        let outcome = run(&scenario, &Options::default(), &mut load);
+        outcome.is_ok_and(|outcome| outcome.violations.is_empty())
+    };
+    let needed = deeds.into_iter().filter(holds_without);
+    needed.map(str::to_owned).collect()
+}
+
+/// Reads a file of the repository with one search in each line.
+pub fn read_searches(file: &str) -> Result<Searches, String> {
+    let text = fs::read_to_string(root().join(file)).map_err(|error| format!("{file}: {error}"))?;
+    let read = |(number, line)| {
+        serde_json::from_str::<(String, Search)>(line)
+            .map_err(|error| format!("{file}:{number}: {error}"))
+    };
+    (1..).zip(text.lines()).map(read).collect()
+}
+
+/// Writes the file that [`read_searches`] reads.
+pub fn write_searches(file: &str, searches: &Searches) -> Result<(), String> {
+    let lines = searches
+        .iter()
+        .map(|line| serde_json::json!(line).to_string() + "\n");
+    fs::write(root().join(file), lines.collect::<String>())
+        .map_err(|error| format!("{file}: {error}"))
+}
+
+/// Searches several bugs in parallel, and writes the file after each of them. A search begins with the profile that found the bug
+/// last time.
+pub fn search_all(file: &str, bugs: &[Bug], ranges: usize, limit: u64) -> Result<(), String> {
+    let before = read_searches(file)?;
+    let searches = Mutex::new(before.clone());
+    bugs.iter().par_bridge().try_for_each(|bug| {
+        let last = before.get(bug.id).and_then(|search| search.median.as_ref());
+        let search = bug.search(last.map(|hit| &*hit.profile), ranges, limit);
+        eprintln!("{}: {:?}", bug.id, search.median);
+        let mut searches = searches.lock().map_err(|error| error.to_string())?;
+        searches.insert(bug.id.to_owned(), search);
+        write_searches(file, &searches)
+    })
+}
+
+/// For a table: the number of seeds until the bug was found, and the profile.
+pub fn seeds_until_found(search: Option<&Search>) -> String {
+    match search {
+        None => "not searched".to_owned(),
+        Some(Search {
+            median: Some(hit), ..
+        }) => format!("{} ({})", hit.seeds(), hit.profile),
+        Some(search) => format!("not found in {} runs", search.limit),
+    }
+}
