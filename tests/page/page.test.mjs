@@ -22,7 +22,7 @@ const plain = (value) => JSON.parse(JSON.stringify([...value]));
 const packed = [...page.matchAll(/<script type="text\/plain" id="run-\d+">(.*?)<\/script>/gs)];
 const runs = packed.map(([, text]) => restored(JSON.parse(gunzipSync(Buffer.from(text, "base64")))));
 RUNS.push(...runs.map((run) => ({ run, title: run.title })));
-const shapes = (run) => ({ bands: bandsOf(run, levelsOf(run)), messages: messagesOf(run) });
+const shapes = (run) => ({ bands: bandsOf(run), messages: messagesOf(run) });
 
 test("there are runs to look at", () => {
   assert.ok(runs.length > 1);

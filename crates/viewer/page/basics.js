@@ -33,6 +33,15 @@ function sentence(text) {
   return text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
 }
 
+// A function of a run that computes its result once for each run.
+function remembered(compute) {
+  const results = new WeakMap();
+  return (run) => {
+    if (!results.has(run)) results.set(run, compute(run));
+    return results.get(run);
+  };
+}
+
 // The bytes of a base64 text.
 function bytesOf(text) {
   if (Uint8Array.fromBase64) return Uint8Array.fromBase64(text);
@@ -43,5 +52,5 @@ function bytesOf(text) {
 
 // A stream through a (de)compressor, as a response: its methods read text, JSON or bytes.
 function through(bytes, converter) {
-  return new Response(new Blob([bytes]).stream().pipeThrough(converter));
+  return new Response(new Response(bytes).body.pipeThrough(converter));
 }

@@ -4,9 +4,10 @@ const DECISIONS = ["refuse", "end", "role", "active", "warn", "renounce", "boots
 // An alignment needs time and memory for each pair of decisions.
 const MOST_ALIGNED = 400, MOST_ROWS = 14;
 
-function decisionsOf(run) {
-  return run.events.flatMap((event, place) => (DECISIONS.includes(event[2]) ? [{ place, text: words(run, event), key: `${event[2]} ${event[1]}` }] : []));
-}
+const decisionsOf = remembered((run) => placesOf(run, ...DECISIONS).map((place) => {
+  const event = run.events[place];
+  return { place, text: words(run, event), key: `${event[2]} ${event[1]}` };
+}));
 
 // The best alignment of two lists, as pairs of indexes. Equal texts belong together, and else decisions of the same kind and node.
 function aligned(one, other) {

@@ -41,20 +41,8 @@ function copiedStates(nodes) {
 }
 
 // The states after some changes are stored, so others need only a few changes more.
-const STATES_KEPT = 200, STORED = new WeakMap();
-
-function storedStates(run) {
-  if (!STORED.has(run)) {
-    const kept = [];
-    const nodes = new Map(run.nodes.map((id) => [id, { files: new Map(), image: [], queue: [], awaited: [] }]));
-    run.changes.forEach((one, at) => {
-      if (at % STATES_KEPT === 0) kept.push(copiedStates(nodes));
-      change(run, nodes, one);
-    });
-    STORED.set(run, kept.length ? kept : [nodes]);
-  }
-  return STORED.get(run);
-}
+const STATES_KEPT = 200;
+const storedStates = remembered((run) => [new Map(run.nodes.map((id) => [id, { files: new Map(), image: [], queue: [], awaited: [] }]))]);
 
 // For each node: its files by path, with the index of the event that changed them last, and its metadata.
 function statesAt(run, place) {
@@ -65,14 +53,16 @@ function statesAt(run, place) {
     if (changes[middle][0] <= place) low = middle + 1; else high = middle;
   }
   const near = Math.min(Math.floor(low / STATES_KEPT), kept.length - 1), nodes = copiedStates(kept[near]);
-  for (let at = near * STATES_KEPT; at < low; at++) change(run, nodes, changes[at]);
+  for (let at = near * STATES_KEPT; at < low; at++) {
+    if (at === kept.length * STATES_KEPT) kept.push(copiedStates(nodes));
+    change(run, nodes, changes[at]);
+  }
   return nodes;
 }
 
 // The nearest event in one direction that changes the metadata of a node; undefined if there is none.
 function nextImage(run, place, step) {
-  const places = run.changes.filter(([event, , kind]) => kind === "image" && event >= 0 && (event - place) * step > 0).map(([event]) => event);
-  return step > 0 ? places[0] : places.at(-1);
+  return run.changes[step > 0 ? "find" : "findLast"]((one) => one[2] === "image" && one[0] >= 0 && (one[0] - place) * step > 0)?.[0];
 }
 
 // The lines of both images: removed ones with −, new ones with +.

@@ -26,14 +26,13 @@ async function open(number) {
   const made = await unpackedRun(number), compared = await Promise.all([...others].map(unpackedRun));
   run = made;
   states = new States(run);
-  const levels = levelsOf(run);
-  list = new EventList(run, levels, Number(by("least").value), go);
-  timeline = new Timeline(by("lanes"), by("map"), run, levels, (place) => list.shows(place));
+  const least = () => Number(by("least").value);
+  list = new EventList(run, levelsOf(run), least(), go);
+  timeline = new Timeline(by("lanes"), by("map"), run, least);
   const [other] = compared.filter((one) => one !== run);
   beside = null;
   if (other && compared.length < 3) {
-    const theirs = levelsOf(other);
-    beside = new Timeline(by("beside"), null, other, theirs, (place) => theirs[place] >= Number(by("least").value));
+    beside = new Timeline(by("beside"), null, other, least);
     beside.aligned = pairsOf(run, other);
   }
   by("besideName").hidden = by("beside").hidden = !beside;
@@ -304,8 +303,7 @@ function goToDifference() {
 
 // The first event that most readers want to see: the violation, else the first activation.
 function goToResult() {
-  const first = (kind) => run.events.findIndex((event) => event[2] === kind);
-  go(Math.max(first("violation") < 0 ? first("active") : first("violation"), 0));
+  go(placesOf(run, "violation")[0] ?? placesOf(run, "active")[0] ?? 0);
 }
 
 async function begin() {

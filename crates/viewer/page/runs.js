@@ -19,10 +19,12 @@ const NAMED = new Set(["send", "receive", "lose", "disk", "callback"]);
 function restored(run) {
   const { events, names } = run;
   let time = 0;
-  for (const event of events) {
+  const isNamed = names.map((name) => NAMED.has(name));
+  for (let place = 0; place < events.length; place++) {
+    const event = events[place];
     event[0] = time += event[0];
+    if (isNamed[event[2]]) event[4] = names[event[4]];
     event[2] = names[event[2]];
-    if (event[4] !== undefined && NAMED.has(event[2])) event[4] = names[event[4]];
   }
   return run;
 }

@@ -11,10 +11,25 @@ function levelOf(event) {
   }
 }
 
+// One pass over all events finds their levels, and the indexes of the events of each kind.
+const indexOf = remembered(({ events }) => {
+  const levels = new Uint8Array(events.length), kinds = new Map();
+  for (let place = 0; place < events.length; place++) {
+    const event = events[place], places = kinds.get(event[2]);
+    levels[place] = levelOf(event);
+    if (places) places.push(place); else kinds.set(event[2], [place]);
+  }
+  return { levels, kinds };
+});
+
 function levelsOf(run) {
-  const levels = new Uint8Array(run.events.length);
-  for (let place = 0; place < levels.length; place++) levels[place] = levelOf(run.events[place]);
-  return levels;
+  return indexOf(run).levels;
+}
+
+// The indexes of the events of these kinds, in order.
+function placesOf(run, ...kinds) {
+  const lists = kinds.map((kind) => indexOf(run).kinds.get(kind) ?? []);
+  return lists.length === 1 ? lists[0] : [].concat(...lists).sort((one, other) => one - other);
 }
 
 // The place of each event on the horizontal axis. On the scale "story", important events have more room than others, and a long
@@ -50,13 +65,12 @@ class Axis {
   }
 }
 
-const BAND_KINDS = new Set(["start", "end", "refuse", "role", "active", "renounce"]);
+const BAND_KINDS = ["start", "end", "refuse", "role", "active", "renounce"];
 
 // Bands have the indexes of their first event and of the event after them. A band without a role is a node that is down.
-function bandsOf(run, levels) {
+function bandsOf(run) {
   const bands = [], open = new Map();
-  for (let at = 0; at < levels.length; at++) {
-    if (levels[at] < 2 || !BAND_KINDS.has(run.events[at][2])) continue;
+  for (const at of placesOf(run, ...BAND_KINDS)) {
     const [, id, kind, a, b] = run.events[at], band = open.get(id), follows = (change) => {
       const made = { id, from: at, to: run.events.length, ...change };
       if (band) band.to = at;
@@ -86,7 +100,7 @@ function troublesOf(run) {
     open.set(key, made);
   };
   const list = (ids) => ids.join(", ");
-  run.changes.forEach(([event, id, kind, what], number) => {
+  run.changes.forEach(({ 0: event, 1: id, 2: kind, 3: what }, number) => {
     if (kind === "paused") say(id, kind, what ? "paused" : "", Math.max(event, 0));
     if (kind !== "unreachable") return;
     cuts.set(id, what);
@@ -104,9 +118,10 @@ function troublesOf(run) {
 }
 
 // The messages with the indexes of the events `left` and `came`. `came` is null if the message was lost, or never arrived.
-function messagesOf(run) {
+// `least` is their lowest level.
+function messagesOf(run, least = 0) {
   // The messages on their way, by kind, sender and receiver.
-  const messages = [], flying = new Map();
+  const messages = [], flying = new Map(), levels = levelsOf(run);
   const queue = (name, from, to) => {
     let links = flying.get(name);
     if (!links) flying.set(name, links = new Map());
@@ -115,9 +130,10 @@ function messagesOf(run) {
     return links.get(link);
   };
   for (let at = 0; at < run.events.length; at++) {
+    if (levels[at] < least) continue;
     const event = run.events[at], kind = event[2];
     if (kind !== "send" && kind !== "receive" && kind !== "lose" && kind !== "start") continue;
-    const [time, id, , other, name, arrives] = event;
+    const { 0: time, 1: id, 3: other, 4: name, 5: arrives } = event;
     if (kind === "send") {
       const message = { from: id, to: other, kind: name, left: at, came: null, arrives };
       messages.push(message);

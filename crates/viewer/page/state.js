@@ -8,24 +8,21 @@ class States {
   constructor(run) {
     this.run = run;
     this.distance = Math.max(500, Math.ceil(run.events.length / 64));
-    this.kept = [];
-    const nodes = new Map(run.nodes.map((id) => [id, freshNode()]));
-    run.events.forEach((event, at) => {
-      if (at % this.distance === 0) this.kept.push(copied(nodes));
-      this.take(nodes, event);
-    });
+    this.kept = [new Map(run.nodes.map((id) => [id, freshNode()]))];
   }
 
-  // The nodes after the event with this index; -1 means before the first event.
+  // The nodes after the event with this index; -1 means before the first event. States are stored when they are first passed.
   after(place) {
     const near = Math.min(Math.floor(Math.max(place, 0) / this.distance), this.kept.length - 1);
-    if (near < 0) return new Map(this.run.nodes.map((id) => [id, freshNode()]));
-    const nodes = copied(this.kept[near]);
-    for (let at = near * this.distance; at <= place; at++) this.take(nodes, this.run.events[at]);
+    const nodes = copied(this.kept[near]), { events } = this.run;
+    for (let at = near * this.distance; at <= place && at < events.length; at++) {
+      if (at === this.kept.length * this.distance) this.kept.push(copied(nodes));
+      this.take(nodes, events[at]);
+    }
     return nodes;
   }
 
-  take(nodes, [, id, kind, a, b]) {
+  take(nodes, { 1: id, 2: kind, 3: a, 4: b }) {
     const node = nodes.get(id);
     if (!node) return;
     switch (kind) {

@@ -29,9 +29,8 @@ function storyOf(run) {
 
 // The indexes of the events that a chapter names.
 function headlines(run, { from, to }) {
-  const leads = (event) => event[2] === "role" && event[3] === "Leader";
-  const places = Array.from({ length: Math.max(to - from, 0) }, (_, at) => from + at);
-  return places.filter((place) => HEADLINE_KINDS.includes(run.events[place][2]) || leads(run.events[place]));
+  const counts = (event) => event[2] !== "role" || event[3] === "Leader";
+  return placesOf(run, "role", ...HEADLINE_KINDS).filter((place) => from <= place && place < to && counts(run.events[place]));
 }
 
 // Links to events. If there are too many, the last ones are visible, because they are nearest to the result.

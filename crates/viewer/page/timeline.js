@@ -10,33 +10,32 @@ const LINES = {
   other: { colour: "soft", width: 1, dash: [2, 2], of: /./ },
 };
 
+const LINE_OF = {};
 function lineOf(kind) {
-  return Object.keys(LINES).find((name) => LINES[name].of.test(kind));
+  return LINE_OF[kind] ??= Object.keys(LINES).find((name) => LINES[name].of.test(kind));
 }
 
 class Timeline {
-  // `shown` says whether an event passes the filter of the reader.
-  constructor(canvas, map, run, levels, shown) {
-    Object.assign(this, { canvas, map, run, levels, shown, bands: bandsOf(run, levels), troubles: troublesOf(run), messages: messagesOf(run) });
-    Object.assign(this, { violations: [], acts: [], disk: [] });
-    const marks = new Map([["violation", this.violations], ["act", this.acts], ["disk", this.disk]]);
-    for (let place = 0; place < levels.length; place++) marks.get(run.events[place][2])?.push(place);
+  // `least` returns the lowest level that passes the filter of the reader. The caller sets a scale before it draws.
+  constructor(canvas, map, run, least) {
+    Object.assign(this, { canvas, map, run, least, levels: levelsOf(run), bands: bandsOf(run), troubles: troublesOf(run) });
+    Object.assign(this, { violations: placesOf(run, "violation"), acts: placesOf(run, "act") });
     this.cause = new Set(run.cause);
     this.chapters = storyOf(run).chapters;
     this.lanes = new Map(run.nodes.map((id, at) => [id, TOP + at * LANE]));
-    const lines = new Map();
-    for (const message of this.messages) {
-      if (!lines.has(message.kind)) lines.set(message.kind, lineOf(message.kind));
-      message.line = lines.get(message.kind);
-    }
     this.filter();
-    this.setScale("story");
   }
+
+  shown(place) { return this.levels[place] >= this.least(); }
+
+  // Most messages are fetches, so all messages are computed only when they are needed.
+  get messages() { return this.all ??= messagesOf(this.run); }
 
   // Finds the messages and disk operations that pass the filter, once for each change of the filter.
   filter() {
-    this.arrows = this.messages.filter((one) => this.lanes.has(one.to) && (this.shown(one.left) || this.cause.has(one.came)));
-    this.ticks = this.disk.filter((place) => this.shown(place));
+    const least = this.least(), messages = least && !this.cause.size ? messagesOf(this.run, least) : this.messages;
+    this.arrows = messages.filter((one) => this.lanes.has(one.to) && (this.levels[one.left] >= least || this.cause.has(one.came)));
+    this.ticks = least ? [] : placesOf(this.run, "disk");
   }
 
   setScale(scale) {
@@ -164,15 +163,16 @@ class Timeline {
 
   paintMessages(painter, selected) {
     const [first, last] = this.visible(), groups = new Map(), drawn = new Set(), heads = [];
-    const isChosen = (one) => one.left === selected || one.came === selected, hidden = /send|receive|lose/.test(this.run.events[selected]?.[2]) && this.messages.find(isChosen);
-    for (const one of hidden && !this.arrows.includes(hidden) && this.lanes.has(hidden.to) ? [hidden, ...this.arrows] : this.arrows) {
+    const isChosen = (one) => one.left === selected || one.came === selected;
+    const hidden = /send|receive|lose/.test(this.run.events[selected]?.[2]) && !this.arrows.some(isChosen) && this.messages.find(isChosen);
+    for (const one of hidden && this.lanes.has(hidden.to) ? [hidden, ...this.arrows] : this.arrows) {
       if (one.left > last || (one.came ?? one.left) < first) continue;
       const chosen = isChosen(one), causes = this.cause.has(one.came);
       const [start, end] = [this.lanes.get(one.from), this.lanes.get(one.to)], down = end > start;
       const [y1, y2] = [start + 6 + (down ? BAND : 0), end + 6 + (down ? 0 : BAND)];
       const x1 = this.x(one.left), lost = one.came === null;
       const [x2, y3] = lost ? [x1 + 10, y1 + (y2 - y1) * 0.4] : [this.x(one.came), y2];
-      const style = chosen ? "chosen" : causes ? "cause" : lost ? "lost" : one.line;
+      const style = chosen ? "chosen" : causes ? "cause" : lost ? "lost" : lineOf(one.kind);
       // Lines in the same pixels look the same.
       const key = `${style}${Math.round(x1)} ${Math.round(x2)} ${y1} ${y2}`;
       if (drawn.has(key)) continue;
