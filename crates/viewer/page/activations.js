@@ -1,76 +1,115 @@
 // Shows the steps of each controller that became active. Most readers look for this first.
 
-const MOST_ACTIVATIONS = 12;
+const MOST_ACTIVATIONS = 12, MOST_TOLD = 8, MOST_RECORDS = 16;
+// The texts of the records that raft writes itself.
+const CONTROL = /^(snapshot|kraft\.version|voters|leader) /;
 const STEPS = ["finds", "receives", "log empty?", "decides", "writes", "result"];
 
 // The indexes of the activations in order.
 function activationsOf(run) {
-  return stepsOf(run, "active");
+  return placesOf(run, "active");
 }
 
 // The files with bootstrap records that a process finds at its start, and its log.
 function foundAt(run, node, start, log) {
   const { files } = statesAt(run, start - 1).get(node);
   const texts = [...files].filter(([path]) => path.endsWith(".checkpoint")).map(([path, file]) => {
-    const records = partsOf(file).filter((part) => part >= 0).flatMap((part) => run.batches[part].slice(3)).filter((text) => !/^(snapshot|kraft\.version|voters) /.test(text));
+    const records = partsOf(file).filter((part) => part >= 0).flatMap((part) => run.batches[part].slice(3)).filter((text) => !CONTROL.test(text));
     const some = records.slice(0, 2).join(", ") + (records.length > 2 ? ` and ${records.length - 2} more` : "");
     return `${path.split("/").at(-1).replace(/^0+-0+\./, "0-0.")} (${some || "no metadata records"})`;
   });
   return [...texts, log].join("; ");
 }
 
-// For each node: the indexes of its events that are no messages and no disk operations. For "active": those of all activations.
-const STEPS_OF = new WeakMap();
-function stepsOf(run, node) {
-  if (!STEPS_OF.has(run)) {
-    const places = new Map([["active", []]]), levels = levelsOf(run);
-    for (let place = 0; place < levels.length; place++) {
-      if (levels[place] < 2) continue;
-      const [, node, kind] = run.events[place];
-      if (kind === "active") places.get(kind).push(place);
-      if (!places.has(node)) places.set(node, []);
-      places.get(node).push(place);
-    }
-    STEPS_OF.set(run, places);
+// The indexes of the events of one node and one kind, between two events.
+function eventsOf(run, node, kind, after, before) {
+  return placesOf(run, kind).filter((place) => place > after && place < before && run.events[place][1] === node);
+}
+
+function batchAt(run, place) {
+  return run.batches[run.events[place][3]];
+}
+
+// Callbacks as one text. Commits that follow each other are joined.
+function toldIn(run, places) {
+  const texts = [];
+  for (const place of places) {
+    const text = run.events[place][4], joins = [text, texts.at(-1)].every((one) => one?.startsWith("handleCommit"));
+    texts.push(joins ? texts.pop().replace(/\d+$/, /\d+$/.exec(text)[0]) : text);
   }
-  return STEPS_OF.get(run).get(node) ?? [];
+  if (texts.length > MOST_TOLD + 1) texts.splice(1, texts.length - MOST_TOLD, `${texts.length - MOST_TOLD} other commits, snapshots and leader changes`);
+  return texts.join("; ").replace(/offsets (\d+) to \1\b/g, "offset $1");
 }
 
-// The steps of one activation. Each step has the index of an event, a name and a text.
+// The appends of an activation: one batch, or the batches of a transaction. `isWhole` is false if records are missing.
+function writtenBy(run, active, end) {
+  const [, node, , epoch, decision] = run.events[active], has = (place, pattern) => batchAt(run, place).slice(3).some((text) => pattern.test(text));
+  const appends = eventsOf(run, node, "append", active, end).filter((place) => batchAt(run, place)[2] === epoch && !has(place, CONTROL));
+  const last = appends.findIndex((place) => !decision.includes("in a transaction") || has(place, /^end transaction/));
+  return { places: last < 0 ? appends : appends.slice(0, last + 1), isWhole: last >= 0 };
+}
+
+// Whether the node of an event has the batch of an append in its log.
+function holds(run, place, append) {
+  const last = eventsOf(run, run.events[place][1], "append", -1, place).findLast((one) => batchAt(run, one)[0] <= batchAt(run, append)[0]);
+  return last !== undefined && run.events[last][3] === run.events[append][3];
+}
+
+// The event that decides about the records of an activation, the result, and its reason. Another leader can decide, much later.
+function resultOf(run, active, end, { places, isWhole }) {
+  const { events } = run, node = events[active][1], [first] = places, last = places.at(-1);
+  const open = [events.length - 1, "not committed", end < events.length ? `node ${node} is no longer active, and no later leader decides before the run ends` : "the run ends first"];
+  if (!places.length) return end < events.length ? [end, "reverted", `no record reached the log. ${sentence(words(run, events[end]))}`] : open;
+  const passing = (append) => placesOf(run, "commit").find((place) => place > append && events[place][3] > batchAt(run, append)[1]);
+  const [begun, ended] = [first, last].map(passing), who = (place) => `node ${events[place][1]}`;
+  if (isWhole && ended && holds(run, ended, last)) {
+    return [ended, "committed", `up to offset ${batchAt(run, last)[1]}${ended > end ? `, when ${who(ended)} leads a later epoch` : ""}`];
+  }
+  const cut = eventsOf(run, node, "cut", first, Infinity).find((place) => events[place][4] <= batchAt(run, first)[0]);
+  if (begun && !holds(run, begun, first)) return [cut ?? begun, "reverted", `${who(begun)} commits other records at these offsets${cut ? `, and node ${node} truncates its log` : ""}`];
+  const abort = activationsOf(run).find((place) => {
+    const offset = Number(/aborts the transaction that began at offset (\d+)/.exec(events[place][4])?.[1]);
+    return place > last && offset >= batchAt(run, first)[0] && offset <= batchAt(run, last)[1];
+  });
+  if (abort) return [abort, "aborted", `${who(abort)} finds only a part of the transaction in epoch ${events[abort][3]}`];
+  if (begun && (ended || !isWhole) && end < events.length) return [begun, "partly committed", "the transaction has no end, and no controller aborts it"];
+  return cut ? [cut, "reverted", `node ${node} truncates its log`] : open;
+}
+
+// The steps "writes" and "result".
+function endOf(run, active) {
+  const [, node, , , decision] = run.events[active];
+  if (decision.includes("nothing to write")) return [{ name: "result", place: active, text: "nothing to commit" }];
+  const end = Math.min(...["renounce", "end", "active"].map((kind) => eventsOf(run, node, kind, active, Infinity)[0] ?? Infinity));
+  const written = writtenBy(run, active, end), [place, answer, reason] = resultOf(run, active, end, written);
+  const records = written.places.flatMap((one) => batchAt(run, one).slice(3)), rest = records.length - MOST_RECORDS;
+  const text = records.slice(0, MOST_RECORDS).join("; ") + (rest > 0 ? `; and ${rest} more` : "");
+  return [{ name: "writes", place: written.places[0], text }, { name: "result", place, text: `${answer}: ${reason}`, answer }];
+}
+
+// The steps of one activation. Each step has the index of an event, a name and a text. If it has an answer, runs are compared by it.
 function wayOf(run, active) {
-  const [, node, , epoch, decision] = run.events[active];
-  const all = stepsOf(run, node), at = all.indexOf(active), kind = (place) => run.events[place][2];
-  const first = all.slice(0, at).findLastIndex((place) => kind(place) === "start"), start = all[first];
-  const lived = all.slice(Math.max(first, 0), at), after = all.slice(at + 1);
-  const role = lived.find((place) => kind(place) === "role");
+  const [, node, , , decision] = run.events[active], start = eventsOf(run, node, "start", -1, active).at(-1);
+  const [role] = eventsOf(run, node, "role", start, active), earlier = eventsOf(run, node, "active", start, active).at(-1);
   // A process reads its log before it takes a role, so earlier appends were already in the log.
-  const found = lived.filter((place) => kind(place) === "append" && place < role);
-  const log = found.length ? `a log up to offset ${run.batches[run.events[found.at(-1)][3]][1]}` : "an empty log";
-  const earlier = lived.findLast((place) => kind(place) === "active");
-  const told = lived.filter((place) => place > (earlier ?? 0)).findLast((place) => kind(place) === "callback" && run.events[place][3] === "controller" && /Snapshot|Bootstrap/.test(run.events[place][4]));
-  const until = after.findIndex((place) => ["renounce", "end", "active"].includes(kind(place)));
-  const reign = until < 0 ? after : after.slice(0, until + 1);
-  const written = decision.includes("nothing to write") ? undefined
-    : reign.find((place) => kind(place) === "append" && run.batches[run.events[place][3]][2] === epoch);
-  const done = reign.find((place) => kind(place) === "bootstrap") ?? (until < 0 ? undefined : reign.at(-1));
+  const found = eventsOf(run, node, "append", start, role).at(-1), log = found ? `a log up to offset ${batchAt(run, found)[1]}` : "an empty log";
+  const told = eventsOf(run, node, "callback", earlier ?? start, active).filter((place) => run.events[place][3] === "controller");
   const [content, ...rest] = decision.split(", "), rule = run.logRules[activationsOf(run).indexOf(active)];
-  const steps = [
-    earlier === undefined ? ["finds", start, () => foundAt(run, node, start, log)]
-      : ["finds", earlier, () => `the same process was already active, in epoch ${run.events[earlier][3]}`],
-    ["receives", told, () => run.events[told][4]],
-    ["log empty?", active, () => `${content === "log empty" ? "yes" : "no"}. ${rule}`, content],
-    ["decides", active, () => rest.join(", ")],
-    ["writes", written, () => run.batches[run.events[written][3]].slice(3).join("; ")],
-    ["result", done, () => words(run, run.events[done]).replace(`node ${node}`, "").replace("'s ", "").trim()],
-  ];
-  return steps.filter(([, place]) => place !== undefined).map(([name, place, text, answer]) => ({ name, place, text: text(), answer }));
+  const finds = earlier ? `the same process was already active, in epoch ${run.events[earlier][3]}` : foundAt(run, node, start, log);
+  return [
+    { name: "finds", place: earlier ?? start, text: finds },
+    { name: "receives", place: told.at(-1), text: toldIn(run, told) },
+    { name: "log empty?", place: active, text: `${content === "log empty" ? "yes" : "no"}. ${rule}`, answer: content },
+    { name: "decides", place: active, text: rest.join(", ") || "no bootstrap records, but other records" },
+    ...endOf(run, active),
+  ].filter(({ place }) => place !== undefined);
 }
 
-function showActivations(run, go) {
+function showActivations(run, go, most = MOST_ACTIVATIONS) {
   const places = activationsOf(run);
-  const ways = places.slice(0, MOST_ACTIVATIONS).map((active) => {
+  const ways = places.slice(0, most).map((active) => {
     const [, node, , epoch] = run.events[active], way = element("li", "");
-    const start = stepsOf(run, node).findLast((place) => place < active && run.events[place][2] === "start"), release = run.events[start]?.[3];
+    const release = run.events[eventsOf(run, node, "start", -1, active).at(-1)]?.[3];
     way.append(element("h3", `Node ${node} on ${release}, epoch ${epoch}`));
     const steps = document.createElement("ol");
     steps.append(...wayOf(run, active).map(({ name, place, text }) => {
@@ -86,5 +125,6 @@ function showActivations(run, go) {
   const list = element("ul", "");
   list.append(...ways);
   const rest = places.length - ways.length;
-  return by("activations").replaceChildren(element("h2", "How controllers became active"), list, element("p", rest ? `${rest} more` : ""));
+  const more = rest ? [button(`Show ${rest} more`, () => showActivations(run, go, places.length))] : [];
+  return by("activations").replaceChildren(element("h2", "How controllers became active"), list, ...more);
 }
