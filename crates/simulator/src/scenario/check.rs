@@ -308,7 +308,7 @@ impl Checker {
             }
             Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } => Ok(()),
             Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) => self.nodes(nodes),
-            Timing::At(_, command) => self.later(command, span),
+            Timing::At(_, command) | Timing::After(_, command) => self.later(command, span),
             Timing::When(condition, command) => {
                 self.condition(condition)?;
                 self.later(command, span)
@@ -318,7 +318,7 @@ impl Checker {
 
     fn later(&mut self, command: &Command, span: &Span) -> Checked {
         if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
-            let problem = "this command cannot follow `at`, `when` or `never`";
+            let problem = "this command cannot follow `at`, `after`, `when` or `never`";
             let problem = Problem::new(span.clone(), problem);
             return Err(match command {
                 Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => {

@@ -18,6 +18,9 @@ pub(super) fn without_node(command: &Command, gone: NodeId) -> Option<Command> {
         Command::Timing(Timing::At(at, inner)) => {
             Timing::At(*at, Box::new(without_node(inner, gone)?)).into()
         }
+        Command::Timing(Timing::After(step, inner)) => {
+            Timing::After(*step, Box::new(without_node(inner, gone)?)).into()
+        }
         Command::Timing(Timing::When(condition, inner)) => {
             Timing::When(condition.clone(), Box::new(without_node(inner, gone)?)).into()
         }

@@ -98,7 +98,10 @@ impl Script {
         let mut left = self.commands.clone();
         let first = left.iter().position(lets_pass)?;
         let waits = |command: &Command| {
-            matches!(command, Command::Timing(Timing::At(..) | Timing::When(..)))
+            matches!(
+                command,
+                Command::Timing(Timing::At(..) | Timing::After(..) | Timing::When(..))
+            )
         };
         if !left[first..].iter().all(|one| lets_pass(one) || waits(one)) {
             return None;
@@ -290,7 +293,9 @@ fn all() -> Nodes {
 pub(super) fn action_of(command: &Command) -> Option<&Action> {
     match command {
         Command::Action(action) => Some(action),
-        Command::Timing(Timing::At(_, inner) | Timing::When(_, inner)) => action_of(inner),
+        Command::Timing(
+            Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+        ) => action_of(inner),
         _ => None,
     }
 }
@@ -298,7 +303,9 @@ pub(super) fn action_of(command: &Command) -> Option<&Action> {
 fn action_mut(command: &mut Command) -> Option<&mut Action> {
     match command {
         Command::Action(action) => Some(action),
-        Command::Timing(Timing::At(_, inner) | Timing::When(_, inner)) => action_mut(inner),
+        Command::Timing(
+            Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+        ) => action_mut(inner),
         _ => None,
     }
 }

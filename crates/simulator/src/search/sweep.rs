@@ -91,7 +91,10 @@ impl<'a> Sweep<'a> {
                 return false;
             };
             let mut command = &statement.command.value;
-            while let Command::Timing(Timing::At(_, later) | Timing::When(_, later)) = command {
+            while let Command::Timing(
+                Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),
+            ) = command
+            {
                 command = later;
             }
             matches!(

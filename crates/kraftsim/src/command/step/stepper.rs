@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use records::NodeId;
-use simulator::run::duration;
 use simulator::scenario::command::Command;
-use simulator::scenario::run::{Stop, look};
+use simulator::scenario::run::look;
 use simulator::scenario::verbs::judging::Judging;
+use simulator::scenario::verbs::time::Timing;
 use simulator::scenario::{Place, Problem, check, parse, parse_command};
 use tui_input::Input;
 
@@ -187,19 +187,23 @@ impl Stepper {
         }
     }
 
-    /// Shows something, or adds a command to the scenario. While a command runs, the new one is added with `at`.
+    /// Shows something, or adds a command to the scenario. While a command runs, the new one is added with `after step`.
     fn command(&mut self, text: &str) -> Result<Mode, String> {
         let command = parse_command(text).map_err(|problem| said(&problem))?;
         let stop = self.play.stops()[self.at].clone();
         let statement = self.play.statement(self.at);
-        let ends = self.play.ends_command(self.at);
+        // Time can pass between the last event of a `run` and the next line.
+        let interrupts = matches!(
+            (&statement.command.value, &command),
+            (Command::Timing(Timing::RunFor(_)), Command::Action(_))
+        );
+        let ends = self.play.ends_command(self.at) && !interrupts;
         let (place, line) = if ends {
             (statement.expected.span.end, text.trim().to_owned())
         } else {
             let start = statement.command.span.start;
             let begin = self.play.text[..start].rfind('\n').map_or(0, |end| end + 1);
-            let at = duration::print(stop.at);
-            (begin, format!("at {at} {}", text.trim()))
+            (begin, format!("after step {} {}", stop.step, text.trim()))
         };
         let (before, after) = self.play.text.split_at(place);
         let end = if before.is_empty() || before.ends_with('\n') {
@@ -228,10 +232,8 @@ impl Stepper {
             let added = stops.iter().position(|one| one.statement > stop.statement);
             added.unwrap_or(stops.len() - 1)
         } else {
-            // The command acts after all events of this moment.
-            let last = stop.statement + 1;
-            let later = |one: &Stop| one.at > stop.at || one.statement > last;
-            stops.iter().position(later).unwrap_or(stops.len()) - 1
+            // The command has become a part of the current stop.
+            self.at.min(stops.len() - 1)
         };
         let number = Place::of(&self.play.text, place + end.len()).line;
         self.message = format!("line {number} is new: {line}");

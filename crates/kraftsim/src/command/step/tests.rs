@@ -184,7 +184,7 @@ fn an_added_command_acts_at_this_moment() {
     let time = stepper.play.stops()[stepper.at].at;
     answer(&mut stepper, ':', "crash 1");
     assert!(
-        stepper.message.starts_with("line 7 is new: at "),
+        stepper.message.starts_with("line 7 is new: after step "),
         "{}",
         stepper.message
     );

@@ -124,7 +124,8 @@ impl<'l, 's> Executor<'l, 's> {
         let span = &statement.command.span;
         let done = self.top_level(&statement.command.value, span);
         let occasion = match &statement.command.value {
-            Command::Declaration(_) | Command::Timing(Timing::At(..) | Timing::When(..)) => {
+            Command::Declaration(_)
+            | Command::Timing(Timing::At(..) | Timing::After(..) | Timing::When(..)) => {
                 Occasion::PartOfAction
             }
             Command::Timing(_) => Occasion::Wait,
@@ -164,7 +165,8 @@ impl<'l, 's> Executor<'l, 's> {
             }
             other => {
                 self.load_what_is_named(other)?;
-                self.stage.command(&mut self.run, other, span)
+                self.stage.command(&mut self.run, other, span)?;
+                self.stage.end_step(&mut self.run)
             }
         }
     }
@@ -219,6 +221,8 @@ impl<'l, 's> Executor<'l, 's> {
                 .map(super::stage::WaitingCommand::in_vain),
         );
         warnings.extend(run.in_vain());
+        let recorded = stage.recorder.map(|recorder| recorder.finish());
+        let (changes, steps) = recorded.unwrap_or_default();
         let observer = run.observer();
         ScenarioOutcome {
             title: stage.title,
@@ -234,9 +238,8 @@ impl<'l, 's> Executor<'l, 's> {
             events: run.world().events(),
             simulated: run.now(),
             left: left(&run),
-            changes: stage
-                .recorder
-                .map_or_else(Vec::new, |recorder| recorder.finish()),
+            changes,
+            steps,
             // The journal can be long, so it is moved and comes last.
             journal: run.into_journal(),
         }

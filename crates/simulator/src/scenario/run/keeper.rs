@@ -20,6 +20,8 @@ pub struct Stop {
     pub statement: usize,
     /// The entries of the journal that it added.
     pub entries: Range<usize>,
+    /// The number of its last step, as `after step` counts.
+    pub step: u64,
     /// Number of turns of the loop before the state after this stop.
     pub(super) turns: u64,
 }
@@ -88,6 +90,7 @@ impl Keeper {
                 at: run.now(),
                 statement: self.statement,
                 entries: self.told..told,
+                step: stage.steps(run),
                 turns: run.turns(),
             });
             self.told = told;

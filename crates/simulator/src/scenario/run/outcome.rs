@@ -43,6 +43,9 @@ pub struct ScenarioOutcome {
     pub left: Vec<Left>,
     /// The changes of files and metadata in order, if they were recorded.
     pub changes: Vec<StateChange>,
+    /// For each entry of the journal: the number of its step, as `after step` counts. Entries after the last step
+    /// have none. Empty unless states were recorded.
+    pub steps: Vec<u64>,
 }
 
 /// The remaining data of a node at the end. A running process is treated as if it were killed.

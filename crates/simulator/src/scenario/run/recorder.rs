@@ -54,6 +54,7 @@ pub enum Changed {
 pub(super) struct Recorder {
     seen: BTreeMap<NodeId, Seen>,
     changes: Vec<StateChange>,
+    steps: Vec<u64>,
     /// The length of the journal when the recorder last saw the run.
     told: usize,
 }
@@ -116,10 +117,15 @@ impl Recorder {
         self.told = journal.len();
     }
 
-    /// All changes, in the order of the journal.
-    pub(super) fn finish(mut self) -> Vec<StateChange> {
+    /// Assigns the new entries of the journal to this step.
+    pub(super) fn see_step(&mut self, run: &Run, step: u64) {
+        self.steps.resize(run.observer().journal().len(), step);
+    }
+
+    /// All changes in the order of the journal, and the step of each entry.
+    pub(super) fn finish(mut self) -> (Vec<StateChange>, Vec<u64>) {
         self.changes.sort_by_key(|change| change.entries);
-        self.changes
+        (self.changes, self.steps)
     }
 }
 

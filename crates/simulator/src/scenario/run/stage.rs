@@ -26,6 +26,7 @@ pub(super) struct WaitingCommand {
 #[derive(Clone, Debug)]
 pub(super) enum Moment {
     At(Time),
+    After(u64),
     When(Condition),
 }
 
@@ -54,6 +55,8 @@ pub(super) struct Stage {
     printed_bytes: usize,
     /// Number of journal entries that were already printed.
     told: usize,
+    /// Number of performed actions.
+    actions: u64,
     /// Where the run ends before its text does.
     pub(super) trial: Option<TrialEnd>,
     /// Keeps states of the run, if somebody wants to look at them later.
@@ -72,7 +75,7 @@ impl Agent for Stage {
     fn next_at(&self) -> Option<Time> {
         let times = self.waiting.iter().filter_map(|one| match one.moment {
             Moment::At(at) => Some(at),
-            Moment::When(_) => None,
+            Moment::After(_) | Moment::When(_) => None,
         });
         times.min()
     }
@@ -85,6 +88,7 @@ impl Agent for Stage {
             let WaitingCommand { command, span, .. } = self.waiting.remove(at);
             self.tell(run);
             self.command(run, &command, &span)?;
+            self.end_step(run)?;
         }
         self.keep(run, Occasion::Turn);
         Ok(())
@@ -107,6 +111,7 @@ impl Agent for Stage {
                 "a trace shows at most {MOST_SIGHTS} messages and disk operations"
             )));
         }
+        self.end_step(run)?;
         self.triggers(run)?;
         self.keep(run, Occasion::Turn);
         Ok(())
@@ -185,7 +190,7 @@ impl Stage {
 
     /// Performs an action. The journal of a run for pages names it first.
     pub(super) fn perform(
-        &self,
+        &mut self,
         run: &mut Run,
         action: &Action,
         span: &Span,
@@ -195,7 +200,31 @@ impl Stage {
             let command = without_secrets(&action.to_string());
             run.observer_mut().note_action(now, command);
         }
+        self.actions += 1;
         run.perform(action, span)
+    }
+
+    /// Number of events and actions so far.
+    pub(super) fn steps(&self, run: &Run) -> u64 {
+        run.world().events() + self.actions
+    }
+
+    /// Executes the commands that wait for the end of this step.
+    pub(super) fn end_step(&mut self, run: &mut Run) -> Result<(), Problem> {
+        loop {
+            let steps = self.steps(run);
+            if let Some(recorder) = &mut self.recorder {
+                recorder.see_step(run, steps);
+            }
+            let is_due =
+                |one: &WaitingCommand| matches!(one.moment, Moment::After(step) if step <= steps);
+            let Some(at) = self.waiting.iter().position(is_due) else {
+                return Ok(());
+            };
+            let WaitingCommand { command, span, .. } = self.waiting.remove(at);
+            self.tell(run);
+            self.command(run, &command, &span)?;
+        }
     }
 
     pub(super) fn triggers(&mut self, run: &mut Run) -> Result<(), Problem> {
@@ -203,7 +232,7 @@ impl Stage {
         while at < self.waiting.len() {
             let is_due = match &self.waiting[at].moment {
                 Moment::When(condition) => run.holds(condition),
-                Moment::At(_) => false,
+                Moment::At(_) | Moment::After(_) => false,
             };
             if !is_due {
                 at += 1;
@@ -213,6 +242,7 @@ impl Stage {
             self.tell(run);
             self.print(run, &format!("when: {command}"));
             self.command(run, &command, &span)?;
+            self.end_step(run)?;
             at = 0;
         }
         let broken = self.never.iter();

@@ -1,4 +1,4 @@
-//! Executes the commands that take time (`run`, `stop`, `restart`, `upgrade`), and `at`, `when` and `repeat`.
+//! Executes the commands that take time (`run`, `stop`, `restart`, `upgrade`), and `at`, `after`, `when` and `repeat`.
 
 use determinism::Time;
 use records::NodeId;
@@ -41,6 +41,12 @@ impl Executor<'_, '_> {
                     self.stage.wait(Moment::At(*at), command, span);
                 }
                 Ok(())
+            }
+            Timing::After(step, command) => {
+                self.load_what_is_named(command)?;
+                self.stage
+                    .wait(Moment::After((*step).into()), command, span);
+                self.stage.end_step(&mut self.run)
             }
             Timing::When(condition, command) => {
                 self.load_what_is_named(command)?;
@@ -136,6 +142,7 @@ impl Executor<'_, '_> {
         self.stage
             .perform(&mut self.run, &Action::Process(action), span)?;
         self.stage.hear(&mut self.run);
+        self.stage.end_step(&mut self.run)?;
         self.stage.keep(&mut self.run, Occasion::PartOfAction);
         Ok(())
     }

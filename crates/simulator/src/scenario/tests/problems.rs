@@ -91,7 +91,7 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "at 3s repeat 2",
-        "s:2:1: this command cannot follow `at`, `when` or `never`\n  at 3s repeat 2\n  ^^^^^^^^^^^^^^",
+        "s:2:1: this command cannot follow `at`, `after`, `when` or `never`\n  at 3s repeat 2\n  ^^^^^^^^^^^^^^",
     ),
     (
         "seed 4\nseed 5",

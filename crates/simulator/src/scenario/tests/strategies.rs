@@ -439,6 +439,7 @@ fn timing() -> Made<Timing> {
                 until,
             }),
         (time(), boxed()).prop_map(|(at, command)| Timing::At(at, command)),
+        (0..1000_u32, boxed()).prop_map(|(step, command)| Timing::After(step, command)),
         (condition(), boxed()).prop_map(|(when, command)| Timing::When(when, command)),
     ]
     .boxed()

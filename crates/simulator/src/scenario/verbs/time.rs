@@ -1,6 +1,6 @@
 //! The commands for time: `run 5s`, `run until CONDITION within 10s`, `run while CONDITION for 10s`,
-//! `at 3.2s COMMAND`, `when CONDITION COMMAND`, `repeat 3 … end`; and the other commands that take time: `restart`,
-//! `upgrade`, `write`.
+//! `at 3.2s COMMAND`, `after step 40 COMMAND`, `when CONDITION COMMAND`, `repeat 3 … end`; and the other commands that
+//! take time: `restart`, `upgrade`, `write`.
 
 use std::fmt;
 
@@ -33,6 +33,8 @@ pub enum Timing {
     RunWhile(Condition, Time, Else),
     /// `at 3.2s COMMAND`: executes the command at this simulated time, after all events up to it.
     At(Time, Box<Command>),
+    /// `after step 40 COMMAND`: executes the command directly after this step. Each event and each action is a step.
+    After(u32, Box<Command>),
     /// `when CONDITION COMMAND`: executes the command once, the first time that the condition holds.
     When(Condition, Box<Command>),
     /// `repeat 3`, commands, `end`
@@ -67,6 +69,11 @@ pub(crate) fn timing(input: &mut Input<'_>) -> Parsed<Timing> {
         after("run", run),
         after("at", (time, deeper(command)))
             .map(|(time, command)| Timing::At(time, Box::new(command))),
+        after(
+            "after",
+            (after("step", number("a number")), deeper(command)),
+        )
+        .map(|(step, command)| Timing::After(step, Box::new(command))),
         after("when", (condition, deeper(command)))
             .map(|(condition, command)| Timing::When(condition, Box::new(command))),
         after("repeat", number("a number of times")).map(|times| Timing::Repeat(times, Vec::new())),
@@ -123,6 +130,7 @@ impl fmt::Display for Timing {
                 write!(f, "run while {condition} for {length}{}", Otherwise(broken))
             }
             Timing::At(time, command) => write!(f, "at {} {command}", duration::print(*time)),
+            Timing::After(step, command) => write!(f, "after step {step} {command}"),
             Timing::When(condition, command) => write!(f, "when {condition} {command}"),
             Timing::Repeat(times, _) => write!(f, "repeat {times}"),
             Timing::Restart(nodes, release) => {
