@@ -50,14 +50,14 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         return Err(Diagnosis::new(what).advice("leave out --table"));
     }
     if args.shows_one_seed() && args.seeds.count() != 1 {
-        let what = "--write, --report, --keep, --trace and --log are for one seed";
+        let what = "--write, --keep, --trace and --log are for one seed";
         let seed = args.seeds.from;
         return Err(Diagnosis::new(what)
             .found(format!("--seeds {}..{}", args.seeds.from, args.seeds.to))
             .advice(format!("name one, such as --seeds {seed}")));
     }
-    if args.counting.resume && args.shows_one_seed() {
-        let what = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need the run of one";
+    if args.counting.resume && (args.shows_one_seed() || args.report.is_some()) {
+        let what = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(what).advice("leave out --resume"));
     }
     if args.writes_failures() && !args.table && args.profile != SeedKind::UpgradePath {
@@ -117,18 +117,7 @@ fn explore(
     let mut counts = Counts::begin(args, exploration.to_reach())?;
     let seeds = counts.rest_of(args.seeds);
     let earlier = counts.failed_before(args.seeds);
-    if seeds.is_empty() {
-        let what = "earlier runs with --resume ran all of these seeds; --seeds names more";
-        writeln!(console.err, "{what}")?;
-    }
-    if !earlier.is_empty() {
-        let seeds: Vec<String> = earlier.iter().map(Seeds::to_string).collect();
-        let (seeds, folder) = (seeds.join(" "), args.failures.display());
-        writeln!(
-            console.err,
-            "failed in earlier runs: seeds {seeds}; see {folder}"
-        )?;
-    }
+    print_resumed(console, args, &seeds, &earlier)?;
     let earlier = Exit::failed_if(earlier.len() as u64);
     if seeds.is_empty() && args.output.form() == OutputForm::Text {
         return Ok(earlier);
@@ -170,7 +159,34 @@ fn explore(
             failures::print(console, kept.as_deref().unwrap_or_default())?;
         }
     }
-    kept.and(noted)?;
+    let kept = kept?;
+    noted?;
+    if let Some(path) = args.report_of_several() {
+        let runs = failures::runs_to_show(args, &summary, kept, &runner.jobs)?;
+        as_scenario::save_page(path, &runs, console)?;
+    }
     let exit = Exit::failed_if(summary.failed).max(earlier);
     Ok(exit.max(Exit::interrupted_if(summary.is_interrupted())))
+}
+
+/// Says what earlier runs with `--resume` have done. `seeds` are left to run, and `earlier` failed.
+fn print_resumed(
+    console: &mut Console,
+    args: &ExploreArgs,
+    seeds: &[Seeds],
+    earlier: &[Seeds],
+) -> std::io::Result<()> {
+    if seeds.is_empty() {
+        let what = "earlier runs with --resume ran all of these seeds; --seeds names more";
+        writeln!(console.err, "{what}")?;
+    }
+    if !earlier.is_empty() {
+        let seeds: Vec<String> = earlier.iter().map(Seeds::to_string).collect();
+        let (seeds, folder) = (seeds.join(" "), args.failures.display());
+        writeln!(
+            console.err,
+            "failed in earlier runs: seeds {seeds}; see {folder}"
+        )?;
+    }
+    Ok(())
 }

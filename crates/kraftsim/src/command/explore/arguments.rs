@@ -114,7 +114,7 @@ pub struct ExploreArgs {
     /// Write the run of one seed as a scenario; running it gives the same events and the same hash
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub write: Option<PathBuf>,
-    /// Write the run of one seed as an interactive page: one HTML file that needs no network
+    /// Write an interactive page with the run of the one seed; of several seeds, with each distinct failure, or one run if all held
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub report: Option<PathBuf>,
     /// Write what every node of the one seed leaves behind into DIR/PROFILE-SEED/node-N, as `run --keep` does
@@ -135,10 +135,15 @@ impl ExploreArgs {
     /// Whether something is asked for that only the run of one seed can give.
     pub(super) fn shows_one_seed(&self) -> bool {
         self.write.is_some()
-            || self.report.is_some()
+            || (self.report.is_some() && self.seeds.count() == 1)
             || self.keep.is_some()
             || self.trace.is_on()
             || !self.log.is_empty()
+    }
+
+    /// The file for a page about several seeds.
+    pub(super) fn report_of_several(&self) -> Option<&PathBuf> {
+        self.report.as_ref().filter(|_| !self.shows_one_seed())
     }
 
     /// Whether distinct failures are written to folders.

@@ -1,15 +1,15 @@
 //! The run of one seed, as the scenario that it is.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use simulator::explore::SeedOutcome;
 use simulator::scenario::run::Options;
 
 use super::arguments::ExploreArgs;
-use crate::Diagnosis;
 use crate::command::run::report::RunReport;
 use crate::command::run::scenarios::{ScenarioText, write_new};
 use crate::command::run::{self, keep, viewed};
+use crate::{CommandError, Console, Diagnosis};
 
 /// Runs a seed once more, as a scenario, and writes and keeps what was asked for.
 pub(super) fn report(
@@ -28,6 +28,20 @@ pub(super) fn report(
         keep::keep(std::slice::from_ref(&report), dir)?;
     }
     Ok(report)
+}
+
+/// Writes the page about several seeds.
+pub(super) fn save_page(
+    path: &Path,
+    runs: &[RunReport],
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    if runs.is_empty() {
+        writeln!(console.err, "no seed ran, so --report writes no page")?;
+    } else {
+        viewed::save(path, runs, &[], Some(&console.typed))?;
+    }
+    Ok(())
 }
 
 /// Runs a seed as the scenario that it is.

@@ -36,6 +36,8 @@ struct WrittenFailure {
     commands: usize,
     /// The known bugs that cause it; `None` if Ctrl-C ended the search for them.
     bugs: Option<Vec<&'static str>>,
+    /// The run of the shortest scenario, if `--report` needs it.
+    run: Option<RunReport>,
 }
 
 /// Shrinks each distinct failure and writes it to its folder. After Ctrl-C, the failures are written as they are.
@@ -92,12 +94,12 @@ fn name_of(failure: &Failure) -> String {
     name
 }
 
-fn write(
+/// The run of the earliest seed, its shortest scenario, and the run of this scenario.
+fn shortened(
     args: &ExploreArgs,
-    (failure, seeds): (&Failure, &FailingSeeds),
-    name: &str,
+    seeds: &FailingSeeds,
     (jobs, what): (&Jobs, &str),
-) -> Result<WrittenFailure, Diagnosis> {
+) -> Result<(RunReport, Shrunk, RunReport), Diagnosis> {
     let outcome = &seeds.earliest;
     let original = as_scenario::run_as_scenario(args, outcome)?;
     let given = Given::new();
@@ -110,13 +112,54 @@ fn write(
         Diagnosis::new(format!("seed {} does not fail as a scenario", outcome.seed))
             .advice("this is a defect of kraftsim: please report it with the command that you ran")
     })?;
-    let mut report = report_of(&shrunk, &original.source)?;
+    let report = report_of(&shrunk, &original.source)?;
+    Ok((original, shrunk, report))
+}
+
+/// The runs for a page: the shortest scenario of each distinct failure, or the last seed if all held.
+pub(super) fn runs_to_show(
+    args: &ExploreArgs,
+    summary: &Summary,
+    kept: Vec<KeptFailure>,
+    jobs: &Jobs,
+) -> Result<Vec<RunReport>, Diagnosis> {
+    if summary.distinct.is_empty() {
+        let last = summary.last.iter();
+        return last
+            .map(|outcome| as_scenario::run_as_scenario(args, outcome))
+            .collect();
+    }
+    // `keep` has returned the failures in the same order, or none of them.
+    let mut known = kept.into_iter().map(|one| one.written?.run);
+    let runs = summary.distinct.iter().map(|(failure, seeds)| {
+        let (id, seed) = (failure.id, seeds.earliest.seed);
+        let what = format!("{id}: looking for a shorter scenario");
+        let mut run = match known.next().flatten() {
+            Some(run) => run,
+            None => shortened(args, seeds, (jobs, &what))?.2,
+        };
+        let count = counted(seeds.count, "seed");
+        run.outcome.title = Some(format!("{id} is violated in {count}: seed {seed}, shrunk"));
+        run.source.name = format!("{id}-{seed}.scenario");
+        Ok(run)
+    });
+    runs.collect()
+}
+
+fn write(
+    args: &ExploreArgs,
+    (failure, seeds): (&Failure, &FailingSeeds),
+    name: &str,
+    (jobs, what): (&Jobs, &str),
+) -> Result<WrittenFailure, Diagnosis> {
+    let (original, shrunk, mut report) = shortened(args, seeds, (jobs, what))?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
-    let bugs = until_interrupted(|| known_bugs(&shrunk.scenario, failure, &given));
+    let bugs = until_interrupted(|| known_bugs(&shrunk.scenario, failure, &Given::new()));
     let bugs = bugs.into_iter().map(|bug| bug.id).collect();
-    let written = WrittenFailure {
+    let mut written = WrittenFailure {
         commands: shrunk.commands,
         bugs: Some(bugs).filter(|_| !jobs.interrupted()),
+        run: None,
     };
     let summary = document(args, seeds, (&shrunk, &written));
     write_files(&args.failures, name, (&original, &report), &summary).map_err(|error| {
@@ -125,6 +168,7 @@ fn write(
             .found(error.to_string())
             .advice("name another folder with --failures, or write none with --no-failures")
     })?;
+    written.run = args.report.is_some().then_some(report);
     Ok(written)
 }
 
@@ -187,7 +231,7 @@ impl KeptFailure {
         let heading = console.paint(Tone::Bad, &format!("{}, {count}", self.failure.id));
         let what = match &self.written {
             None => "this folder exists already and was not changed".to_owned(),
-            Some(WrittenFailure { commands, bugs }) => {
+            Some(WrittenFailure { commands, bugs, .. }) => {
                 let commands = counted(*commands as u64, "command");
                 match bugs.as_deref() {
                     None => format!("not compared with known bugs, {commands}"),

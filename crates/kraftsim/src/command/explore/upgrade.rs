@@ -56,8 +56,8 @@ pub(super) fn run(
     });
     summary.interrupted = ended == Ended::Interrupted;
     progress.finish_and_clear();
-    let one = (args.seeds.count() == 1).then_some(args.seeds.from);
-    let one = one.map(|seed| run_with(&Path::drawn_among(seed, scope, releases), seed, &quirks));
+    let again = |seed| run_with(&Path::drawn_among(seed, scope, releases), seed, &quirks);
+    let one = (args.seeds.count() == 1).then(|| again(args.seeds.from));
     let report = match &one {
         Some(outcome) if args.shows_one_seed() => Some(as_scenario::report(
             args,
@@ -84,6 +84,11 @@ pub(super) fn run(
             }
             summary.print(console, args)?;
         }
+    }
+    if let Some(path) = args.report_of_several() {
+        let seeds = summary.seeds_to_show(args.seeds.from).into_iter();
+        let runs = seeds.map(|seed| as_scenario::run_as_scenario(args, &as_seed(&again(seed))));
+        as_scenario::save_page(path, &runs.collect::<Result<Vec<_>, _>>()?, console)?;
     }
     Ok(Exit::failed_if(summary.failed()).max(Exit::interrupted_if(summary.interrupted)))
 }
@@ -196,6 +201,17 @@ impl Summary {
         {
             self.unknown.push((gone.seed, text));
         }
+    }
+
+    /// The seeds that the printed summary names, or else the first seed.
+    fn seeds_to_show(&self, first: u64) -> BTreeSet<u64> {
+        let unknown = self.unknown.iter().take(TOLD).map(|(seed, _)| *seed);
+        let known = self.causes.values().map(|(_, seed)| *seed);
+        let mut seeds: BTreeSet<u64> = unknown.chain(known).collect();
+        if seeds.is_empty() {
+            seeds.insert(first);
+        }
+        seeds
     }
 
     fn count(&self, end: End) -> u64 {
