@@ -1,17 +1,41 @@
 // The simulator in the page. It runs a changed scenario, and the page adds the result to its list of runs.
 
+// The program of the worker. It can use nothing else of the page.
+function simulate({ data: { module, request } }) {
+  const { exports } = new WebAssembly.Instance(module, {});
+  const asked = new TextEncoder().encode(request), place = exports.input(asked.length) >>> 0;
+  new Uint8Array(exports.memory.buffer, place, asked.length).set(asked);
+  const length = exports.run();
+  postMessage(new TextDecoder().decode(new Uint8Array(exports.memory.buffer, exports.output() >>> 0, length)));
+}
+
 class Simulator {
   // `what` names the change for the reader. The module is compiled when the reader runs something for the first time.
+  // Every run has its own worker, so the reader can stop it, and a failed run does not affect later runs.
   static async run({ what, ...request }) {
     Simulator.module ??= through(bytesOf(by("simulator").textContent.trim()), new DecompressionStream("gzip")).arrayBuffer().then((bytes) => WebAssembly.compile(bytes));
-    // Every run has its own memory, so a failed run does not affect later runs.
-    const { exports } = await WebAssembly.instantiate(await Simulator.module, {});
-    const asked = new TextEncoder().encode(JSON.stringify(request)), place = exports.input(asked.length);
-    new Uint8Array(exports.memory.buffer, place, asked.length).set(asked);
-    const length = exports.run();
-    const answer = JSON.parse(new TextDecoder().decode(new Uint8Array(exports.memory.buffer, exports.output(), length)));
-    return answer.problem ? answer : restored(answer);
+    Simulator.program ??= URL.createObjectURL(new Blob([`onmessage = ${simulate}`], { type: "text/javascript" }));
+    const module = await Simulator.module, worker = new Worker(Simulator.program);
+    // A new run replaces a run that has not ended.
+    Simulator.end?.({ problem: "" });
+    Simulator.worker = worker;
+    by("busy").hidden = false;
+    const answer = await new Promise((end) => {
+      Simulator.end = end;
+      worker.onmessage = ({ data }) => end(JSON.parse(data));
+      worker.onerror = (event) => {
+        event.preventDefault();
+        end({ problem: `The simulator failed (${event.message}). Try this scenario with \`kraftsim run\`.` });
+      };
+      worker.postMessage({ module, request: JSON.stringify(request) });
+    });
+    worker.terminate();
+    by("busy").hidden = Simulator.worker === worker;
+    if (answer.events) return restored(answer);
+    throw Object.assign(new Error(answer.problem), { line: answer.line });
   }
+
+  static stop() { Simulator.end({ problem: "You stopped the run." }); }
 
   // A page that was built without the simulator shows only recorded runs.
   static isHere() { return by("simulator").textContent.trim() !== ""; }
@@ -32,12 +56,21 @@ function withSeed(text, seed) {
   return /^seed /m.test(text) ? text.replace(/^seed .*$/m, `seed ${seed}`) : text.replace(/^(?=controllers )/m, `seed ${seed}\n`);
 }
 
-// The scenario with one more command at the time of an event.
-function withCommandAt(run, place, command) {
-  const [micros] = run.events[place], line = run.commands.findLast(([began]) => began <= place)?.[1] ?? 1;
-  const rows = run.text.split("\n"), time = `${(micros / 1e6).toFixed(6).replace(/\.?0+$/, "")}s`;
-  rows.splice(line - 1, 0, `at ${time} ${command}`);
-  return withoutExpectations(rows.join("\n"));
+// The scenario with one more command directly after an event. One step of a node can make several events: the command follows all
+// of them. If the scenario goes on to its next line at this moment, the command is a plain line, and may take time.
+function withCommandAfter(run, place, command) {
+  const rows = run.text.trimEnd().split("\n"), current = run.commands.findLastIndex(([began]) => began <= place);
+  const [next, nextLine] = run.commands[current + 1] ?? [run.events.length, rows.length + 1];
+  let last = place;
+  while (last + 1 < next && !run.steps[last + 1] && run.events[last + 1][0] === run.events[place][0]) last++;
+  if (last + 1 === next && (run.events[next]?.[0] ?? run.simulated) === run.events[last][0]) rows.splice(nextLine - 1, 0, command);
+  else rows.splice(run.commands[current][1] - 1, 0, `after step ${run.steps.slice(0, place + 1).reduce((sum, count) => sum + count, 0)} ${command}`);
+  return withoutExpectations(`${rows.join("\n")}\n`);
+}
+
+// The request that makes this run again.
+function requestOf({ file, text, choices, files }) {
+  return { file, text: commandsOf(text), ...choices, files };
 }
 
 function fillChoices() {
@@ -48,15 +81,19 @@ function fillChoices() {
 }
 
 // The lists say how this run was made.
-function showChoices({ request, text }) {
-  by("release").value = request?.release ?? "";
-  for (const id of ["with", "without"]) by(id).value = request?.[id]?.[0] ?? "";
+function showChoices({ choices, text }) {
+  by("release").value = choices.release ?? "";
+  for (const id of ["with", "without"]) by(id).value = choices[id][0] ?? "";
   by("draft").value = commandsOf(text);
+  by("seed").value = "";
+  by("seed").placeholder = /^seed (\d+)/m.exec(text)?.[1] ?? "";
 }
 
 // What the reader chose, as a request to the simulator.
 function chosenRequest(run) {
-  const text = by("draft").hidden ? commandsOf(run.text) : by("draft").value, list = (id) => (by(id).value ? [by(id).value] : []);
+  const text = by("draft").hidden ? commandsOf(run.text) : by("draft").value;
+  // A run can have several bugs, and the list shows the first one.
+  const list = (id) => (by(id).value === run.choices[id][0] ? run.choices[id] : [by(id).value].filter(Boolean));
   return { file: run.file, text: withSeed(text, by("seed").value), release: by("release").value || null, with: list("with"), without: list("without"), files: run.files };
 }
 
@@ -67,7 +104,22 @@ async function packed(request) {
   return btoa(letters).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
-function unpacked(text) {
-  const base64 = text.replaceAll("-", "+").replaceAll("_", "/");
-  return through(bytesOf(base64 + "=".repeat((4 - (base64.length % 4)) % 4)), new DecompressionStream("deflate-raw")).json();
+// A short link can unpack to very much.
+const MOST_LINK_BYTES = 64 << 20;
+
+async function unpacked(text) {
+  let size = 0;
+  const limit = new TransformStream({
+    transform(bytes, stream) {
+      size += bytes.length;
+      if (size > MOST_LINK_BYTES) stream.error(); else stream.enqueue(bytes);
+    },
+  });
+  try {
+    const { body } = through(bytesOf(text.replaceAll("-", "+").replaceAll("_", "/")), new DecompressionStream("deflate-raw"));
+    const request = await new Response(body.pipeThrough(limit)).json();
+    return { ...request, what: String(request.what ?? "") };
+  } catch {
+    throw new Error("The scenario in this link is incomplete, damaged or too large.");
+  }
 }

@@ -13,7 +13,7 @@ const KEYS = [
   ["b B", "set a bookmark; go to the next bookmark"],
   ["+ − 0", "zoom in, zoom out, show the whole run"],
   ["t", "scale: important events are wider, all events are equal, or simulated time"],
-  ["w", "what if: a command at this moment"],
+  ["w", "what if: a command after this event"],
   ["?", "show these keys and the legend"],
 ];
 
@@ -25,6 +25,7 @@ async function open(number) {
   const others = by("other").value === ALL ? RUNS.keys() : by("other").value ? [Number(by("other").value)] : [];
   const made = await unpackedRun(number), compared = await Promise.all([...others].map(unpackedRun));
   run = made;
+  document.querySelector("main").hidden = false;
   states = new States(run);
   const least = () => Number(by("least").value);
   list = new EventList(run, levelsOf(run), least(), go);
@@ -71,12 +72,20 @@ async function visit(other, place) {
 
 // The bug that the scenario shows or plants can be fixed with one button.
 function offerMend() {
-  const bug = ABOUT.quirks.map(([id]) => id).find((id) => new RegExp(`^(shows|with) ${id}$`, "m").test(run.text));
-  const mended = run.request?.without ?? [];
-  if (!bug || !run.violations.length || mended.includes(bug)) return;
-  const mend = button(`Fix ${bug}, and run it again`, () => again({ file: run.file, text: withoutExpectations(run.text), without: [bug], files: run.files }));
+  const { with: planted, without: mended } = run.choices;
+  const named = ABOUT.quirks.map(([id]) => id).filter((id) => new RegExp(`^(shows|with) ${id}$`, "m").test(run.text));
+  const bug = [...planted, ...named].find((id) => !mended.includes(id));
+  if (!bug || !run.violations.length) return;
+  const request = { ...requestOf(run), text: withoutExpectations(run.text), with: planted.filter((id) => id !== bug), without: [...mended, bug] };
+  const mend = button(`Fix ${bug}, and run it again`, () => again(request));
   mend.id = "mend";
   by("verdict").querySelector(".tools").append(mend);
+}
+
+// Tells the reader why something could not be done. An error without a message hides the last one.
+function complain({ message, line }) {
+  by("problem").textContent = line ? `Line ${line}: ${message}` : message;
+  by("complaint").hidden = !message;
 }
 
 // The page changes at most once for each frame of the screen, however fast the reader presses keys.
@@ -119,6 +128,11 @@ function next(step, wanted) {
   return selected;
 }
 
+// The next of these events; after the last one, the first one.
+function around(places) {
+  return places.find((place) => place > selected) ?? places[0] ?? selected;
+}
+
 function lane(step) {
   const node = run.nodes[run.nodes.indexOf(run.events[selected]?.[1]) + step];
   const places = [-1, 1].map((way) => next(way, (event, place) => event[1] === node && list.shows(place)));
@@ -139,7 +153,7 @@ function turn(id) {
 }
 
 function press(event) {
-  if (event.ctrlKey || event.metaKey || event.altKey || by("keys").open || ["INPUT", "SELECT", "TEXTAREA"].includes(event.target.tagName)) return;
+  if (!run || event.ctrlKey || event.metaKey || event.altKey || by("keys").open || ["INPUT", "SELECT", "TEXTAREA"].includes(event.target.tagName)) return;
   const same = (one, place) => one[1] === run.events[selected][1] && list.shows(place);
   const actions = {
     ArrowLeft: () => go(event.shiftKey ? next(-1, same) : list.next(selected, -1)),
@@ -155,8 +169,8 @@ function press(event) {
     f: () => turn("least"),
     t: () => turn("scale"),
     b: () => { if (!list.marks.delete(selected)) list.marks.add(selected); list.draw(selected); },
-    B: () => go(next(1, (_, place) => list.marks.has(place))),
-    v: () => go(next(1, (one) => one[2] === "violation")),
+    B: () => go(around([...list.marks].sort((one, other) => one - other))),
+    v: () => go(around(placesOf(run, "violation"))),
     c: () => go(run.commands.find(([place]) => place > selected)?.[0] ?? selected),
     C: () => go(run.commands.findLast(([place]) => place < selected)?.[0] ?? selected),
     n: () => go(step(1)),
@@ -221,35 +235,33 @@ function listen() {
     list.draw(selected);
   };
   by("search").onkeydown = (event) => { if (event.key === "Escape") by("search").blur(); if (event.key === "Enter" && list.places.length) go(list.next(selected, 1) === selected ? list.places[0] : list.next(selected, 1)); };
-  by("other").onchange = () => open(numberOf(run)).then(() => go(selected));
-  by("run").onchange = () => open(Number(by("run").value)).then(goToResult);
+  by("other").onchange = () => open(numberOf(run)).then(() => go(selected), complain);
+  by("run").onchange = () => open(Number(by("run").value)).then(goToResult, complain);
   listenTimeline();
   addEventListener("keydown", press);
   // The reader opens another link to the same file.
   addEventListener("hashchange", () => location.reload());
   addEventListener("resize", () => timeline && drawTimeline());
-  matchMedia("(prefers-color-scheme: dark)").onchange = () => { palette = null; go(selected); };
+  // The browser prints at once, in light colours and in another width.
+  for (const medium of ["(prefers-color-scheme: dark)", "print"]) matchMedia(medium).onchange = () => { palette = null; if (run) render(); };
 }
 
 // Runs a scenario, and compares the result with the run that was open before. `seek` selects an event of the new run.
 async function again(request, seek = goToDifference) {
-  by("problem").textContent = "";
+  complain({ message: "" });
   document.body.dataset.busy = "true";
   try {
     const made = await Simulator.run(request);
-    if (made.problem) {
-      by("problem").textContent = made.line ? `Line ${made.line}: ${made.problem}` : made.problem;
-      return;
-    }
     made.request = request;
     made.link = await packed(request);
     const before = run && numberOf(run);
-    addRun({ title: `${made.title ?? made.file}${changesOf(request)}`, file: made.file, run: made });
+    addRun({ title: `${nameOf(made)}${changesOf(request)}`, file: made.file, run: made });
     by("other").value = before ?? "";
     await open(RUNS.length - 1);
     seek();
   } catch (error) {
-    by("problem").textContent = `The simulator stopped: ${error.message}`;
+    // The reader has not seen the text with the added command, so a line number would not help.
+    complain(request.what ? { message: error.message } : error);
   } finally {
     delete document.body.dataset.busy;
   }
@@ -261,6 +273,15 @@ function changesOf({ what, release, with: planted = [], without = [] }) {
   return changes.length ? ` (${changes.join(", ")})` : " (changed)";
 }
 
+// Adds the reader's command to the run that is shown.
+function goOn() {
+  const what = by("whatif").value.trim(), place = selected;
+  if (!what || !run.events.length) return by("whatif").focus();
+  if (!by("draft").hidden && by("draft").value !== commandsOf(run.text)) return complain({ message: "The editor has changes: first run them, or close it." });
+  const request = { ...requestOf(run), text: withCommandAfter(run, place, what), what: `${what} at ${seconds(run.events[place][0])}` };
+  return again(request, () => go(placesOf(run, "act").find((act) => act > place) ?? place));
+}
+
 function listenAlive() {
   by("edit").onclick = () => {
     by("draft").hidden = !by("draft").hidden;
@@ -268,29 +289,18 @@ function listenAlive() {
     by("draft").value = commandsOf(run.text);
   };
   by("again").onclick = () => again(chosenRequest(run));
-  by("goon").onclick = () => {
-    const what = by("whatif").value.trim();
-    if (!what) return;
-    // The command goes into the text of the run that is shown.
-    if (!by("draft").hidden && by("draft").value !== commandsOf(run.text)) {
-      by("problem").textContent = "The editor has changes: first run them, or close it.";
-      return;
-    }
-    const text = withCommandAt(run, selected, what);
-    again({ ...chosenRequest(run), text, what: `${what} at ${seconds(run.events[selected][0])}` }, () => {
-      const place = run.events.findIndex(([, , kind, command]) => kind === "act" && command === what);
-      go(Math.max(place, 0));
-    });
-  };
+  by("goon").onclick = goOn;
+  by("stop").onclick = Simulator.stop;
+  by("dismiss").onclick = () => complain({ message: "" });
   by("whatif").onkeydown = (event) => {
     if (event.key === "Enter") by("goon").click();
     if (["Enter", "Escape"].includes(event.key)) by("whatif").blur();
   };
   by("share").onclick = async () => {
-    run.link ??= await packed(run.request ?? chosenRequest(run));
+    run.link ??= await packed(requestOf(run));
     history.replaceState(null, "", address());
-    await navigator.clipboard?.writeText(address()).catch(() => {});
-    by("share").textContent = "Copied";
+    const isCopied = await navigator.clipboard?.writeText(address()).then(() => true, () => false);
+    by("share").textContent = isCopied ? "Copied" : "Copy the address of the page";
     setTimeout(() => { by("share").textContent = "Copy link"; }, 1500);
   };
 }
@@ -306,6 +316,20 @@ function goToResult() {
   go(placesOf(run, "violation")[0] ?? placesOf(run, "active")[0] ?? 0);
 }
 
+// Opens the run and the event that the address names. If this is not possible, the page says why, and shows its first run.
+async function follow(asked, compared) {
+  const number = (name) => (/^\d+$/.test(asked.get(name)) ? Number(asked.get(name)) : null);
+  const seek = () => (number("event") === null ? goToResult() : go(number("event")));
+  by("other").value = RUNS[number("other")] ? number("other") : asked.get("other") === ALL || !asked.has("run") ? compared : "";
+  if (asked.has("scenario")) {
+    if (Simulator.isHere()) await unpacked(asked.get("scenario")).then((request) => again(request, seek), complain);
+    else complain({ message: "This link contains a scenario, but this page has no simulator to run it." });
+  }
+  if (run) return;
+  await open(RUNS[number("run")] ? number("run") : 0);
+  if (asked.has("scenario")) goToResult(); else seek();
+}
+
 async function begin() {
   by("keys").querySelector("dl").append(...KEYS.flatMap(([key, what]) => [element("dt", key), element("dd", what)]));
   ABOUT.runs.forEach(addRun);
@@ -317,16 +341,11 @@ async function begin() {
   listen();
   listenAlive();
   showGrids(ABOUT.grids, (number) => open(number).then(() => { goToResult(); by("title").scrollIntoView(); }));
-  const asked = new URLSearchParams(location.hash.slice(1)), event = asked.has("event") ? Number(asked.get("event")) : null;
-  by("other").value = RUNS[asked.get("other")] ? asked.get("other") : canCompareAll && !asked.has("run") ? ALL : "";
-  const seek = () => (event === null ? goToResult() : go(event));
-  if (asked.has("scenario") && Simulator.isHere()) await again(await unpacked(asked.get("scenario")), seek);
-  if (!run) {
-    await open(RUNS[asked.get("run")] ? Number(asked.get("run")) : 0);
-    seek();
-  }
+  // The distinct failures of random runs have nothing in common.
+  const areUnrelated = ABOUT.made_by?.startsWith("kraftsim explore ");
+  await follow(new URLSearchParams(location.hash.slice(1)), canCompareAll && !areUnrelated ? ALL : "");
   render();
   document.body.dataset.ready = run.hash;
 }
 
-begin();
+begin().catch(complain);

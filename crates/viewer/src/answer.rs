@@ -40,7 +40,7 @@ pub fn answer(request: &str) -> String {
         Err(error) => return json!({ "problem": error.to_string(), "line": null }).to_string(),
     };
     recorded(&request).unwrap_or_else(|problem| {
-        let line = problem.place(&request.text).line;
+        let line = (problem.span.end > 0).then(|| problem.place(&request.text).line);
         let hint = problem.suggestion.map(|hint| format!(" ({hint})"));
         let text = problem.message + &hint.unwrap_or_default();
         json!({ "problem": text, "line": line }).to_string()
@@ -61,6 +61,8 @@ fn recorded(request: &Request) -> Result<String, Problem> {
         },
         ..crate::options()
     };
+    let known = options.quirks.rules(Release::ALL[0]);
+    known.map_err(|error| Problem::new(0..0, error.to_string()))?;
     let mut loaded = BTreeMap::new();
     let mut run = |text: &str| {
         let scenario = parse(text)?;
@@ -80,6 +82,7 @@ fn recorded(request: &Request) -> Result<String, Problem> {
         text: &text,
         scenario: &scenario,
         outcome: &outcome,
+        options: &options,
         loaded: &loaded,
     };
     let text = serde_json::to_string(&recording);

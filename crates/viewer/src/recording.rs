@@ -1,14 +1,15 @@
 //! A run as data for the page. The events are in order, in a compact form that allows a hundred thousand of them.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use releases::Release;
 use serde::Serialize;
 use serde::ser::{SerializeMap as _, Serializer};
 use serde_json::{Value, json};
-use simulator::scenario::run::{Changed, Files, ScenarioOutcome, StateChange, Verdict};
+use simulator::scenario::run::{Changed, Files, Options, ScenarioOutcome, StateChange, Verdict};
 use simulator::scenario::{Place, Scenario};
 use simulator::search::cause_of_violation;
 
@@ -25,6 +26,8 @@ pub struct Recording<'a> {
     pub text: &'a str,
     pub scenario: &'a Scenario,
     pub outcome: &'a ScenarioOutcome,
+    /// The page keeps the release and the bugs of these options when it changes the run.
+    pub options: &'a Options,
     /// The files of each `load` command, by path. The page needs them to run the scenario again.
     pub loaded: &'a BTreeMap<String, Files>,
 }
@@ -59,12 +62,14 @@ impl Serialize for Recording<'_> {
             text,
             scenario,
             outcome,
+            options,
             loaded,
         } = *self;
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("file", file)?;
         map.serialize_entry("title", &outcome.title)?;
         map.serialize_entry("text", text)?;
+        map.serialize_entry("choices", &choices(options))?;
         map.serialize_entry("held", &holds(scenario, outcome))?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
@@ -104,6 +109,10 @@ impl Serialize for Recording<'_> {
                 events.borrow_mut().next(entry, &mut batches.borrow_mut())
             }),
         )?;
+        // Differences need less space than the numbers of the steps.
+        let before = Cell::new(0);
+        let steps = Each(&outcome.steps, |step: &u64| step - before.replace(*step));
+        map.serialize_entry("steps", &steps)?;
         map.serialize_entry("names", &events.into_inner().names())?;
         map.serialize_entry(
             "changes",
@@ -117,6 +126,15 @@ impl Serialize for Recording<'_> {
         map.serialize_entry("bytes", &batches.bytes())?;
         map.end()
     }
+}
+
+/// The options in the form of a request to the simulator.
+fn choices(options: &Options) -> Value {
+    json!({
+        "release": options.release.map(Release::name),
+        "with": options.quirks.with,
+        "without": options.quirks.without,
+    })
 }
 
 fn violations(outcome: &ScenarioOutcome) -> Vec<Value> {

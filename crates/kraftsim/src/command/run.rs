@@ -165,6 +165,7 @@ pub(crate) fn report_with(
         source,
         scenario,
         outcome,
+        options: options.clone(),
         loaded: load.loaded,
         cause,
     })

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use simulator::observer::JournalEntry;
 use simulator::scenario::Scenario;
-use simulator::scenario::run::{Files, ScenarioOutcome, Verdict};
+use simulator::scenario::run::{Files, Options, ScenarioOutcome, Verdict};
 
 use super::scenarios::ScenarioText;
 use crate::runs_hash::RunsHash;
@@ -14,6 +14,7 @@ pub(crate) struct RunReport {
     pub(crate) source: ScenarioText,
     pub(crate) scenario: Scenario,
     pub(crate) outcome: ScenarioOutcome,
+    pub(crate) options: Options,
     /// The files that its `load` commands found, by path.
     pub(crate) loaded: BTreeMap<String, Files>,
     /// The events that led to the first violation that the scenario does not expect.

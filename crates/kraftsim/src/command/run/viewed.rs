@@ -74,6 +74,7 @@ fn write(
         text,
         scenario: &report.scenario,
         outcome: &report.outcome,
+        options: &report.options,
         loaded: &report.loaded,
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
