@@ -38,7 +38,7 @@ function toldIn(run, places) {
     texts.push(joins ? texts.pop().replace(/\d+$/, /\d+$/.exec(text)[0]) : text);
   }
   if (texts.length > MOST_TOLD + 1) texts.splice(1, texts.length - MOST_TOLD, `${texts.length - MOST_TOLD} other commits, snapshots and leader changes`);
-  return texts.join("; ").replace(/offsets (\d+) to \1\b/g, "offset $1");
+  return texts.join("\n").replace(/offsets (\d+) to \1\b/g, "offset $1");
 }
 
 // The appends of an activation: one batch, or the batches of a transaction. `isWhole` is false if records are missing.
@@ -113,7 +113,7 @@ function showActivations(run, go, most = MOST_ACTIVATIONS) {
     way.append(element("h3", `Node ${node} on ${release}, epoch ${epoch}`));
     const steps = document.createElement("ol");
     steps.append(...wayOf(run, active).map(({ name, place, text }) => {
-      const step = element("li", "", name === "log empty?" ? "question" : name), link = button("", () => go(place));
+      const step = element("li", "", name), link = button("", () => go(place));
       link.append(element("b", name), ` ${text}`);
       step.append(link);
       return step;

@@ -66,19 +66,22 @@ function shortTitles(runs) {
   return titles.map((title) => (shared < 0 ? title : title.slice(shared)).join(" "));
 }
 
-// Rows of links to events. `visit` opens an event of a run.
-function sideBySide(caption, runs, rows, visit, marks = { isFirst: true }) {
+// Rows of links to events. `visit` opens an event of a run. `marked` has the runs whose first difference from the first run is marked.
+function sideBySide(caption, runs, rows, visit, marked = new Set()) {
   const titles = shortTitles(runs);
   const made = table([[element("td", ""), ...titles.map((title) => element("th", title))]]);
   made.append(...rows.map(({ name, cells }) => {
     const row = document.createElement("tr"), isDifferent = differs(cells);
     row.className = isDifferent ? "" : "same";
-    row.append(element("th", isDifferent ? `≠ ${marks.isFirst ? "first difference" : ""} ${name}` : name || "="));
-    if (isDifferent) marks.isFirst = false;
+    row.append(element("th", isDifferent ? `≠ ${name}` : name || "="));
     row.append(...cells.map((cell, number) => {
       const place = element("td", cell ? "" : "–", isLike(cell, cells[0]) ? "" : "differs");
       // A narrow screen shows the cells below each other, with these names.
       place.dataset.run = isDifferent ? titles[number].split(/[:,]/)[0] : "all runs";
+      if (!isLike(cell, cells[0]) && !marked.has(number)) {
+        marked.add(number);
+        place.prepend(element("strong", "≠ first difference"));
+      }
       if (cell) {
         place.append(button(cell.text, () => visit(runs[number], cell.place), "link"));
       }
@@ -108,9 +111,9 @@ function showDifference(runs, visit) {
   if (first < 0) return by("difference").replaceChildren(element("p", "The nodes make the same decisions and write the same records in these runs."));
   const article = element("article", "");
   article.append(element("h2", "Where the runs differ"));
-  const marks = { isFirst: true };
+  const marked = new Set();
   activationRows(runs).forEach((steps, at) => {
-    if (steps.some(({ cells }) => differs(cells))) article.append(sideBySide(`Activation ${at + 1}`, runs, steps, visit, marks));
+    if (steps.some(({ cells }) => differs(cells))) article.append(sideBySide(`Activation ${at + 1}`, runs, steps, visit, marked));
   });
   const all = element("details", ""), shown = rows.slice(0, first + MOST_ROWS);
   all.open = !article.querySelector("table");

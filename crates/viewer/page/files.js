@@ -129,20 +129,21 @@ function batchDetails(run, batch, start, isNew) {
   return details;
 }
 
-function fileContent(run, file, place) {
+function fileContent(run, file, place, most = MOST_BATCHES) {
   let start = 0;
   const parts = partsOf(file).map((part) => {
     const begin = start;
     start += partSize(run, part);
     return [part, begin, file.changed === place && begin >= (file.old?.size ?? 0)];
   });
-  const made = parts.slice(-MOST_BATCHES).map(([part, begin, isNew]) => {
+  const made = parts.slice(-most).map(([part, begin, isNew]) => {
     if (typeof part === "string") return element("pre", part);
     if (part < 0) return element("p", `byte ${begin}: ${-part} bytes that are no whole batch`, "bad");
     return batchDetails(run, part, begin, isNew);
   });
   const hidden = parts.length - made.length;
-  return [...(hidden ? [element("p", `The first ${hidden} batches are not shown.`)] : []), ...made];
+  const all = button(`Show ${hidden} earlier batches`, () => all.replaceWith(...fileContent(run, file, place, parts.length).slice(0, hidden)));
+  return hidden ? [all, ...made] : made;
 }
 
 // The open file and its open batches stay open while the reader goes from event to event.

@@ -47,6 +47,7 @@ async function open(number) {
   showDifference([run, ...compared.filter((one) => one !== run)], visit);
   if (Simulator.isHere()) {
     offerMend();
+    by("verdict").querySelector(".tools")?.append(button("Run it again", () => again({ ...requestOf(run), what: "again" })));
     showChoices(run);
   }
 }
@@ -70,14 +71,13 @@ async function visit(other, place) {
   go(place);
 }
 
-// The bug that the scenario shows or plants can be fixed with one button.
+// The bug that the scenario shows or plants can be mended with one button.
 function offerMend() {
   const { with: planted, without: mended } = run.choices;
-  const named = ABOUT.quirks.map(([id]) => id).filter((id) => new RegExp(`^(shows|with) ${id}$`, "m").test(run.text));
-  const bug = [...planted, ...named].find((id) => !mended.includes(id));
+  const [bug] = bugOf(run) ?? [];
   if (!bug || !run.violations.length) return;
   const request = { ...requestOf(run), text: withoutExpectations(run.text), with: planted.filter((id) => id !== bug), without: [...mended, bug] };
-  const mend = button(`Fix ${bug}, and run it again`, () => again(request));
+  const mend = button(`Mend ${bug}`, () => again(request));
   mend.id = "mend";
   by("verdict").querySelector(".tools").append(mend);
 }

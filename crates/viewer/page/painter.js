@@ -13,7 +13,7 @@ function ink(name) {
       palette[one] = getComputedStyle(probe).color;
     }
     probe.style.color = "";
-    palette.isDark = matchMedia("(prefers-color-scheme: dark)").matches;
+    palette.isDark = matchMedia("screen and (prefers-color-scheme: dark)").matches;
   }
   return palette[name];
 }

@@ -15,6 +15,12 @@ function lineOf(kind) {
   return LINE_OF[kind] ??= Object.keys(LINES).find((name) => LINES[name].of.test(kind));
 }
 
+// The two short lines at the end of an arrow.
+function headOf(x1, y1, x2, y2) {
+  const angle = Math.atan2(y1 - y2, x1 - x2);
+  return [angle - 0.45, angle + 0.45].flatMap((side) => [x2, y2, x2 + 6 * Math.cos(side), y2 + 6 * Math.sin(side)]);
+}
+
 class Timeline {
   // `least` returns the lowest level that passes the filter of the reader. The caller sets a scale before it draws.
   constructor(canvas, map, run, least) {
@@ -145,7 +151,7 @@ class Timeline {
       const [x, width] = room;
       if (kind === "paused") {
         painter.hatch(x, y, width, BAND, ink("soft"), true);
-        this.tag(painter, text, x, y + 5, width, ink("ink"));
+        this.tag(painter, text, x, y + BAND + 1, width, ink("ink"));
         continue;
       }
       painter.hatch(x, y + BAND + 1, width, 14, ink("bad"));
@@ -179,6 +185,7 @@ class Timeline {
       drawn.add(key);
       if (!groups.has(style)) groups.set(style, []);
       groups.get(style).push(x1, y1, x2, y3);
+      if (!lost && (chosen || causes || last - first < MOST_MARKS)) groups.get(style).push(...headOf(x1, y1, x2, y3));
       if (lost) heads.push(x2 - 3, y3 - 3, x2 + 3, y3 + 3, x2 - 3, y3 + 3, x2 + 3, y3 - 3);
       if (chosen) this.chosen = [one.kind, (x1 + x2) / 2 + 6, (y1 + y3) / 2 + 4];
     }

@@ -25,25 +25,35 @@ function commandOf({ file, request }) {
 // A name as a shell reads it.
 const shellWord = (name) => /^[\w./:=@%+,-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
 
+// The id and the summary of the known bug that the scenario shows or plants, unless it is mended.
+function bugOf({ text, choices }) {
+  const named = (verb) => [...text.matchAll(new RegExp(`^${verb} (\\S+)`, "gm"))].map(([, id]) => id), mended = [...choices.without, ...named("without")];
+  const bug = [...choices.with, ...named("shows"), ...named("with")].find((id) => !mended.includes(id));
+  return ABOUT.quirks.find(([id]) => id === bug);
+}
+
 function violationArticle(run, one, go) {
   const article = element("article", "", one.expected ? "expected" : ""), what = element("div");
   const where = one.node ? ` on node ${one.node}` : "";
   const place = run.events.findIndex(([at, , kind, text]) => kind === "violation" && at === one.at && text.includes(one.id));
   const rule = element("p", `This breaks the rule ${one.id}: ${one.rule} `);
-  rule.append(element("span", one.source ? `(${one.source})` : "", "soft"));
+  rule.append(element("small", one.source ? `Source: ${one.source}` : "", "soft"));
   const tools = element("p", "", "tools");
-  tools.append(button("Show the event", () => go(Math.max(place, 0))));
+  tools.append(button("Show the event", () => { go(Math.max(place, 0)); by("lanes").focus(); }), button("Save the scenario", () => exportRun("scenario", run)));
   what.append(element("h2", `${one.expected ? "The bug that this scenario shows" : "What went wrong"}, at ${seconds(one.at)}${where}`),
     element("p", sentence(one.node ? one.what.replace(/^it /, `node ${one.node} `) : one.what), "what"), rule, tools);
+  // A scenario with `shows` explains its bug in its introduction.
+  const bug = one === run.violations[0] && !/^shows /m.test(run.text) && bugOf(run);
+  if (bug) rule.before(element("p", `This run has the planted bug ${bug[0]}. ${sentence(bug[1])}`));
   article.append(what);
   return article;
 }
 
 function showVerdict(run, go) {
   const [worst] = run.violations, title = run.title ?? (worst ? `${worst.id} is violated` : run.file);
-  by("title").textContent = title;
+  by("title").textContent = run.request ? nameOf(RUNS[numberOf(run)]) : title;
   document.title = `${title} – kraftsim`;
-  const shown = run.violations.length ? "ends as the scenario expects: with a violation" : "ends as the scenario expects";
+  const shown = run.violations.length ? "ends as the scenario expects: with a violation" : run.request ? "holds: no rule is violated" : "ends as the scenario expects";
   // A changed run need not do what its scenario waits for.
   const isOther = run.request && !run.violations.length, failed = isOther ? "≠ goes another way than the scenario expects" : "✗ failed";
   const verdict = element("strong", run.held ? `✓ ${shown}` : failed, run.held ? "good" : isOther ? "" : "bad");

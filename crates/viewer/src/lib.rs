@@ -57,6 +57,8 @@ const SCRIPTS: [&str; 19] = [
     include_str!("../page/painter.js"),
     include_str!("../page/timeline.js"),
     include_str!("../page/story.js"),
+    include_str!("../page/tla.js"),
+    include_str!("../page/export.js"),
     include_str!("../page/verdict.js"),
     include_str!("../page/events.js"),
     include_str!("../page/panels.js"),
@@ -65,8 +67,6 @@ const SCRIPTS: [&str; 19] = [
     include_str!("../page/compare.js"),
     include_str!("../page/beside.js"),
     include_str!("../page/grids.js"),
-    include_str!("../page/export.js"),
-    include_str!("../page/tla.js"),
     include_str!("../page/alive.js"),
     include_str!("../page/main.js"),
 ];
