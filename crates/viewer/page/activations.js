@@ -94,11 +94,13 @@ function wayOf(run, active) {
   // A process reads its log before it takes a role, so earlier appends were already in the log.
   const found = eventsOf(run, node, "append", start, role).at(-1), log = found ? `a log up to offset ${batchAt(run, found)[1]}` : "an empty log";
   const told = eventsOf(run, node, "callback", earlier ?? start, active).filter((place) => run.events[place][3] === "controller");
+  // Earlier elections do not change the decision, so they are no difference between runs.
+  const data = told.filter((place) => !run.events[place][4].startsWith("handleLeaderChange"));
   const [content, ...rest] = decision.split(", "), rule = run.logRules[activationsOf(run).indexOf(active)];
   const finds = earlier ? `the same process was already active, in epoch ${run.events[earlier][3]}` : foundAt(run, node, start, log);
   return [
     { name: "finds", place: earlier ?? start, text: finds },
-    { name: "receives", place: told.at(-1), text: toldIn(run, told) },
+    { name: "receives", place: told.at(-1), text: toldIn(run, told), answer: `data: ${toldIn(run, data)}` },
     { name: "log empty?", place: active, text: `${content === "log empty" ? "yes" : "no"}. ${rule}`, answer: content },
     { name: "decides", place: active, text: rest.join(", ") || "no bootstrap records, but other records" },
     ...endOf(run, active),

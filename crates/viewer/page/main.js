@@ -47,7 +47,7 @@ async function open(number) {
   showDifference([run, ...compared.filter((one) => one !== run)], visit);
   if (Simulator.isHere()) {
     offerMend();
-    by("verdict").querySelector(".tools")?.append(button("Run it again", () => again({ ...requestOf(run), what: "again" })));
+    by("verdict").querySelector(".tools")?.append(button("Run it again", () => again(requestOf(run))));
     showChoices(run);
   }
 }
@@ -270,7 +270,7 @@ async function again(request, seek = goToDifference) {
 // What distinguishes a changed run in the list of runs.
 function changesOf({ what, release, with: planted = [], without = [] }) {
   const changes = [what, release && `on ${release}`, ...planted.map((id) => `with ${id}`), ...without.map((id) => `without ${id}`)].filter(Boolean);
-  return changes.length ? ` (${changes.join(", ")})` : " (changed)";
+  return changes.length ? ` (${changes.join(", ")})` : " (run on this page)";
 }
 
 // Adds the reader's command to the run that is shown.

@@ -34,7 +34,7 @@ function numberOf(run) {
 }
 
 function nameOf(entry) {
-  return entry.title ?? /^title "(.*)"/m.exec(entry.text)?.[1] ?? (entry.file || "a run");
+  return entry.title ?? /^title "(.*)"/m.exec(entry.text)?.[1] ?? (entry.file?.split("/").at(-1) || "a run");
 }
 
 // Adds a run to the lists from which the reader chooses, below the name of its folder.

@@ -63,10 +63,11 @@ function markStep(run, place) {
 }
 
 function showStory(run, go) {
-  const { intro, chapters } = storyOf(run);
+  const { intro, chapters } = storyOf(run), isChanged = Boolean(run.request?.what || run.choices.without.length);
   // The comments that `explore` writes repeat the verdict.
   const isVerdict = (text) => run.violations.some(({ id }) => text.startsWith(`${id} `) || text.startsWith(`${id}:`));
-  by("intro").replaceChildren(...intro.filter((text) => !isVerdict(text)).map((text) => element("p", text, text.startsWith("Source:") ? "soft" : "")));
+  // The introduction describes the unchanged run.
+  by("intro").replaceChildren(...intro.filter((text) => !isChanged && !isVerdict(text)).map((text) => element("p", text, text.startsWith("Source:") ? "soft" : "")));
   if (!chapters.length) return by("story").replaceChildren();
   const list = element("ol", "");
   list.append(...chapters.map((chapter) => {
@@ -75,5 +76,5 @@ function showStory(run, go) {
     row.append(button(chapter.text, () => go(firstOf(run, chapter)), "link"), ...eventLinks(run, headlines(run, chapter), MOST_IN_CHAPTER, go));
     return row;
   }));
-  by("story").replaceChildren(element("h2", "What happens, step by step"), list);
+  by("story").replaceChildren(element("h2", `What happens, step by step${isChanged ? " (the comments describe the unchanged run)" : ""}`), list);
 }

@@ -150,8 +150,8 @@ class Timeline {
       if (!room) continue;
       const [x, width] = room;
       if (kind === "paused") {
-        painter.hatch(x, y, width, BAND, ink("soft"), true);
-        this.tag(painter, text, x, y + BAND + 1, width, ink("ink"));
+        painter.hatch(x, y + BAND + 16, width, 14, ink("soft"), true);
+        this.tag(painter, text, x, y + BAND + 16, width, ink("ink"));
         continue;
       }
       painter.hatch(x, y + BAND + 1, width, 14, ink("bad"));
