@@ -1,44 +1,12 @@
 // The page in a real browser, with keys, buttons and links. `.ci/browser` makes the pages and starts this.
-// PAGES is a folder with failure.html, museum.html, long.html and playground.html; KRAFTSIM is the program.
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import test, { after, before } from "node:test";
+import test from "node:test";
+import { after_keys, opened } from "./chromium.mjs";
 
-const { PAGES, KRAFTSIM, TOOLS, CHROMIUM, SHOTS } = process.env;
-const { chromium } = createRequire(join(TOOLS, "package.json"))("playwright-core");
+const { TOOLS, SHOTS } = process.env;
 const axe = readFileSync(join(TOOLS, "node_modules/axe-core/axe.min.js"), "utf8");
-let browser;
-before(async () => { browser = await chromium.launch({ executablePath: CHROMIUM }); });
-after(() => browser.close());
-
-// Opens a page. Any error on its console fails the test.
-async function opened(t, name, { hash = "", width = 1280, ...options } = {}) {
-  const context = await browser.newContext({ viewport: { width, height: 900 }, ...options });
-  const page = await context.newPage(), errors = [];
-  page.session = await context.newCDPSession(page);
-  await page.session.send("Performance.enable", { timeDomain: "threadTicks" });
-  page.on("pageerror", (error) => errors.push(error.stack));
-  page.on("console", (message) => { if (message.type() === "error") errors.push(message.text()); });
-  t.after(async () => {
-    await context.close();
-    assert.deepEqual(errors, []);
-  });
-  await page.goto(name.startsWith("file:") ? name : `file://${join(PAGES, name)}${hash}`, { waitUntil: "commit" });
-  await page.waitForFunction(() => document.body?.dataset.ready);
-  return page;
-}
-
-// The selected event after some keys, when the screen has followed.
-async function after_keys(page, ...keys) {
-  for (const key of keys) await page.keyboard.press(key);
-  return page.evaluate(() => new Promise((done) => { requestAnimationFrame(() => requestAnimationFrame(() => done(selected))); }));
-}
-
-const isAlive = readFileSync(join(PAGES, "failure.html"), "utf8").match(/id="simulator">(.?)/)[1] !== "";
-const alive = { skip: isAlive ? false : "this build has no simulator in its pages" };
 
 test("every key moves what it should", async (t) => {
   const page = await opened(t, "failure.html", { hash: "#run=0" });
@@ -60,6 +28,7 @@ test("every key moves what it should", async (t) => {
   assert.equal(await after_keys(page, "Home", "c"), await page.evaluate(() => run.commands.find(([place]) => place > 0)[0]));
   await after_keys(page, "v", "b", "Home");
   assert.equal(await after_keys(page, "B"), violation);
+  assert.equal(await after_keys(page, "End", "B"), violation);
   assert.ok(await after_keys(page, "Home", "n") > 0);
   await after_keys(page, "f");
   assert.equal(await page.inputValue("#least"), "2");
@@ -93,6 +62,10 @@ test("the decision that differs between releases is marked", async (t) => {
   const page = await opened(t, "state-4.html", { hash: "#run=0&other=1" });
   const first = page.locator("#difference tr", { hasText: "first difference" }).first();
   assert.match(await first.innerText(), /from the legacy file[\s\S]*from the zero checkpoint/);
+  const mended = await opened(t, "failure.html");
+  assert.match(await mended.locator("#difference tr", { hasText: "first difference" }).first().innerText(), /log empty\?/);
+  const all = await opened(t, "state-4.html", { hash: "#run=0&other=all" });
+  assert.equal(await all.locator("#difference article > table strong").count(), 2, "each other run has its first difference");
 });
 
 test("all files open down to their fields", async (t) => {
@@ -137,6 +110,7 @@ test("a hundred thousand events open and move", async (t) => {
   const busy = Math.round(1000 * metrics.find((one) => one.name === "TaskDuration").value);
   const { count, ms } = await page.evaluate(() => ({ count: run.events.length, ms: Math.round(performance.now()) }));
   assert.ok(count > 100_000);
+  assert.deepEqual(await page.evaluate(() => [states.kept.length < 10, "all" in timeline]), [true, false], "later states and fetches are not computed yet");
   const step = await page.evaluate(() => {
     const times = Array.from({ length: 60 }, () => {
       const start = performance.now();
@@ -174,49 +148,27 @@ test("back and forward over 10,000 events end in the same state", async (t) => {
   assert.equal(back, there);
 });
 
-test("a bug is mended in the page, and the run holds", alive, async (t) => {
-  const page = await opened(t, "failure.html", { hash: "#run=0" });
-  const before = await page.evaluate(() => run.hash);
-  await page.click("#mend");
-  await page.waitForFunction((hash) => run.hash !== hash && !document.body.dataset.busy, before);
-  assert.deepEqual(await page.evaluate(() => [run.held, run.violations.length, run.failures.length]), [true, 0, 0]);
-  assert.match(await page.innerText("#difference"), /first difference/);
-  assert.notEqual(await page.inputValue("#without"), "", "the list names the mended bug");
+test("an address with nonsense opens the first run", async (t) => {
+  for (const hash of ["#run=length&other=map&event=x", "#run=1e9&event=1.5", "#scenario=%%%"]) {
+    const page = await opened(t, "failure.html", { hash });
+    assert.match(await page.innerText("#now"), /VIOLATION/);
+    assert.equal(await page.isVisible("#problem"), hash.startsWith("#scenario"));
+  }
 });
 
-test("a command at a moment makes another run, and its link opens it elsewhere", alive, async (t) => {
-  const page = await opened(t, "failure.html", { hash: "#run=0" });
-  const before = await page.evaluate(() => run.hash);
-  await after_keys(page, "Home", "n", "n");
-  await page.fill("#whatif", "crash 2");
-  await page.click("#goon");
-  await page.waitForFunction((hash) => run.hash !== hash && !document.body.dataset.busy, before);
-  await page.click("#share");
-  await page.waitForFunction(() => location.hash.startsWith("#scenario="));
-  const [hash, place] = await page.evaluate(() => [run.hash, selected]);
-  const elsewhere = await opened(t, page.url());
-  assert.deepEqual(await elsewhere.evaluate(() => [run.hash, selected]), [hash, place]);
+test("the first screen explains a planted bug, and offers the scenario", async (t) => {
+  const page = await opened(t, "planted.html");
+  assert.match(await page.innerText("#verdict"), /planted bug KAFKA-20839\. \w+/);
+  await Promise.all([page.waitForEvent("download"), page.click("text=Save the scenario")]);
 });
 
-test("an edited scenario has the same hash as on the command line", alive, async (t) => {
-  const page = await opened(t, "failure.html", { hash: "#run=0" });
-  const text = "controllers 1 2 3\nformat all\nstart all\nrun 4s\ncrash leader\nrun 4s\n", file = join(PAGES, "edited.scenario");
-  await page.click("#edit");
-  await page.fill("#draft", text);
-  const before = await page.evaluate(() => run.hash);
-  await page.click("#again");
-  await page.waitForFunction((hash) => run.hash !== hash && !document.body.dataset.busy, before);
-  writeFileSync(file, text);
-  execFileSync(KRAFTSIM, ["run", "--bless", file], { stdio: "ignore" });
-  const { scenarios } = JSON.parse(execFileSync(KRAFTSIM, ["run", "--json", file], { encoding: "utf8" }));
-  assert.equal(await page.evaluate(() => run.hash), scenarios[0].hash);
-});
-
-test("the playground runs its scenarios", alive, async (t) => {
-  const page = await opened(t, "playground.html");
-  assert.ok(await page.evaluate(() => run.events.length) > 100);
-  const titles = await page.locator("#run option").allInnerTexts();
-  assert.ok(titles.length > 50);
+test("a long run shows all activations and batches on request", async (t) => {
+  const page = await opened(t, "long.html", { hash: "#event=20000" });
+  await page.click("#activations > button");
+  assert.equal(await page.locator("#activations .result").count(), await page.evaluate(() => activationsOf(run).length));
+  await page.click("#files [data-key$='.log']");
+  await page.click("text=earlier batches");
+  assert.match(await page.locator("#files summary").first().innerText(), /^byte 0,/);
 });
 
 test("a run can be saved for other programs", async (t) => {
@@ -259,8 +211,10 @@ for (const [colorScheme, width] of SCREENS) {
 }
 
 test("a printed page has the story, the picture and no buttons", async (t) => {
-  const page = await opened(t, "failure.html", { hash: "#run=0" });
+  const page = await opened(t, "failure.html", { hash: "#run=0", colorScheme: "dark" });
   await page.emulateMedia({ media: "print" });
+  await after_keys(page);
+  assert.deepEqual(await page.evaluate(() => [ink("ground"), ink("isDark")]), ["rgb(255, 255, 255)", false]);
   assert.ok(await page.isVisible("#verdict") && await page.isVisible("#lanes") && await page.isVisible("#story"));
   assert.ok(!(await page.isVisible("#back")) && !(await page.isVisible("#events")));
   if (SHOTS) await page.screenshot({ path: join(SHOTS, "print.png"), fullPage: true });

@@ -143,6 +143,20 @@ test("each activation has its steps in order", () => {
   }
 });
 
+test("each activation tells what the listener was told, and how it ended", () => {
+  const ways = (run) => run.events.flatMap((event, place) => (event[2] === "active" ? [wayOf(run, place)] : []));
+  for (const way of runs.flatMap(ways)) {
+    assert.match(way[1].text, /handleLeaderChange: node \d+ leads/);
+    assert.equal(way.at(-1).name, "result");
+  }
+  const named = (name) => ways(runs.find((run) => run.file.endsWith(`/${name}.scenario`)));
+  const results = (name) => named(name).map((way) => way.at(-1).text.split(":")[0]);
+  assert.deepEqual(results("KAFKA-20839"), ["reverted", "reverted", "nothing to commit"]);
+  assert.deepEqual(results("KAFKA-20839-mended"), ["reverted", "reverted", "committed"]);
+  assert.equal(results("FORGOTTEN-TRANSACTION")[0], "aborted");
+  assert.match(named("state-4-static-on-4.4.0")[1][1].text, /^handleLoadBootstrap.*\nhandleCommit of offsets 0 to \d+\nhandleLeaderChange/);
+});
+
 test("a run can be saved for other programs", () => {
   const [run] = runs;
   const trace = JSON.parse(chromeTrace(run, shapes(run))).traceEvents;

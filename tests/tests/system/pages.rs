@@ -157,6 +157,27 @@ fn a_sweep_shows_the_first_run_of_each_ending() {
     assert_eq!(shown, titles);
 }
 
+#[test]
+fn several_seeds_show_each_distinct_failure_or_one_run() {
+    let explored = |options: &str| {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a.html");
+        let line = format!("explore --kafka 4.4.0 --no-failures {options} --report");
+        let args: Vec<&str> = line.split(' ').chain(file.to_str()).collect();
+        let code = ask(&args).code;
+        (code, runs(&fs::read_to_string(&file).unwrap()))
+    };
+    for profile in ["bootstrap", "upgrade"] {
+        let (code, runs) = explored(&format!("--profile {profile} --seeds 1..3"));
+        assert_eq!((code, runs.len()), (0, 1));
+    }
+    let (code, runs) =
+        explored("--profile bootstrap --seeds 441..461 --with KAFKA-20839 --effort 1");
+    assert_eq!(code, 1);
+    assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
+    assert!(runs[0]["title"].as_str().unwrap().ends_with("shrunk"));
+}
+
 /// The tests are also built without the simulator for pages.
 #[test]
 fn a_playground_has_scenarios_or_says_what_it_needs() {

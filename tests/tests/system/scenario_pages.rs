@@ -26,7 +26,7 @@ const PAGES: [&str; 9] = [
 ];
 
 /// All commands of the language that this build executes, by their first words.
-const COMMANDS: [&str; 75] = [
+const COMMANDS: [&str; 76] = [
     "title ",
     "shows ",
     "seed ",
@@ -64,6 +64,7 @@ const COMMANDS: [&str; 75] = [
     "run until ",
     "run while ",
     "at ",
+    "after step ",
     "when ",
     "repeat ",
     "end",
@@ -244,6 +245,17 @@ fn every_example_prints_what_stands_there() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn every_page_with_examples_is_checked() {
+    for path in repository::files(&repository::root().join("docs"), &[".md"]) {
+        let is_checked = PAGES
+            .iter()
+            .any(|name| path == repository::root().join(name));
+        let examples = blocks(&fs::read_to_string(&path).unwrap());
+        assert!(is_checked || examples.is_empty(), "{}", path.display());
+    }
 }
 
 #[test]
