@@ -22,7 +22,7 @@ const plain = (value) => JSON.parse(JSON.stringify([...value]));
 const packed = [...page.matchAll(/<script type="text\/plain" id="run-\d+">(.*?)<\/script>/gs)];
 const runs = packed.map(([, text]) => restored(JSON.parse(gunzipSync(Buffer.from(text, "base64")))));
 RUNS.push(...runs.map((run) => ({ run, title: run.title })));
-const shapes = (run) => ({ bands: bandsOf(run, levelsOf(run)), messages: messagesOf(run) });
+const shapes = (run) => ({ bands: bandsOf(run), messages: messagesOf(run) });
 
 test("there are runs to look at", () => {
   assert.ok(runs.length > 1);
@@ -141,6 +141,20 @@ test("each activation has its steps in order", () => {
       assert.deepEqual([...places], [...places].sort((a, b) => a - b));
     });
   }
+});
+
+test("each activation tells what the listener was told, and how it ended", () => {
+  const ways = (run) => run.events.flatMap((event, place) => (event[2] === "active" ? [wayOf(run, place)] : []));
+  for (const way of runs.flatMap(ways)) {
+    assert.match(way[1].text, /handleLeaderChange: node \d+ leads/);
+    assert.equal(way.at(-1).name, "result");
+  }
+  const named = (name) => ways(runs.find((run) => run.file.endsWith(`/${name}.scenario`)));
+  const results = (name) => named(name).map((way) => way.at(-1).text.split(":")[0]);
+  assert.deepEqual(results("KAFKA-20839"), ["reverted", "reverted", "nothing to commit"]);
+  assert.deepEqual(results("KAFKA-20839-mended"), ["reverted", "reverted", "committed"]);
+  assert.equal(results("FORGOTTEN-TRANSACTION")[0], "aborted");
+  assert.match(named("state-4-static-on-4.4.0")[1][1].text, /^handleLoadBootstrap.*\nhandleCommit of offsets 0 to \d+\nhandleLeaderChange/);
 });
 
 test("a run can be saved for other programs", () => {

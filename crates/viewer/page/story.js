@@ -29,9 +29,8 @@ function storyOf(run) {
 
 // The indexes of the events that a chapter names.
 function headlines(run, { from, to }) {
-  const leads = (event) => event[2] === "role" && event[3] === "Leader";
-  const places = Array.from({ length: Math.max(to - from, 0) }, (_, at) => from + at);
-  return places.filter((place) => HEADLINE_KINDS.includes(run.events[place][2]) || leads(run.events[place]));
+  const counts = (event) => event[2] !== "role" || event[3] === "Leader";
+  return placesOf(run, "role", ...HEADLINE_KINDS).filter((place) => from <= place && place < to && counts(run.events[place]));
 }
 
 // Links to events. If there are too many, the last ones are visible, because they are nearest to the result.
@@ -64,10 +63,11 @@ function markStep(run, place) {
 }
 
 function showStory(run, go) {
-  const { intro, chapters } = storyOf(run);
+  const { intro, chapters } = storyOf(run), isChanged = Boolean(run.request?.what || run.choices.without.length);
   // The comments that `explore` writes repeat the verdict.
   const isVerdict = (text) => run.violations.some(({ id }) => text.startsWith(`${id} `) || text.startsWith(`${id}:`));
-  by("intro").replaceChildren(...intro.filter((text) => !isVerdict(text)).map((text) => element("p", text, text.startsWith("Source:") ? "soft" : "")));
+  // The introduction describes the unchanged run.
+  by("intro").replaceChildren(...intro.filter((text) => !isChanged && !isVerdict(text)).map((text) => element("p", text, text.startsWith("Source:") ? "soft" : "")));
   if (!chapters.length) return by("story").replaceChildren();
   const list = element("ol", "");
   list.append(...chapters.map((chapter) => {
@@ -76,5 +76,5 @@ function showStory(run, go) {
     row.append(button(chapter.text, () => go(firstOf(run, chapter)), "link"), ...eventLinks(run, headlines(run, chapter), MOST_IN_CHAPTER, go));
     return row;
   }));
-  by("story").replaceChildren(element("h2", "What happens, step by step"), list);
+  by("story").replaceChildren(element("h2", `What happens, step by step${isChanged ? " (the comments describe the unchanged run)" : ""}`), list);
 }
