@@ -50,10 +50,14 @@ test("an edited scenario has the same hash as on the command line", async (t) =>
   const text = "controllers 1 2 3\nformat all\nstart all\nrun 4s\ncrash leader\nrun 4s\n";
   await page.click("#edit");
   await page.fill("#draft", text);
+  await page.fill("#whatif", "crash 2");
+  await page.click("#goon");
+  assert.match(await page.innerText("#problem"), /The editor has changes/);
+  await page.fill("#seed", "7");
   const before = await page.evaluate(() => run.hash);
   await page.click("#again");
   await page.waitForFunction((hash) => run.hash !== hash && !document.body.dataset.busy, before);
-  assert.equal(await page.evaluate(() => run.hash), nativeHash(text));
+  assert.equal(await page.evaluate(() => run.hash), nativeHash(`seed 7\n${text}`));
 });
 
 test("the playground runs its scenarios", async (t) => {
@@ -64,7 +68,7 @@ test("the playground runs its scenarios", async (t) => {
 });
 
 test("a command follows the selected event, and not the other events of its microsecond", async (t) => {
-  const text = `${STARTED}at 1s cut 1 2\nat 1s heal\nwhen active pause 3 for 10ms\nrun 3s\nrepeat 2\nrestart 1\nrun 100ms\nend\n`;
+  const text = `${STARTED}after step 30 pause 1\nafter step 31 resume 1\nat 1s cut 1 2\nat 1s heal\nwhen active pause 3 for 10ms\nrun 3s\nrepeat 2\nrestart 1\nrun 100ms\nend\n`;
   const page = await opened(t, "failure.html", { hash: linkTo({ text }) });
   const tries = await page.evaluate(async () => {
     const tries = [], upTo = ({ events }, end) => JSON.stringify(events.slice(0, end));

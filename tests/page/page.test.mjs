@@ -153,6 +153,13 @@ test("each activation tells what the listener was told, and how it ended", () =>
   const results = (name) => named(name).map((way) => way.at(-1).text.split(":")[0]);
   assert.deepEqual(results("KAFKA-20839"), ["reverted", "reverted", "nothing to commit"]);
   assert.deepEqual(results("KAFKA-20839-mended"), ["reverted", "reverted", "committed"]);
+  const [first, second] = named("state-4-static-on-4.4.0").map((way) => Object.fromEntries(way.map(({ name, text }) => [name, text])));
+  assert.match(first.finds, /0-0\.checkpoint \(metadata\.version/);
+  assert.match(first.finds, /bootstrap\.checkpoint \(metadata\.version/);
+  assert.match(first["log empty?"], /^yes\./);
+  assert.match(second["log empty?"], /^no\./);
+  // Offset 0 is the leader change.
+  assert.equal(first.result, `committed: up to offset ${first.writes.split("; ").length}`);
   assert.equal(results("FORGOTTEN-TRANSACTION")[0], "aborted");
   assert.match(named("state-4-static-on-4.4.0")[1][1].text, /^handleLoadBootstrap.*\nhandleCommit of offsets 0 to \d+\nhandleLeaderChange/);
 });

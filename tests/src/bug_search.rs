@@ -1,4 +1,4 @@
-//! Searches a bug with random runs: a mutant, or a known bug of Kafka.
+//! Searches for a bug with random runs: a mutant, or a known bug of Kafka.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -22,7 +22,7 @@ const PROFILES: [&str; 5] = ["bootstrap", "quorum", "membership", "chaos3", "swa
 /// Commands that end a fault or start a process. A run without them fails for other reasons.
 const NO_FAULTS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
 
-/// The first seeds of two ranges are so far apart.
+/// The first seeds of two ranges are this far apart.
 const BETWEEN_RANGES: u64 = 100_000;
 
 /// A bug in a release. All other known bugs are removed, so that none of them is the reason for a failure.
@@ -203,7 +203,7 @@ pub fn write_searches(file: &str, searches: &Searches) -> Result<(), String> {
         .map_err(|error| format!("{file}: {error}"))
 }
 
-/// Searches several bugs in parallel, and writes the file after each of them. A search begins with the profile that found the bug
+/// Searches for several bugs in parallel, and writes the file after each of them. A search begins with the profile that found the bug
 /// last time.
 pub fn search_all(file: &str, bugs: &[Bug], ranges: usize, limit: u64) -> Result<(), String> {
     let before = read_searches(file)?;

@@ -59,12 +59,15 @@ function withSeed(text, seed) {
 // The scenario with one more command directly after an event. One step of a node can make several events: the command follows all
 // of them. If the scenario goes on to its next line at this moment, the command is a plain line, and may take time.
 function withCommandAfter(run, place, command) {
-  const rows = run.text.trimEnd().split("\n"), current = run.commands.findLastIndex(([began]) => began <= place);
+  const step = run.steps.slice(0, place + 1).reduce((sum, count) => sum + count, 0);
+  // The new command is a step itself, so later steps get the next number.
+  const text = run.text.replace(/(?<=^ *after +step +)\d+/gm, (number) => (Number(number) >= step ? Number(number) + 1 : number));
+  const rows = text.trimEnd().split("\n"), current = run.commands.findLastIndex(([began]) => began <= place);
   const [next, nextLine] = run.commands[current + 1] ?? [run.events.length, rows.length + 1];
   let last = place;
   while (last + 1 < next && !run.steps[last + 1] && run.events[last + 1][0] === run.events[place][0]) last++;
   if (last + 1 === next && (run.events[next]?.[0] ?? run.simulated) === run.events[last][0]) rows.splice(nextLine - 1, 0, command);
-  else rows.splice(run.commands[current][1] - 1, 0, `after step ${run.steps.slice(0, place + 1).reduce((sum, count) => sum + count, 0)} ${command}`);
+  else rows.splice(run.commands[current][1] - 1, 0, `after step ${step} ${command}`);
   return withoutExpectations(`${rows.join("\n")}\n`);
 }
 
@@ -104,7 +107,7 @@ async function packed(request) {
   return btoa(letters).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
-// A short link can unpack to very much.
+// A short link can unpack to a lot of data.
 const MOST_LINK_BYTES = 64 << 20;
 
 async function unpacked(text) {

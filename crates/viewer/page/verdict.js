@@ -57,7 +57,7 @@ function showVerdict(run, go) {
   // A changed run need not do what its scenario waits for.
   const isOther = run.request && !run.violations.length, failed = isOther ? "≠ goes another way than the scenario expects" : "✗ failed";
   const verdict = element("strong", run.held ? `✓ ${shown}` : failed, run.held ? "good" : isOther ? "" : "bad");
-  by("summary").replaceChildren(verdict, ` · ${run.events.length} events in ${seconds(run.simulated)} · hash `, element("code", run.hash));
+  by("summary").replaceChildren(verdict, ` · ${run.events.length} listed events in ${seconds(run.simulated)} · hash `, element("code", run.hash));
   const articles = run.violations.map((one) => violationArticle(run, one, go));
   articles[0]?.append(showCause(run, go));
   const failures = run.failures.map(([line, message]) => {

@@ -72,7 +72,12 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         return Err(Diagnosis::new(what));
     }
     let files = [("--write", &args.write), ("--report", &args.report)];
-    check_different(&[files[0], files[1], ("--keep", &args.keep)])?;
+    check_different(&[
+        files[0],
+        files[1],
+        ("--keep", &args.keep),
+        ("--coverage", &args.counting.coverage),
+    ])?;
     for (option, file) in files {
         if let Some(file) = file {
             check_new_file(file, option)?;

@@ -10,7 +10,7 @@ pub(super) struct Appends {
 }
 
 impl Appends {
-    /// The last of so many operations appended to this file, or synced it.
+    /// The last of this many operations appended to this file, or synced it.
     pub(super) fn note(&mut self, file: FileId, operations: u64) {
         if (file, operations) != (self.file, self.end + 1) {
             (self.file, self.from) = (file, self.from.max(operations - 1));
@@ -18,7 +18,7 @@ impl Appends {
         self.end = operations;
     }
 
-    /// Something else changed after so many operations, without an operation of its own.
+    /// Something else changed after this many operations, without an operation of its own.
     pub(super) fn interrupt(&mut self, operations: u64) {
         self.from = operations + 1;
     }

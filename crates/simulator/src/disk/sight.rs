@@ -81,7 +81,7 @@ impl SimDisk {
         }
     }
 
-    /// The file at this clean path, if the disk has changed only by appends to it and syncs of it, `since` it had so many
+    /// The file at this clean path, if the disk has changed only by appends to it and syncs of it, `since` it had this many
     /// [operations](Self::operations).
     pub(crate) fn only_appended_to<'a>(
         &'a self,

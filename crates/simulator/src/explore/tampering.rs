@@ -140,10 +140,26 @@ fn old_no_op_records_are_forgotten() {
 }
 
 #[test]
+fn a_checkpoint_with_a_wrong_epoch_among_forgotten_batches() {
+    let mut cluster = old();
+    tamper(&mut cluster, NodeId(2), |disk| {
+        let path = format!("{FOLDER}/00000000000000000400-0000000099.checkpoint");
+        disk.create(&path).unwrap();
+    });
+    assert!(violated(cluster).contains(&"SNAP-1"));
+}
+
+#[test]
 fn a_forgotten_batch_that_changes() {
+    assert_eq!(with_another_old_batch(0), ["LOG-2"]);
+    assert_eq!(with_another_old_batch(1), ["LOG-1", "LOG-2"]);
+}
+
+/// The violations after a forgotten batch got another time, and an epoch that is higher by `epochs`.
+fn with_another_old_batch(epochs: i32) -> Vec<&'static str> {
     let mut cluster = old();
     let mut log = log_reader::batches(cluster.machine(NodeId(2)));
-    let mut other = BatchBuilder::data(log[500].base_offset(), log[500].leader_epoch(), 1);
+    let mut other = BatchBuilder::data(log[500].base_offset(), log[500].leader_epoch() + epochs, 1);
     other
         .append_data(&log[500].data_records().unwrap()[0])
         .unwrap();
@@ -156,5 +172,5 @@ fn a_forgotten_batch_that_changes() {
         disk.put(&format!("{FOLDER}/{LOG}"), bytes.clone());
     });
     restart(&mut cluster, NodeId(2));
-    assert_eq!(violated(cluster), ["LOG-2"]);
+    violated(cluster)
 }

@@ -1,5 +1,6 @@
 //! SNAP-1 and SNAP-2.
 
+use raft_log::batch::Batch;
 use releases::raft::SnapshotAlignment;
 
 use super::logs::Logs;
@@ -36,18 +37,20 @@ impl Invariant for CheckpointOfCommitted {
                 logs.committed_end()
             ));
         }
-        let Some(last) = logs.committed_at(id.offset - 1) else {
-            return Ok(());
-        };
-        if last.leader_epoch() != id.epoch {
+        let last = logs.committed_at(id.offset - 1);
+        let epoch = last
+            .map(Batch::leader_epoch)
+            .or_else(|| logs.forgotten_epoch_at(id.offset - 1));
+        if let Some(epoch) = epoch.filter(|epoch| *epoch != id.epoch) {
             return Err(format!(
                 "a snapshot that ends at offset {} says epoch {}, and what is before it is of epoch {}",
-                id.offset,
-                id.epoch,
-                last.leader_epoch()
+                id.offset, id.epoch, epoch
             ));
         }
-        if alignment == SnapshotAlignment::BatchBoundary && last.next_offset() != id.offset {
+        if alignment == SnapshotAlignment::BatchBoundary
+            && let Some(last) = last
+            && last.next_offset() != id.offset
+        {
             return Err(format!(
                 "a snapshot ends at offset {}, inside the batch from {} to {}",
                 id.offset,

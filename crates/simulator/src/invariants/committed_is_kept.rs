@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use raft_log::batch::Batch;
 use records::NodeId;
 
-use super::content::from_offset;
+use super::content::is_no_op;
 use super::logs::{Logs, identity};
 use super::{Invariant, Observation, Observed};
 
@@ -75,13 +76,16 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String>
     };
     let mut offset = from;
     while offset < end {
-        let Some(committed) = logs.committed_at(offset) else {
-            if offset < logs.forgotten_before()
-                && let [next, ..] = from_offset(logs.committed(), offset)
+        if let Some(epoch) = logs.forgotten_epoch_at(offset) {
+            if let Some(held) = log.batch_at(offset)
+                && (held.batch.leader_epoch() != epoch || !is_no_op(&held.batch))
             {
-                offset = next.base_offset();
-                continue;
+                return Err(another_batch(offset, epoch, &held.batch));
             }
+            offset += 1;
+            continue;
+        }
+        let Some(committed) = logs.committed_at(offset) else {
             return match log.batch_at(offset) {
                 Some(_) => Ok(()),
                 None if offset < log.end_offset() => Ok(()),
@@ -95,12 +99,8 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String>
         match log.batch_at(committed.base_offset()) {
             Some(held) if identity(&held.batch) == identity(committed) => {}
             Some(held) => {
-                return Err(format!(
-                    "offset {} was committed in epoch {}, and this log holds another batch of epoch {} there",
-                    committed.base_offset(),
-                    committed.leader_epoch(),
-                    held.batch.leader_epoch()
-                ));
+                let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
+                return Err(another_batch(offset, epoch, &held.batch));
             }
             // Before the start of the log, a snapshot covers the batch.
             None if committed.base_offset() < log.end_offset() => {}
@@ -114,6 +114,13 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String>
         }
     }
     Ok(())
+}
+
+fn another_batch(offset: i64, epoch: i32, held: &Batch) -> String {
+    format!(
+        "offset {offset} was committed in epoch {epoch}, and this log holds another batch of epoch {} there",
+        held.leader_epoch()
+    )
 }
 
 /// Checks that a new leader has the last committed batch. Log matching then implies all earlier batches.

@@ -73,7 +73,7 @@ impl<const K: u8> ImageLadder<K> {
         match (K, ladders.rung(known)) {
             // The active controller has replayed the end of its own transaction before the first part is committed, so
             // its stable state may be from inside it.
-            (1, Some(Rung::InsideTransaction)) if offset >= logs.forgotten_before() => Err(
+            (1, Some(Rung::InsideTransaction)) if logs.forgotten_epoch_at(offset).is_none() => Err(
                 format!("what is known at offset {offset} is from inside a transaction"),
             ),
             (2 | 3, Some(Rung::Hash(hash))) if hash != known.hash => Err(format!(

@@ -1,12 +1,11 @@
 //! Replays of the committed records, for comparison with the metadata of the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use image::{Delta, Dialect, MetadataImage};
-use raft_log::batch::partition_point_near_end;
 use records::metadata::MetadataRecord;
 
+use super::by_offset::ByOffset;
 use super::content::{CommittedBatch, from_offset};
 use super::observation::{KnownUpTo, Observed};
 use super::plain_state::PlainHistory;
@@ -41,8 +40,8 @@ struct Ladder {
     image: MetadataImage,
     /// The image before the open transaction.
     before: Option<MetadataImage>,
-    /// The hash of the image at these offsets, in order.
-    rungs: Vec<(Range<i64>, u64)>,
+    /// The hash of the image after each record.
+    rungs: ByOffset<u64>,
     /// The offset after the last replayed batch.
     folded: i64,
 }
@@ -54,13 +53,8 @@ impl Ladders {
             .of
             .get(known.rules.release.name())
             .filter(|_| !self.off)?;
-        let at =
-            partition_point_near_end(&ladder.rungs, |(offsets, _)| offsets.end <= known.offset);
-        let rung = ladder
-            .rungs
-            .get(at)
-            .filter(|(offsets, _)| offsets.start <= known.offset);
-        Some(rung.map_or(Rung::InsideTransaction, |(_, hash)| Rung::Hash(*hash)))
+        let hash = ladder.rungs.at(known.offset);
+        Some(hash.map_or(Rung::InsideTransaction, Rung::Hash))
     }
 
     /// In what the last observed image differs from the plain state at its offset.
@@ -139,13 +133,9 @@ impl Ladder {
     }
 
     fn rung(&mut self, offset: i64) {
-        if self.before.is_some() {
-            return;
-        }
-        let (hash, next) = (self.image.hash(), offset.saturating_add(1));
-        match self.rungs.last_mut() {
-            Some((offsets, same)) if (offsets.end, *same) == (offset, hash) => offsets.end = next,
-            _ => self.rungs.push((offset..next, hash)),
+        if self.before.is_none() {
+            self.rungs
+                .push(offset..offset.saturating_add(1), self.image.hash());
         }
     }
 }

@@ -1,8 +1,8 @@
 //! The batches in the log of every replica, and the committed batches.
 //!
 //! An idle quorum writes two no-op records in each second. They are forgotten some time after a checkpoint covers them on every
-//! node, so the memory of the invariants does not grow with time. All other batches stay. LOG-2 still notices a change of a
-//! forgotten batch, because the digest of each later batch includes it.
+//! node, so the memory of the invariants does not grow with time. All other batches stay, and so do the epochs of the
+//! forgotten ones. Only their timestamps cannot be compared any more, except by LOG-2 in logs that begin at offset 0.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,11 +11,12 @@ use determinism::Digest;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
+use super::by_offset::ByOffset;
 use super::content::{CommittedBatch, from_offset, is_no_op};
 use super::ladders::Ladders;
 use super::observation::{Observation, Observed};
 
-/// At least so many records before the latest checkpoints are not forgotten.
+/// At least this many records before the latest checkpoints are not forgotten.
 const KEPT_RECORDS: i64 = 1_000;
 
 /// A batch in the log of a replica.
@@ -126,6 +127,8 @@ pub fn identity(batch: &Batch) -> u64 {
 pub struct Logs {
     replicas: BTreeMap<NodeId, ReplicaLog>,
     committed: Vec<CommittedBatch>,
+    /// The epochs of the forgotten no-op records.
+    forgotten: ByOffset<i32>,
     forgotten_before: i64,
     committed_end: i64,
     ladders: Ladders,
@@ -153,6 +156,11 @@ impl Logs {
         self.committed
             .first()
             .is_none_or(|first| first.base_offset() == 0)
+    }
+
+    /// The epoch of the committed no-op record at `offset`, if it is forgotten.
+    pub fn forgotten_epoch_at(&self, offset: i64) -> Option<i32> {
+        self.forgotten.at(offset)
     }
 
     /// Before this offset, batches of no-op records can be missing, among the committed ones and in each log.
@@ -208,21 +216,28 @@ impl Logs {
             return;
         }
         let from = std::mem::replace(&mut self.forgotten_before, end);
-        forget(&mut self.committed, |batch| batch, from..end);
+        for batch in forget(&mut self.committed, |batch| batch, from..end) {
+            self.forgotten.push(
+                batch.base_offset()..batch.next_offset(),
+                batch.leader_epoch(),
+            );
+        }
         for log in self.replicas.values_mut() {
+            // LOG-1 has not compared the later batches yet.
+            let end = end.min(log.high_watermark.unwrap_or(0));
             let from = std::mem::replace(&mut log.forgotten_before, end);
             forget(&mut log.held, |held| &held.batch, from..end);
         }
     }
 }
 
-/// Removes the batches of no-op records at these offsets. The first batch and the last one stay, because they say where the
+/// Takes out the batches of no-op records at these offsets. The first batch and the last one stay, because they say where the
 /// log begins and ends.
-fn forget<T>(log: &mut Vec<T>, batch: fn(&T) -> &Batch, offsets: Range<i64>) {
+fn forget<T>(log: &mut Vec<T>, batch: fn(&T) -> &Batch, offsets: Range<i64>) -> Vec<T> {
     let place = |offset| log.partition_point(|one| batch(one).last_offset() < offset);
     let places = place(offsets.start).max(1)..place(offsets.end).min(log.len().saturating_sub(1));
-    if !places.is_empty() {
-        log.extract_if(places, |one| is_no_op(batch(one)))
-            .for_each(drop);
+    if places.is_empty() {
+        return Vec::new();
     }
+    log.extract_if(places, |one| is_no_op(batch(one))).collect()
 }

@@ -41,6 +41,7 @@
 pub mod acknowledged_is_durable;
 pub mod answers_are_true;
 pub mod bootstrap_as_formatted;
+mod by_offset;
 pub mod callback_contract;
 mod checkers;
 pub mod checkpoint_voters;

@@ -28,7 +28,7 @@ impl Invariant for VersionsAllowed {
 
     fn sentence(&self) -> &'static str {
         "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
-                request of raft has a version that its receiver supports."
+                raft request has a version that its receiver supports."
     }
 
     fn source(&self) -> &'static str {

@@ -117,7 +117,7 @@ impl LogReader {
         changes
     }
 
-    /// Reads only the end of the last segment, if nothing else has changed `since` the disk had so many operations, and the
+    /// Reads only the end of the last segment, if nothing else has changed `since` the disk had this many operations, and the
     /// segment is durable. The time for this does not depend on the number of files.
     pub(super) fn read_appended(&mut self, disk: &SimDisk, since: u64) -> Option<Vec<LogChange>> {
         let last = *self

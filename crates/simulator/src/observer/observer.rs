@@ -302,8 +302,10 @@ impl Look<'_> {
         let before = seen.log.end_offset();
         let changes = seen.log.read(self.machine);
         self.log_changed(seen, before, changes);
+        // The log can still be truncated after its own high watermark.
+        let forgotten = self.notes.invariants.logs().forgotten_before();
         seen.log
-            .join_before(self.notes.invariants.logs().forgotten_before());
+            .join_before(forgotten.min(seen.high_watermark.unwrap_or(0)));
     }
 
     fn log_changed(&mut self, seen: &mut Seen, before: i64, changes: Vec<LogChange>) {

@@ -114,7 +114,7 @@ pub struct ExploreArgs {
     /// Write the run of one seed as a scenario; running it gives the same events and the same hash
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub write: Option<PathBuf>,
-    /// Write an interactive page with the run of the one seed; of several seeds, with each distinct failure, or one run if all held
+    /// Write an interactive page: the run of one seed, or each distinct failure of several seeds
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub report: Option<PathBuf>,
     /// Write what every node of the one seed leaves behind into DIR/PROFILE-SEED/node-N, as `run --keep` does

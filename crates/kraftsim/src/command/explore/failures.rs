@@ -139,7 +139,9 @@ pub(super) fn runs_to_show(
             None => shortened(args, seeds, (jobs, &what))?.2,
         };
         let count = counted(seeds.count, "seed");
-        run.outcome.title = Some(format!("{id} is violated in {count}: seed {seed}, shrunk"));
+        run.outcome.title = Some(format!(
+            "{id} is violated in {count}, for example seed {seed}"
+        ));
         run.source.name = format!("{id}-{seed}.scenario");
         Ok(run)
     });

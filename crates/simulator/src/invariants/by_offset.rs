@@ -1,0 +1,27 @@
+use std::ops::Range;
+
+use raft_log::batch::partition_point_near_end;
+
+/// Values at some offsets of the log. A row of offsets with the same value needs only one entry.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ByOffset<T>(Vec<(Range<i64>, T)>);
+
+impl<T: Copy + PartialEq> ByOffset<T> {
+    /// Sets the value of offsets that come after all earlier ones.
+    pub(super) fn push(&mut self, offsets: Range<i64>, value: T) {
+        match self.0.last_mut() {
+            Some((row, same)) if (row.end, *same) == (offsets.start, value) => {
+                row.end = offsets.end;
+            }
+            _ => self.0.push((offsets, value)),
+        }
+    }
+
+    /// The value at `offset`, if one was set.
+    pub(super) fn at(&self, offset: i64) -> Option<T> {
+        let (row, value) = self.0.get(partition_point_near_end(&self.0, |(row, _)| {
+            row.end <= offset
+        }))?;
+        row.contains(&offset).then_some(*value)
+    }
+}
