@@ -152,10 +152,10 @@ fn a_checkpoint_with_a_wrong_epoch_among_forgotten_batches() {
 #[test]
 fn a_forgotten_batch_that_changes() {
     assert_eq!(with_another_old_batch(0), ["LOG-2"]);
-    assert_eq!(with_another_old_batch(1), ["LOG-1", "LOG-2"]);
+    assert_eq!(with_another_old_batch(-1), ["LOG-1", "LOG-2"]);
 }
 
-/// The violations after a forgotten batch got another time, and an epoch that is higher by `epochs`.
+/// The violations after a forgotten batch got another time, and `epochs` was added to its epoch.
 fn with_another_old_batch(epochs: i32) -> Vec<&'static str> {
     let mut cluster = old();
     let mut log = log_reader::batches(cluster.machine(NodeId(2)));
