@@ -17,7 +17,14 @@ use simulator::scenario::run::{Options, run};
 use crate::repository::root;
 
 /// The profiles that are searched.
-const PROFILES: [&str; 5] = ["bootstrap", "quorum", "membership", "chaos3", "swarm"];
+const PROFILES: [&str; 6] = [
+    "bootstrap",
+    "quorum",
+    "membership",
+    "chaos3",
+    "swarm",
+    "calm",
+];
 
 /// Commands that end a fault or start a process. A run without them fails for other reasons.
 const NO_FAULTS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];

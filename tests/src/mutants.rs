@@ -26,10 +26,10 @@ pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mu
         .find_map(|mutant| Some((*mutant, searches.get(mutant.name())?.alone.get(invariant)?)))
 }
 
-/// Searches such a run for each invariant that has none, in `limit` runs of each mutant that violates the invariant.
-pub fn search_alone(searches: &mut Searches, limit: u64) {
+/// Searches such a run for each invariant that has none, in `limit` runs of each of these mutants that violates it.
+pub fn search_alone(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
     for (id, ..) in Invariants::catalogue() {
-        for mutant in Mutant::ALL {
+        for mutant in mutants {
             if caught_only_by(id, searches).is_none()
                 && let Some(search) = searches.get_mut(mutant.name())
                 && let Some(median) = &search.median

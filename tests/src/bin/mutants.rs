@@ -49,20 +49,15 @@ fn mutants(mut args: impl Iterator<Item = String>) -> Result<ExitCode, String> {
             _ => return Err(format!("unknown option {arg}")),
         }
     }
+    let asked = |one: &Mutant| only.is_empty() || only.iter().any(|word| one.name().contains(word));
+    let asked: Vec<Mutant> = Mutant::ALL.iter().copied().filter(asked).collect();
     if let Some(seeds) = seeds {
-        let asked =
-            |one: &&Mutant| only.is_empty() || only.iter().any(|word| one.name().contains(word));
-        let bugs: Vec<_> = Mutant::ALL
-            .iter()
-            .filter(asked)
-            .copied()
-            .map(planted)
-            .collect();
+        let bugs: Vec<_> = asked.iter().copied().map(planted).collect();
         search_all(RESULTS, &bugs, ranges, seeds)?;
     }
     let mut searches = read_searches(RESULTS)?;
     if let Some(limit) = alone {
-        search_alone(&mut searches, limit);
+        search_alone(&mut searches, &asked, limit);
         write_searches(RESULTS, &searches)?;
     }
     print!("{}", page(&searches));

@@ -175,7 +175,12 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
         explored("--profile bootstrap --seeds 441..461 --with KAFKA-20839 --effort 1");
     assert_eq!(code, 1);
     assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
-    assert!(runs[0]["title"].as_str().unwrap().ends_with("for example seed 448"));
+    assert!(
+        runs[0]["title"]
+            .as_str()
+            .unwrap()
+            .ends_with("for example seed 448")
+    );
 }
 
 /// The tests are also built without the simulator for pages.

@@ -227,7 +227,7 @@ impl Recipe {
             // others.
             let is_whole = !self.changes && !had_mishap;
             if recovered_in.is_some() && is_whole && draw.chance(1, 2) {
-                rejoin::follower_returns(&mut cluster);
+                rejoin::minority_returns(&mut cluster);
             }
         }
         SeedOutcome::of(cluster, seed, drawn, recovered_in)

@@ -1,4 +1,4 @@
-//! LDR-3 for a follower that was cut off: when it returns, the leader must stay.
+//! LDR-3 for followers that were cut off: when they return, the leader must stay.
 
 use determinism::Time;
 use node::Node;
@@ -20,8 +20,9 @@ const UNTIL_ALL_FETCH: Time = Time::from_secs(5);
 /// How long the leader must stay after the return.
 const AFTER_THE_RETURN: Time = Time::from_secs(5);
 
-/// Cuts off one follower of a quorum that works, and lets it return. Releases without pre-vote promise nothing here.
-pub(super) fn follower_returns(cluster: &mut Cluster) {
+/// Cuts off the largest minority of a quorum that works, and lets it return. Its followers still reach each other, so they get
+/// some pre-votes. Releases without pre-vote promise nothing here.
+pub(super) fn minority_returns(cluster: &mut Cluster) {
     let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
     if !cluster.run.world().machines().all(has_pre_vote) {
         return;
@@ -48,7 +49,15 @@ pub(super) fn follower_returns(cluster: &mut Cluster) {
     let follower = *rng.pick(&others).expect("there are two others");
     let cut = Time::from_millis(rng.range(SHORTEST_CUT_MS, LONGEST_CUT_MS));
     let leads = || Fact::Leads(Spanned::made(leader), epoch);
-    cluster.act(NetworkAction::Isolate(Nodes::one(follower)));
+    let mut minority = vec![follower];
+    minority.extend(others.iter().filter(|id| **id != follower));
+    minority.truncate(others.len() / 2);
+    let mut rest = cluster.ids();
+    rest.retain(|id| !minority.contains(id));
+    cluster.act(match minority[..] {
+        [alone] => NetworkAction::Isolate(Nodes::one(alone)),
+        _ => NetworkAction::Split(vec![Nodes::some(minority), Nodes::some(rest)]),
+    });
     cluster.stay(leads(), cut, STABLE_LEADER);
     cluster.act(NetworkAction::Heal);
     cluster.stay(leads(), AFTER_THE_RETURN, STABLE_LEADER);

@@ -13,12 +13,13 @@ use super::profile_file::recipe;
 use crate::limits::MOST_CONFIG_BYTES;
 
 /// The files that come with the program.
-const FILES: [(&str, &str); 5] = [
+const FILES: [(&str, &str); 6] = [
     ("chaos3", include_str!("../../../profiles/chaos3.toml")),
     ("swarm", include_str!("../../../profiles/swarm.toml")),
     ("disk", include_str!("../../../profiles/disk.toml")),
     ("snapshot", include_str!("../../../profiles/snapshot.toml")),
     ("tiny", include_str!("../../../profiles/tiny.toml")),
+    ("calm", include_str!("../../../profiles/calm.toml")),
 ];
 
 /// What a seed draws.
