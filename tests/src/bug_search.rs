@@ -17,13 +17,15 @@ use simulator::scenario::run::{Options, run};
 use crate::repository::root;
 
 /// The profiles that are searched.
-const PROFILES: [&str; 6] = [
+const PROFILES: [&str; 8] = [
     "bootstrap",
     "quorum",
     "membership",
     "chaos3",
     "swarm",
     "calm",
+    "snapshot",
+    "tiny",
 ];
 
 /// Commands that end a fault or start a process. A run without them fails for other reasons.
@@ -32,7 +34,7 @@ const NO_FAULTS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
 /// The first seeds of two ranges are this far apart.
 const BETWEEN_RANGES: u64 = 100_000;
 
-/// A bug in a release. All other known bugs are removed, so that none of them is the reason for a failure.
+/// A bug in a release. All other known bugs that random runs can meet are removed, so that none of them is the reason for a failure.
 #[derive(Clone, Copy, Debug)]
 pub struct Bug {
     /// The name for `--with`.
@@ -82,6 +84,7 @@ impl Bug {
     fn run(self, profile: &str, seed: u64, with: Option<&str>) -> SeedOutcome {
         let others = QUIRKS
             .iter()
+            .filter(|bug| !bug.is_outside_the_contract())
             .filter(|bug| bug.affects.contains(&self.release) && Some(bug.id) != with);
         let quirks = Quirks {
             with: with.into_iter().map(str::to_owned).collect(),

@@ -82,7 +82,11 @@ fn row(bug: &Quirk, searches: &Searches) -> String {
         let path = path.strip_prefix("simulations/").unwrap_or(path);
         format!("`{path}`")
     });
-    let found = seeds_until_found(searches.get(bug.id));
+    let found = if bug.is_outside_the_contract() {
+        "outside of the fault contract".to_owned()
+    } else {
+        seeds_until_found(searches.get(bug.id))
+    };
     let (id, summary, releases) = (bug.id, bug.summary, releases_of(bug));
     format!("| {id} | {summary} | {releases} | {shown} | {found} |\n")
 }

@@ -5,6 +5,7 @@ use raft_log::Corrupt;
 use raft_log::batch::{Batch, RecordError};
 use raft_log::checkpoint::{Checkpoint, CheckpointBatches};
 use records::metadata::VersionedRecord;
+use releases::SafeguardRules;
 
 /// The metadata records of a batch; empty for a control batch.
 pub fn metadata_records(batch: &Batch) -> Result<Vec<VersionedRecord>, RecordError> {
@@ -24,8 +25,12 @@ pub struct SnapshotRecords {
 
 impl SnapshotRecords {
     /// Reads a checkpoint that a listener received.
-    pub fn of(reader: &SnapshotReader) -> Self {
-        let checkpoint = Checkpoint::new(&reader.file, reader.snapshot_id, reader.bytes.clone());
+    pub fn of(reader: &SnapshotReader, safeguards: &SafeguardRules) -> Self {
+        let mut checkpoint =
+            Checkpoint::new(&reader.file, reader.snapshot_id, reader.bytes.clone());
+        if !safeguards.snapshot_checksums_verified.is_present() {
+            checkpoint = checkpoint.unverified();
+        }
         SnapshotRecords {
             file: reader.file.to_string(),
             batches: checkpoint.batches(),

@@ -128,6 +128,11 @@ impl SnapshotGenerator {
         self.disabled = true;
     }
 
+    /// Forgets the bytes since the last snapshot (KAFKA-14300).
+    pub fn forget_bytes(&mut self) {
+        self.bytes_since = 0;
+    }
+
     fn reset(&mut self, now: Time) {
         self.bytes_since = 0;
         self.last_at = now;

@@ -232,7 +232,14 @@ impl Node {
             replica: &mut self.replica,
             watcher: &mut *watcher,
         };
+        let was_active = controller.is_active();
         let event = controller.poll_event(now, &mut raft);
+        if was_active
+            && !controller.is_active()
+            && let Some(metadata) = &mut self.listeners.metadata
+        {
+            metadata.snapshots.controller_renounced();
+        }
         let event = event.map_err(|error| Ended::Fault {
             thread: Thread::Controller,
             reason: error.to_string(),

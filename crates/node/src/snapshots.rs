@@ -18,6 +18,8 @@ pub(crate) struct Snapshots {
     dialect: Dialect,
     /// KAFKA-14618
     id_is_exclusive: Safeguard,
+    /// KAFKA-14300
+    bytes_survive_renounce: Safeguard,
     mutants: Mutants,
     /// The publication that must be written, and the time since which it waits.
     waiting: Option<(Time, Box<Publication>)>,
@@ -50,6 +52,7 @@ impl Snapshots {
             generator: SnapshotGenerator::new(now, triggers, &rules.loader),
             dialect: Dialect::of(rules),
             id_is_exclusive: rules.safeguards.snapshot_id_is_exclusive,
+            bytes_survive_renounce: rules.safeguards.snapshot_bytes_survive_renounce,
             mutants: rules.mutants,
             waiting: None,
             written: 0,
@@ -67,6 +70,13 @@ impl Snapshots {
             | SnapshotDecision::StillWriting(_)
             | SnapshotDecision::Disabled(_)
             | SnapshotDecision::NotBatchAligned(_) => {}
+        }
+    }
+
+    /// The controller of this process is no longer active.
+    pub(crate) fn controller_renounced(&mut self) {
+        if self.bytes_survive_renounce == Safeguard::Missing {
+            self.generator.forget_bytes();
         }
     }
 

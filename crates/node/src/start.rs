@@ -185,7 +185,12 @@ fn metadata(
 ) -> Metadata {
     let loader = LoaderConfig {
         listener,
-        fault_policy: FaultPolicy::EndsProcess,
+        // The controllers that had KAFKA-14275 had no loader that could end them.
+        fault_policy: if rules.safeguards.standby_ends_at_bad_record.is_present() {
+            FaultPolicy::EndsProcess
+        } else {
+            FaultPolicy::Logged
+        },
     };
     let mut loader = Loader::new(loader, rules);
     loader.install_publishers(now);

@@ -89,6 +89,7 @@ impl PartitionState {
     ) -> Result<(), RaftFault> {
         let starting = self.next_offset == STARTING_NEXT_OFFSET;
         let behind = starting || self.next_offset < log.start_offset();
+        let has_checkpoint = log.latest_snapshot_id().is_some();
         let newest = if behind {
             log.latest_snapshot(disk)?
         } else {
@@ -106,7 +107,14 @@ impl PartitionState {
                 }
                 self.next_offset = last_contained_offset + 1;
             }
-            None if starting => self.next_offset = 0,
+            // Only with KAFKA-14240 can a log start above 0 although it knows no checkpoint.
+            None if starting => {
+                self.next_offset = if has_checkpoint {
+                    0
+                } else {
+                    log.start_offset()
+                }
+            }
             None => {}
         }
         Ok(())

@@ -53,6 +53,41 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
         "fixed in 3.3: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java"
     ),
     missing!(
+        "KAFKA-14104",
+        snapshot_checksums_verified,
+        "Nobody verifies the checksums of a snapshot. A controller loads a damaged value as if it were \
+         committed.",
+        "fixed in 3.3: raft/src/main/java/org/apache/kafka/raft/internals/RecordsIterator.java"
+    ),
+    missing!(
+        "KAFKA-14238",
+        only_snapshots_free_segments,
+        "When the log is cleaned, it also deletes segments that are older than 7 days, as the log of a \
+         topic does. Committed records that no snapshot contains are lost.",
+        "fixed in 3.3: core/src/main/scala/kafka/raft/KafkaMetadataLog.scala"
+    ),
+    missing!(
+        "KAFKA-14240",
+        log_start_needs_snapshot,
+        "A controller starts although its log begins above offset 0 and no snapshot contains the earlier \
+         records. It can win an election.",
+        "fixed in 3.3: core/src/main/scala/kafka/raft/KafkaMetadataLog.scala"
+    ),
+    missing!(
+        "KAFKA-14275",
+        standby_ends_at_bad_record,
+        "A standby controller continues after a committed record that it cannot apply. It can become \
+         active with incomplete metadata.",
+        "fixed in 3.4: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java"
+    ),
+    missing!(
+        "KAFKA-14300",
+        snapshot_bytes_survive_renounce,
+        "A controller that renounces forgets how many bytes were committed since its last snapshot. If \
+         this happens often, it never writes a snapshot.",
+        "fixed in 3.4: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java"
+    ),
+    missing!(
         "KAFKA-14618",
         snapshot_id_is_exclusive,
         "The id of a snapshot is the offset of its last record, not the offset after it. Who loads \
@@ -147,6 +182,13 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
          even if it is no voter. The process then ends with an error.",
         "fixed in 3.9.0: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         "-planted"
+    ),
+    missing!(
+        "KAFKA-17304",
+        offsets_come_from_raft,
+        "The controller predicts the offset of its next record. If raft writes a voter set first, the \
+         prediction is wrong, and the controller renounces.",
+        "fixed in 3.9.0: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java"
     ),
     missing!(
         "KAFKA-17332",

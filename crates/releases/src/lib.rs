@@ -9,7 +9,8 @@
 //! Reading order: [`release`] (the releases that can be simulated), [`rule`] (the structure of a rule), the rules of
 //! each crate ([`config`], [`storage`], [`bootstrap`], [`raft`], [`listener`], [`controller`], [`replication`],
 //! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`quirk`], [`mutant`] (planted
-//! bugs that Kafka never had). There are also some tables: [`definitions`] (keys of
+//! bugs that Kafka never had), [`variation`] (rules that are changed on purpose).
+//! There are also some tables: [`definitions`] (keys of
 //! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`], [`client`].
 //!
 //! ```
@@ -29,6 +30,7 @@ pub mod config;
 pub mod controller;
 pub mod definitions;
 mod early_bugs;
+mod found_bugs;
 pub mod keys;
 pub mod listener;
 pub mod loader;
@@ -43,6 +45,7 @@ pub mod rules;
 pub mod safeguards;
 pub mod storage;
 pub mod topic_configs;
+pub mod variation;
 
 pub use bootstrap::BootstrapRules;
 pub use client::ClientForms;
@@ -61,3 +64,4 @@ pub use rule::{Behaviour, Behaviours, RuleRow};
 pub use rules::Rules;
 pub use safeguards::{Safeguard, SafeguardRules};
 pub use storage::StorageRules;
+pub use variation::{RuleInForce, Variation};

@@ -2,15 +2,13 @@
 
 use crate::bootstrap::LegacyFileLevel;
 use crate::config::UnadvertisedController;
-use crate::controller::{
-    CheckpointState, EmptyLogTest, KRaftVersionFeatureRecord, OpenTransactionRecords,
-    TransactionAfterLeadership,
-};
+use crate::controller::{EmptyLogTest, KRaftVersionFeatureRecord};
 use crate::early_bugs::EARLY_BUGS;
-use crate::loader::{AbortedRecords, UnknownFeatures};
+use crate::found_bugs::FOUND_BUGS;
+use crate::loader::UnknownFeatures;
 use crate::raft::{
     CheckQuorum, CommitEpoch, ElectionBackoff, HighWatermarkNews, LeaderOutsideVoters,
-    ObserverFetchTimeout, OwnVoteAtStart, VotersAfterCheckpoint, VotersAfterTruncation,
+    ObserverFetchTimeout,
 };
 use crate::storage::{FormatKRaftVersion, StaticVotersWithDynamicFlag};
 use crate::{Release, Rules, Safeguard};
@@ -39,22 +37,16 @@ impl std::fmt::Debug for Quirk {
     }
 }
 
-/// All quirks, ordered by number within each of the two lists.
-pub const QUIRKS: &[Quirk] = &joined::<{ PUBLISHED_BUGS.len() + EARLY_BUGS.len() }>();
-
-const fn joined<const COUNT: usize>() -> [Quirk; COUNT] {
-    let mut all = [PUBLISHED_BUGS[0]; COUNT];
-    let mut at = 0;
-    while at < COUNT {
-        all[at] = if at < PUBLISHED_BUGS.len() {
-            PUBLISHED_BUGS[at]
-        } else {
-            EARLY_BUGS[at - PUBLISHED_BUGS.len()]
-        };
-        at += 1;
-    }
+/// All quirks: those of the simulated releases, those that kraftsim found, and those of early releases.
+pub const QUIRKS: &[Quirk] = &{
+    let mut all = [PUBLISHED_BUGS[0]; PUBLISHED_BUGS.len() + FOUND_BUGS.len() + EARLY_BUGS.len()];
+    let (published, rest) = all.split_at_mut(PUBLISHED_BUGS.len());
+    let (found, early) = rest.split_at_mut(FOUND_BUGS.len());
+    published.copy_from_slice(PUBLISHED_BUGS);
+    found.copy_from_slice(FOUND_BUGS);
+    early.copy_from_slice(EARLY_BUGS);
     all
-}
+};
 
 /// Bugs of the simulated releases, and some older ones.
 const PUBLISHED_BUGS: &[Quirk] = &[
@@ -265,106 +257,6 @@ const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20839.scenario"),
         apply: |rules| rules.controller.empty_log_test = EmptyLogTest::NoRecordEverReplayed,
     },
-    Quirk {
-        id: "ABORTED-RECORDS",
-        affects: &Release::ALL,
-        field: "loader.aborted_records",
-        summary: "If a committed batch follows the end of an aborted transaction in the same callback, the metadata \
-                  loader publishes the records of this transaction.",
-        source: "metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java (replay, \
-                 maybeFlushBatches)",
-        scenario: Some("simulations/museum/ABORTED-RECORDS.scenario"),
-        apply: |rules| rules.loader.aborted_records = AbortedRecords::ForgottenAtFlush,
-    },
-    Quirk {
-        id: "MISSING-EPOCHS",
-        affects: &Release::ALL,
-        field: "safeguards.epochs_are_complete",
-        summary: "If a controller is killed while it deletes old snapshots, it may forget in which epochs the beginning of its log \
-                  was written. As a leader, it then does not notice that the log of a follower has other records there.",
-        source: "storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java (maybeIncrementLogStartOffset, \
-                 the constructor); real controllers of 4.4.0 do so: docs/findings/missing-epochs.md",
-        scenario: Some("simulations/museum/MISSING-EPOCHS.scenario"),
-        apply: |rules| rules.safeguards.epochs_are_complete = Safeguard::Missing,
-    },
-    Quirk {
-        id: "OWN-VOTE-OF-NO-VOTER",
-        affects: &Release::ALL,
-        field: "raft.own_vote_at_start",
-        summary: "A controller that voted for itself, and does not find itself among the voters of its log, does not start in this \
-                  epoch.",
-        source: "raft/src/main/java/org/apache/kafka/raft/QuorumState.java (initialize); Kafka does so: \
-                 tests/findings/removed-voter-voted-for-itself",
-        scenario: Some("simulations/findings/removed-voter-voted-for-itself.scenario"),
-        apply: |rules| rules.raft.own_vote_at_start = OwnVoteAtStart::AlwaysCandidate,
-    },
-    Quirk {
-        id: "PARTIAL-BOOTSTRAP",
-        affects: &Release::ALL,
-        field: "controller.open_transaction_records",
-        summary: "If the log ends within the bootstrap transaction, after metadata.version, the next controller \
-                  aborts the transaction and does not write it again. The log stays without metadata.version.",
-        source: "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; Kafka does so: \
-                 tests/golden/g-partial-transaction-1-static-4.4.0",
-        scenario: Some("simulations/museum/PARTIAL-BOOTSTRAP.scenario"),
-        apply: |rules| {
-            rules.controller.open_transaction_records = OpenTransactionRecords::Counted;
-        },
-    },
-    Quirk {
-        id: "FORGOTTEN-TRANSACTION",
-        affects: &Release::ALL,
-        field: "controller.transaction_after_leadership",
-        summary: "A controller that loses the leadership within a transaction of several batches forgets which part of it is \
-                  committed. If it had written the whole transaction, it ends when the next controller aborts it.",
-        source: "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (deactivate does not revert \
-                 transactionStartOffset); Kafka's own classes do so: oracle/schedules/forgotten-transaction.jsonl",
-        scenario: Some("simulations/museum/FORGOTTEN-TRANSACTION.scenario"),
-        apply: |rules| {
-            rules.controller.transaction_after_leadership = TransactionAfterLeadership::AsWritten;
-        },
-    },
-    Quirk {
-        id: "RECORD-AFTER-CHECKPOINT",
-        affects: &Release::ALL,
-        field: "controller.checkpoint_state",
-        summary: "If a controller loads a checkpoint and exactly one more record, becomes active, and loses the \
-                  leadership before anything else is committed, this record is missing in its memory. When it is \
-                  active again, it decides with the old value.",
-        source: "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (endLoadSnapshot, \
-                 maybeAdvanceLastStableOffset); Kafka's own classes do so: \
-                 oracle/schedules/record-after-a-checkpoint.jsonl",
-        scenario: Some("simulations/findings/record-after-a-checkpoint.scenario"),
-        apply: |rules| rules.controller.checkpoint_state = CheckpointState::AtNextRecord,
-    },
-    Quirk {
-        id: "VOTERS-AFTER-CHECKPOINT",
-        affects: &Release::ALL,
-        field: "raft.voters_after_checkpoint",
-        summary: "If the first record after a new checkpoint is an uncommitted voter set, a replica forgets all earlier \
-                  voter sets. If another leader replaces this record, the replica knows no voters at all.",
-        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (onSnapshotFrozen calls truncateOldEntries \
-                 with the end offset); Kafka's own classes do so: oracle/schedules/voters-after-a-checkpoint.jsonl",
-        scenario: Some("simulations/museum/VOTERS-AFTER-CHECKPOINT.scenario"),
-        apply: |rules| {
-            rules.raft.voters_after_checkpoint = VotersAfterCheckpoint::LastUpToEndOffset;
-        },
-    },
-    Quirk {
-        id: "VOTERS-AFTER-TRUNCATION",
-        affects: &Release::ALL,
-        field: "raft.voters_after_truncation",
-        summary: "After a replica truncates its log, it continues to look for voter sets from the old end of \
-                  the log. It never sees a voter set that is appended before that offset. It then counts \
-                  majorities of the old voter set and, as a leader, changes the old voter set.",
-        source: "raft/src/main/java/org/apache/kafka/raft/internals/KRaftControlRecordStateMachine.java \
-                 (truncateNewEntries leaves nextOffset); Kafka's own classes do so: \
-                 oracle/schedules/reappended-voters.jsonl",
-        scenario: Some("simulations/museum/VOTERS-AFTER-TRUNCATION.scenario"),
-        apply: |rules| {
-            rules.raft.voters_after_truncation = VotersAfterTruncation::ReadFromTheOldEnd;
-        },
-    },
 ];
 
 /// There is no quirk with this name.
@@ -380,7 +272,16 @@ pub struct UnknownQuirk {
 /// Bugs that only delay something.
 const DELAYS: [&str; 2] = ["KAFKA-14145", "KAFKA-19354"];
 
+/// Bugs that need faults outside of the fault contract of random runs.
+const OUTSIDE_THE_CONTRACT: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
+
 impl Quirk {
+    /// Whether the bug harms only runs that leave the fault contract. Its fix changes the timing of many other runs, too. Searches
+    /// therefore do not remove such a bug: a run that then holds would mostly hold by luck.
+    pub fn is_outside_the_contract(&self) -> bool {
+        OUTSIDE_THE_CONTRACT.contains(&self.id)
+    }
+
     /// Whether the bug only delays something. Without it, every later event happens at another time. If a run then ends
     /// differently, this does not show that the bug was the cause.
     pub fn only_delays(&self) -> bool {

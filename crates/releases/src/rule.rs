@@ -15,6 +15,9 @@ pub trait Behaviours: Copy + 'static {
     const ALL: &'static [Behaviour];
     /// The entry of [`Self::ALL`] for this value.
     fn behaviour(self) -> &'static Behaviour;
+    /// Another behaviour, if there is one. Consecutive numbers choose all others in turn.
+    #[must_use]
+    fn other(self, choice: u64) -> Self;
 }
 
 /// One rule of a rule set, for printing.
@@ -65,6 +68,11 @@ macro_rules! behaviours {
             fn behaviour(self) -> &'static $crate::rule::Behaviour {
                 &Self::ALL[self as usize]
             }
+            fn other(self, choice: u64) -> Self {
+                let all = [$( Self::$variant, )+];
+                let skipped = choice.checked_rem(all.len() as u64 - 1).unwrap_or(0);
+                all[(self as usize + 1 + skipped as usize) % all.len()]
+            }
         }
     )+ };
 }
@@ -97,6 +105,14 @@ macro_rules! room {
                         &[$(($crate::RuleSet::$since, $kind::$newer)),*],
                     ),
                 )+ }
+            }
+
+            /// Gives another behaviour to each rule for which `is_varied` accepts the room, the name and the behaviour.
+            pub(crate) fn vary(&mut self, is_varied: &dyn Fn([&'static str; 3]) -> bool, choice: u64) {
+                use $crate::rule::Behaviours as _;
+                $( if is_varied([$room, stringify!($field), self.$field.behaviour().name]) {
+                    self.$field = self.$field.other(choice);
+                } )+
             }
 
             /// The rules of this component, for printing.

@@ -39,6 +39,9 @@ pub struct Rules {
     quirks: BTreeMap<&'static str, &'static Quirk>,
     /// Planted bugs, which no release has.
     pub mutants: Mutants,
+    /// How long a leader may delay the response to a fetch, in ms. Every server has 500; only Kafka's tests choose another time
+    /// (`4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
+    pub max_fetch_wait_ms: i32,
 }
 
 impl Rules {
@@ -58,6 +61,7 @@ impl Rules {
             safeguards: SafeguardRules::of(rule_set),
             quirks: BTreeMap::new(),
             mutants: Mutants::default(),
+            max_fetch_wait_ms: 500,
         }
     }
 
@@ -78,6 +82,7 @@ impl Rules {
         }
         rules.quirks = quirks;
         rules.mutants = self.mutants;
+        rules.max_fetch_wait_ms = self.max_fetch_wait_ms;
         rules
     }
 

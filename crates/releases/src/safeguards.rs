@@ -87,6 +87,33 @@ room! {
         /// Is the id of a snapshot the offset after its last record?
         snapshot_id_is_exclusive: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/image/MetadataProvenance.java";
+        /// Does the reader of a snapshot verify the checksums of its batches?
+        snapshot_checksums_verified: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/internals/RecordsIterator.java";
+        /// Does an old segment stay until a snapshot contains its records?
+        only_snapshots_free_segments: Safeguard = Present;
+            "core/src/main/scala/kafka/raft/KafkaMetadataLog.scala; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java";
+        /// Does a server refuse a log that starts after its latest snapshot?
+        log_start_needs_snapshot: Safeguard = Present;
+            "core/src/main/scala/kafka/raft/KafkaMetadataLog.scala; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java";
+        /// Does a standby controller end if it cannot apply a committed record?
+        standby_ends_at_bad_record: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
+        /// Do the bytes since the last snapshot still count after a controller renounced?
+        snapshot_bytes_survive_renounce: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
+        /// Does the controller accept the offsets that raft gives to its records?
+        offsets_come_from_raft: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
+        /// Does raft's time continue when the wall clock is set back?
+        raft_time_is_monotonic: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does a controller that wants to join look for another leader after its fetch timeout?
+        joins_only_a_live_leader: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does a replica sync the log that it finds at its start?
+        log_is_synced_at_start: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Can a server start without `controller.quorum.voters`?
         voters_can_be_unset: Safeguard = Present;
             "core/src/main/scala/kafka/server/KafkaConfig.scala";

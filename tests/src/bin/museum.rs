@@ -49,7 +49,7 @@ fn museum(mut args: impl Iterator<Item = String>) -> Result<ExitCode, String> {
         let asked = |id: &str| only.is_empty() || only.iter().any(|one| one == id);
         let bugs: Vec<_> = QUIRKS
             .iter()
-            .filter(|bug| asked(bug.id))
+            .filter(|bug| asked(bug.id) && !bug.is_outside_the_contract())
             .map(in_a_release)
             .collect();
         search_all(RESULTS, &bugs, 1, seeds)?;

@@ -355,6 +355,27 @@ fn counted(folder: &std::path::Path, seeds: &str) -> (Exit, String, String) {
 }
 
 #[test]
+fn the_rules_that_decide_are_the_same_for_one_job_and_for_two() {
+    let work = tempfile::tempdir().expect("a temporary folder");
+    let reached = ["1", "2"].map(|jobs| {
+        let file = work.path().join(jobs);
+        let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
+        let mut words: Vec<&str> = line.split(' ').collect();
+        words.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
+        let (exit, printed, said) = kraftsim_with_warnings(&words);
+        assert_eq!(exit, Exit::Held, "{said}");
+        assert!(
+            printed.contains("  known bug: MISSING-EPOCHS\n"),
+            "{printed}"
+        );
+        assert!(!printed.contains("raft.pre_vote = "), "{printed}");
+        std::fs::read_to_string(&file).expect("it is written")
+    });
+    assert!(reached[0].contains("\trule\traft.pre_vote = "));
+    assert_eq!(reached[0], reached[1]);
+}
+
+#[test]
 fn the_largest_count_stays() {
     let work = tempfile::tempdir().expect("a temporary folder");
     let file = work.path().join("reached.tsv");

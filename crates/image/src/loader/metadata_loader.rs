@@ -261,7 +261,7 @@ impl Loader {
         };
         let mut delta = Delta::default();
         let mut index = 0;
-        let mut batches = SnapshotRecords::of(reader);
+        let mut batches = SnapshotRecords::of(reader, &self.safeguards);
         for batch in batches.by_ref() {
             let (_, records) = batch.map_err(|error| LoadingFault::UnreadableSnapshot {
                 last_contained_offset,

@@ -19,7 +19,7 @@ mod upgrade;
 
 use releases::Release;
 use serde_json::json;
-use simulator::explore::{Exploration, Profile, SeedOutcome};
+use simulator::explore::{Exploration, Profile, Reached, SeedOutcome};
 
 pub use self::arguments::ExploreArgs;
 use self::counts::Counts;
@@ -109,6 +109,9 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
             .into());
     }
     let exploration = args.exploration(&releases, args.selection())?;
+    if args.counting.rules {
+        runner.rules = exploration.rules_in_force();
+    }
     explore(args, &exploration, &runner, console)
 }
 
@@ -119,7 +122,9 @@ fn explore(
     runner: &Runner,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let mut counts = Counts::begin(args, exploration.to_reach())?;
+    let mut to_reach = exploration.to_reach();
+    to_reach.extend(runner.rules.iter().copied().map(Reached::from));
+    let mut counts = Counts::begin(args, to_reach)?;
     let seeds = counts.rest_of(args.seeds);
     let earlier = counts.failed_before(args.seeds);
     print_resumed(console, args, &seeds, &earlier)?;

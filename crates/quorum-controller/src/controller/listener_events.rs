@@ -73,13 +73,20 @@ impl Controller {
         if !active {
             for (index, record) in records.iter().enumerate() {
                 let offset = batch.base_offset() + index as i64;
-                self.replay(now, record, offset)
-                    .map_err(|reason| FatalFault::CommittedRecord {
+                if let Err(reason) = self.replay(now, record, offset)
+                    && self
+                        .rules
+                        .safeguards
+                        .standby_ends_at_bad_record
+                        .is_present()
+                {
+                    return Err(FatalFault::CommittedRecord {
                         record: record.record.name(),
                         offset,
                         base_offset: batch.base_offset(),
                         reason,
-                    })?;
+                    });
+                }
             }
         }
         if let Err(error) = self
@@ -115,7 +122,7 @@ impl Controller {
         self.offsets
             .begin_load_snapshot(snapshot)
             .map_err(|error| failed(error.into()))?;
-        let mut batches = SnapshotRecords::of(reader);
+        let mut batches = SnapshotRecords::of(reader, &self.rules.safeguards);
         for batch in batches.by_ref() {
             let (batch, records) =
                 batch.map_err(|error| failed(CheckpointError::Unreadable(error.to_string())))?;
@@ -148,7 +155,8 @@ impl Controller {
             snapshot: reader.snapshot_id,
             reason,
         };
-        let records = read_all(reader).map_err(|text| failed(CheckpointError::Unreadable(text)))?;
+        let records = read_all(SnapshotRecords::of(reader, &self.rules.safeguards))
+            .map_err(|text| failed(CheckpointError::Unreadable(text)))?;
         if records.is_empty() {
             return Ok(());
         }
@@ -257,9 +265,9 @@ impl Controller {
     }
 }
 
-fn read_all(reader: &SnapshotReader) -> Result<Vec<VersionedRecord>, String> {
+fn read_all(batches: SnapshotRecords) -> Result<Vec<VersionedRecord>, String> {
     let mut records = Vec::new();
-    for batch in SnapshotRecords::of(reader) {
+    for batch in batches {
         records.extend(batch.map_err(|error| error.to_string())?.1);
     }
     Ok(records)

@@ -331,6 +331,12 @@ impl Controller {
             .prepare_append(now, epoch, records)
             .map_err(append_failure)?;
         let base_offset = last_offset - records.len() as i64 + 1;
+        if !self.rules.safeguards.offsets_come_from_raft.is_present()
+            && self.offsets.next_write_offset() != Some(base_offset)
+        {
+            let text = format!("the controller did not expect the base offset {base_offset}");
+            return Err(WriteFailure::Unexpected(text).into());
+        }
         tracing::debug!(epoch, base_offset, last_offset, "appends records");
         for (index, record) in records.iter().enumerate() {
             let offset = base_offset + index as i64;

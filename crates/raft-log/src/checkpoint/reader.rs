@@ -4,7 +4,7 @@ use bytes::Bytes;
 use records::OffsetAndEpoch;
 use records::control::{ControlRecord, SnapshotHeaderRecord};
 
-use crate::batch::{Batch, BatchReader, read_batches};
+use crate::batch::{Batch, BatchReader, Checksum, read_batches_with};
 use crate::{Corrupt, Damage};
 
 /// Number of bytes of a batch up to its magic byte. They contain the length of the batch.
@@ -16,6 +16,7 @@ pub struct Checkpoint {
     name: String,
     id: OffsetAndEpoch,
     bytes: Bytes,
+    checksum: Checksum,
 }
 
 impl Checkpoint {
@@ -25,6 +26,16 @@ impl Checkpoint {
             name: name.to_owned(),
             id,
             bytes,
+            checksum: Checksum::Verify,
+        }
+    }
+
+    /// The same file for a reader that does not verify checksums (KAFKA-14104).
+    #[must_use]
+    pub fn unverified(self) -> Checkpoint {
+        Checkpoint {
+            checksum: Checksum::Ignore,
+            ..self
         }
     }
 
@@ -63,7 +74,7 @@ impl Checkpoint {
     /// Iterates over the batches, with the same checks as Kafka's `RecordsSnapshotReader`.
     pub fn batches(&self) -> CheckpointBatches {
         CheckpointBatches {
-            reader: read_batches(&self.name, &self.bytes, 0),
+            reader: read_batches_with(&self.name, &self.bytes, 0, self.checksum),
             name: self.name.clone(),
             header: None,
             torn: None,

@@ -26,6 +26,12 @@ pub struct SafetySteps {
     pub sync_epochs: Step,
     /// A checkpoint is synced before it gets its final name (KAFKA-15312).
     pub sync_snapshots: Step,
+    /// The checksums of a checkpoint are verified when it is read (KAFKA-14104).
+    pub verify_snapshots: Step,
+    /// The age of a segment is no reason to delete it (KAFKA-14238).
+    pub keep_old_segments: Step,
+    /// A log that starts after its latest checkpoint is refused (KAFKA-14240).
+    pub require_first_snapshot: Step,
     /// The directory is synced after a checkpoint got its final name.
     pub sync_snapshot_names: Step,
     /// A torn end of a segment is removed from the file.
@@ -57,6 +63,9 @@ impl SafetySteps {
         sync_new_names: Step::Done,
         sync_epochs: Step::Done,
         sync_snapshots: Step::Done,
+        verify_snapshots: Step::Done,
+        keep_old_segments: Step::Done,
+        require_first_snapshot: Step::Done,
         sync_snapshot_names: Step::Done,
         cut_torn_ends: Step::Done,
         start_at_snapshot: Step::Done,

@@ -273,7 +273,10 @@ impl MetadataLog {
             }
         }
         let (start_offset, latest) = (self.start_offset, self.snapshots.last().copied());
-        if start_offset > 0 && latest.is_none_or(|id| id.offset < start_offset) {
+        if self.config.steps.require_first_snapshot == Step::Done
+            && start_offset > 0
+            && latest.is_none_or(|id| id.offset < start_offset)
+        {
             return Err(OpenError::InconsistentSnapshots {
                 start_offset,
                 latest,

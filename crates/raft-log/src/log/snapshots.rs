@@ -7,6 +7,9 @@ use super::{MetadataLog, MissingSnapshot, SnapshotError, Step, Validity};
 use crate::checkpoint::{Checkpoint, RawSnapshotWriter, deleted_file_name, snapshot_file_name};
 use crate::{Corrupt, ReadError};
 
+/// The default of a topic's `retention.ms`: 7 days.
+const TOPIC_RETENTION_MS: i64 = 7 * 24 * 60 * 60 * 1000;
+
 /// Whether a new checkpoint is useful for the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum IsNeeded {
@@ -83,7 +86,13 @@ impl MetadataLog {
         }
         let path = self.path(&snapshot_file_name(id));
         match disk.read(&path) {
-            Ok(bytes) => Ok(Some(Checkpoint::new(&path, id, bytes))),
+            Ok(bytes) => {
+                let checkpoint = Checkpoint::new(&path, id, bytes);
+                Ok(Some(match self.config.steps.verify_snapshots {
+                    Step::Done => checkpoint,
+                    Step::Omitted => checkpoint.unverified(),
+                }))
+            }
             Err(error @ DiskError::NotFound { .. }) => self.missing(id, error).map(|()| None),
             Err(error) => Err(error),
         }
@@ -154,6 +163,10 @@ impl MetadataLog {
             Step::Done => id.offset,
             Step::Omitted => self.high_watermark,
         };
+        let start = match steps.keep_old_segments {
+            Step::Done => start,
+            Step::Omitted => start.max(self.end_of_old_segments(now_ms)),
+        };
         let segments = self.advance_log_start(disk, start, now_ms)?;
         let before = self.snapshots.len();
         let first = match steps.keep_first_snapshot {
@@ -162,6 +175,18 @@ impl MetadataLog {
         };
         self.remove_snapshots_before(disk, first, now_ms)?;
         Ok(segments > 0 || self.snapshots.len() < before)
+    }
+
+    /// The offset after the committed segments that a topic would delete because of their age. The last segment does not count.
+    fn end_of_old_segments(&self, now_ms: i64) -> i64 {
+        let oldest_ms = now_ms.saturating_sub(TOPIC_RETENTION_MS);
+        let old = self.segments.windows(2).take_while(|pair| {
+            pair[1].base_offset() <= self.high_watermark
+                && pair[0]
+                    .batches()
+                    .all(|batch| batch.max_timestamp() < oldest_ms)
+        });
+        old.last().map_or(0, |pair| pair[1].base_offset())
     }
 
     /// Moves the log start offset forward and deletes the segments that end before it. Returns their number.

@@ -173,6 +173,16 @@ impl Replica {
     pub fn set_clock(&mut self, now: Time, clock: WallClock) {
         let config = Arc::make_mut(&mut self.shared.config);
         let jump_ms = clock.millis(now).saturating_sub(config.clock.millis(now));
+        if jump_ms < 0
+            && self
+                .shared
+                .rules
+                .safeguards
+                .raft_time_is_monotonic
+                .is_present()
+        {
+            return;
+        }
         config.clock = clock;
         self.shared.waiting_fetches.move_deadlines(jump_ms);
         self.shared.log.move_deletions(jump_ms);

@@ -48,7 +48,10 @@ impl Replica {
             steps: safety_steps(rules),
             ..config.log
         };
-        let log = MetadataLog::open(disk, &config.partition_dir, log_config, now_ms)?;
+        let mut log = MetadataLog::open(disk, &config.partition_dir, log_config, now_ms)?;
+        if rules.safeguards.log_is_synced_at_start.is_present() {
+            log.flush(disk).map_err(raft_log::log::OpenError::from)?;
+        }
         let mut replica = Replica::before_start(config, rules, now, now_ms, draws, log)?;
         let mut cx = Cx { now_ms, disk };
         let shared = &mut replica.shared;
@@ -191,6 +194,9 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
         sync_new_names: step(safeguards.new_segment_names_synced),
         sync_epochs: step(safeguards.leader_epochs_synced),
         sync_snapshots: step(safeguards.snapshots_synced),
+        verify_snapshots: step(safeguards.snapshot_checksums_verified),
+        keep_old_segments: step(safeguards.only_snapshots_free_segments),
+        require_first_snapshot: step(safeguards.log_start_needs_snapshot),
         sync_snapshot_names: unless(Mutant::CheckpointNameNotSynced),
         cut_torn_ends: unless(Mutant::TornEndStays),
         start_at_snapshot: unless(Mutant::LogStartsTooLate),

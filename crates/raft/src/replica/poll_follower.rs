@@ -18,9 +18,6 @@ use crate::role::{EpochState, Follower};
 use crate::snapshot_download::SnapshotDownload;
 use crate::{AutoJoinSetting, RaftFault, VoterAbility};
 
-/// How long the leader may delay the response to a fetch.
-const MAX_FETCH_WAIT_MS: i32 = 500;
-
 /// Maximum number of bytes in a fetch request, in releases where this is not configurable.
 const FIXED_FETCH_BYTES: i32 = 8 * 1024 * 1024;
 
@@ -109,7 +106,13 @@ impl Follower {
         } else if shared.shutdown.is_some() {
             return Ok(Turn::Wait(0));
         }
-        let join_ms = if shared.joins_by_itself() {
+        let looks_for_leader = shared
+            .rules
+            .safeguards
+            .joins_only_a_live_leader
+            .is_present()
+            && self.fetch_timer.is_expired(cx.now_ms);
+        let join_ms = if shared.joins_by_itself() && !looks_for_leader {
             self.update_voter_timer.remaining_ms(cx.now_ms)
         } else {
             i64::MAX
@@ -228,7 +231,7 @@ impl Shared {
             cluster_id: Some(self.config.cluster_id.clone()),
             replica_id: local.id.0,
             replica_directory_id: local.directory_id_or_zero(),
-            max_wait_ms: MAX_FETCH_WAIT_MS,
+            max_wait_ms: self.rules.max_fetch_wait_ms,
             max_bytes: match self.rules.raft.fetch_limit {
                 FetchLimit::EightMebibytes => FIXED_FETCH_BYTES,
                 FetchLimit::Configured => self.config.fetch_max_bytes,

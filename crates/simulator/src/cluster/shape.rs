@@ -3,8 +3,6 @@ use std::fmt;
 use config::AutoJoin;
 use determinism::Rng;
 use records::NodeId;
-use releases::controller::{OpenTransactionRecords, TransactionAfterLeadership};
-use releases::loader::AbortedRecords;
 use releases::{Definitions, Release, Rules};
 
 use super::{Cluster, Supervision};
@@ -54,6 +52,13 @@ const SMALL_SEGMENTS_OF_OLD: [(&str, &str); 2] = [
 const PIECES: [&str; 2] = [
     "controller.quorum.fetch.max.bytes",
     "controller.quorum.fetch.snapshot.max.bytes",
+];
+
+/// The known bugs that a transaction of several batches meets.
+const TRANSACTION_BUGS: [&str; 3] = [
+    "PARTIAL-BOOTSTRAP",
+    "ABORTED-RECORDS",
+    "FORGOTTEN-TRANSACTION",
 ];
 
 /// An idle leader writes a record after this time.
@@ -204,20 +209,16 @@ impl ClusterShape {
     /// For some seeds, makes logs and checkpoints arrive in many pieces, and lets the bootstrap transaction have several
     /// batches.
     ///
-    /// Kafka does not survive a log that ends within the bootstrap transaction: see the quirks `PARTIAL-BOOTSTRAP`,
-    /// `ABORTED-RECORDS` and `FORGOTTEN-TRANSACTION`. Therefore all rules must be without these three.
+    /// Kafka does not survive a log that ends within the bootstrap transaction. Therefore each of [`TRANSACTION_BUGS`] must be
+    /// removed, or be added by name, which shows that the user wants to find it.
     pub(crate) fn with_drawn_pieces(mut self, rules: &[Rules]) -> Self {
         let mut rng = Rng::from_seed(self.seed).fork("pieces");
         let (small_appends, small_fetches) = (rng.chance(1, 3), rng.chance(1, 3));
         let records = rng.range(2, 4) as u32;
         let bytes = rng.pick(&["100", "300", "900"]).copied();
-        let survives = |rules: &Rules| {
-            rules.controller.open_transaction_records == OpenTransactionRecords::NotCounted
-                && rules.controller.transaction_after_leadership
-                    == TransactionAfterLeadership::AsCommitted
-                && rules.loader.aborted_records == AbortedRecords::ForgottenAtAbort
-        };
-        if small_appends && rules.iter().all(survives) {
+        let mut bugs = rules.iter().flat_map(Rules::quirks).map(|bug| bug.id);
+        let is_wanted = |id: &str| self.quirks.with.iter().any(|one| one == id);
+        if small_appends && bugs.all(|id| !TRANSACTION_BUGS.contains(&id) || is_wanted(id)) {
             self.small_appends = Some(records);
         }
         for key in PIECES {

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use determinism::{Rng, Time};
-use releases::{Release, Rules, UnknownQuirk};
+use releases::{Release, RuleInForce, Rules, UnknownQuirk};
 
 use super::liveness::{self, LIVENESS_BOUND, LIVES};
 use super::membership;
@@ -117,6 +117,12 @@ impl Exploration {
     /// What the runs of many seeds should reach.
     pub fn to_reach(&self) -> BTreeSet<Reached> {
         reached::to_reach(&self.rules)
+    }
+
+    /// The rules and known bugs of all releases, each of them once.
+    pub fn rules_in_force(&self) -> Vec<RuleInForce> {
+        let all: BTreeSet<_> = self.rules.iter().flat_map(Rules::in_force).collect();
+        all.into_iter().collect()
     }
 
     /// Runs one seed. The same seed always gives the same outcome.

@@ -9,7 +9,7 @@
 //!
 //! Reading order: [`Exploration`] (what is explored, and one seed of it), [`Profile`], [`Recipe`] (a profile from a file), `cluster`
 //! (the cluster that a seed draws, its director and its faults),
-//! [`Situation`] (the ten of profile `quorum`), `staging` (how a quorum comes into one, and out of it), `membership` (who changes the voters), `rejoin` (a follower that was cut off), [`Selection`] (what is chosen instead of drawn), `liveness` (the phase without faults), [`SeedOutcome`], [`Reached`] (what happened at least once), [`Workload`] (runs that are timed).
+//! [`Situation`] (the ten of profile `quorum`), `staging` (how a quorum comes into one, and out of it), `membership` (who changes the voters), `rejoin` (a follower that was cut off), [`Selection`] (what is chosen instead of drawn), `liveness` (the phase without faults), [`SeedOutcome`], [`Reached`] (what happened at least once), `rules_taken` (the rules that decided something), [`Workload`] (runs that are timed).
 //!
 //! ```
 //! use releases::Release;
@@ -31,6 +31,7 @@ mod profile;
 mod reached;
 mod recipe;
 mod rejoin;
+mod rules_taken;
 mod selection;
 mod situation;
 mod staging;

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft::Role;
 use records::NodeId;
-use releases::Rules;
 use releases::raft::PreVote;
+use releases::{RuleInForce, Rules};
 
 use crate::cluster::Cluster;
 use crate::describe::without_numbers;
@@ -19,6 +19,16 @@ pub struct Reached {
     pub kind: &'static str,
     /// What it was, without numbers: `Follower to Unattached`.
     pub what: String,
+}
+
+impl From<RuleInForce> for Reached {
+    fn from(rule: RuleInForce) -> Self {
+        let kind = match rule {
+            RuleInForce::Rule(_) => "rule",
+            RuleInForce::Quirk(_) => "known bug",
+        };
+        reached(kind, rule.to_string())
+    }
 }
 
 const ROLE: &str = "role";

@@ -42,13 +42,17 @@ pub(super) fn minority_returns(cluster: &mut Cluster) {
     };
     let others = voters.iter().map(|voter| voter.id);
     let others: Vec<_> = others.filter(|id| *id != leader).collect();
+    let leads = || Fact::Leads(Spanned::made(leader), epoch);
+    if others.is_empty() {
+        // The only voter is its own majority.
+        return cluster.stay(leads(), AFTER_THE_RETURN, STABLE_LEADER);
+    }
     if others.len() < 2 || others.len() == voters.len() {
         return;
     }
     let mut rng = cluster.run.world().stream("a follower returns");
     let follower = *rng.pick(&others).expect("there are two others");
     let cut = Time::from_millis(rng.range(SHORTEST_CUT_MS, LONGEST_CUT_MS));
-    let leads = || Fact::Leads(Spanned::made(leader), epoch);
     let mut minority = vec![follower];
     minority.extend(others.iter().filter(|id| **id != follower));
     minority.truncate(others.len() / 2);

@@ -67,6 +67,9 @@ const RIG: [(&str, &str); 7] = [
     ("metadata.log.max.record.bytes.between.snapshots", "800"),
 ];
 
+/// The maximum fetch wait of the same simulation. No key of `server.properties` sets it.
+const RIG_FETCH_WAIT_MS: i32 = 100;
+
 impl Workload {
     pub const ALL: [Workload; 4] = [
         Workload::Activate3,
@@ -115,6 +118,9 @@ impl Workload {
                     let voters = situation.drawn_sizes().first().copied().unwrap_or(3);
                     let shape = shape(voters).with_settings(&RIG);
                     let mut cluster = shape.cluster(Supervision::OfAll);
+                    cluster
+                        .run
+                        .change_rules(|rules| rules.max_fetch_wait_ms = RIG_FETCH_WAIT_MS);
                     situation.run(&mut cluster);
                     measured(cluster, seed)
                 };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use config::{ProcessRole, ServerConfig};
 use node::NodeConfig;
 use records::NodeId;
-use releases::{Release, Rules};
+use releases::{Release, Rules, Variation};
 
 use super::action::{Declaration, QuorumKind};
 use super::problem::Problem;
@@ -36,6 +36,8 @@ pub struct Setting {
     pub small_appends: Option<u32>,
     /// Whether messages are encoded and decoded.
     pub wire: Wire,
+    /// Rules that are changed to find out whether they decide something.
+    pub variation: Variation,
     /// The default release for running and formatting.
     release: Release,
     /// A release for all processes, which overrides the scenario.
@@ -88,6 +90,7 @@ impl Default for Setting {
             delays: Delays::Fixed,
             small_appends: None,
             wire: Wire::Off,
+            variation: Variation::default(),
             release: Release::V4_4_0,
             forced: None,
             quirks: Vec::new(),
@@ -192,6 +195,7 @@ impl Setting {
             planted.unwrap_or(rules)
         });
         let mut rules = self.forced_quirks.applied(rules.clone()).unwrap_or(rules);
+        rules.vary(&self.variation);
         for change in &self.changes {
             change(&mut rules);
         }

@@ -318,14 +318,10 @@ impl Checker {
 
     fn later(&mut self, command: &Command, span: &Span) -> Checked {
         if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
-            let problem = "this command cannot follow `at`, `after`, `when` or `never`";
-            let problem = Problem::new(span.clone(), problem);
             return Err(match command {
-                Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => {
-                    problem.suggesting("it takes simulated time: write `stop`, and later `start`")
-                }
-                _ => problem,
-            });
+Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => Problem::new(span.clone(), "`restart` and `upgrade` take simulated time, and only a command of one moment is possible here").suggesting("write `stop`, and later `start`"),
+_ => Problem::new(span.clone(), "this command cannot follow `at`, `after`, `when` or `never`"),
+});
         }
         self.command(command, span)
     }

@@ -32,6 +32,28 @@ pub enum Command {
     Judging(Judging),
 }
 
+impl Command {
+    /// The command that follows `at`, `after` or `when`; `None` for all other commands.
+    pub(crate) fn deferred(&self) -> Option<&Command> {
+        match self {
+            Command::Timing(
+                Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+            ) => Some(inner),
+            _ => None,
+        }
+    }
+
+    /// The command that follows `at`, `after` or `when`, or else this one.
+    pub(crate) fn inner_mut(&mut self) -> &mut Command {
+        match self {
+            Command::Timing(
+                Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+            ) => inner,
+            other => other,
+        }
+    }
+}
+
 /// Parses a command.
 pub(crate) fn command(input: &mut Input<'_>) -> Parsed<Command> {
     alt((

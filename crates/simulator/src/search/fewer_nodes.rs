@@ -8,24 +8,15 @@ use crate::run::action::{
 };
 use crate::run::setting::address;
 use crate::scenario::Command;
-use crate::scenario::verbs::time::Timing;
 
 /// The command without this node; `None` where nothing is left of it.
 pub(super) fn without_node(command: &Command, gone: NodeId) -> Option<Command> {
-    let command = match command {
-        Command::Declaration(declaration) => Command::Declaration(declared(declaration, gone)?),
-        Command::Action(action) => Command::Action(done(action, gone)?),
-        Command::Timing(Timing::At(at, inner)) => {
-            Timing::At(*at, Box::new(without_node(inner, gone)?)).into()
-        }
-        Command::Timing(Timing::After(step, inner)) => {
-            Timing::After(*step, Box::new(without_node(inner, gone)?)).into()
-        }
-        Command::Timing(Timing::When(condition, inner)) => {
-            Timing::When(condition.clone(), Box::new(without_node(inner, gone)?)).into()
-        }
-        other => other.clone(),
-    };
+    let mut command = command.clone();
+    match command.inner_mut() {
+        Command::Declaration(declaration) => *declaration = declared(declaration, gone)?,
+        Command::Action(action) => *action = done(action, gone)?,
+        _ => {}
+    }
     Some(command)
 }
 

@@ -25,13 +25,13 @@ pub fn known_bugs(scenario: &Scenario, failure: &Failure, given: &Given) -> Vec<
     };
     let text = scenario.to_string();
     let is_possible = |bug: &&Quirk| !bug.affects.is_empty() || text.contains(bug.id);
-    let needed: Vec<&Quirk> = QUIRKS
-        .iter()
+    let bugs = || QUIRKS.iter().filter(|bug| !bug.is_outside_the_contract());
+    let needed: Vec<&Quirk> = bugs()
         .filter(|bug| is_possible(bug) && !bug.only_delays())
         .filter(|bug| !fails_without(&mut std::iter::once(*bug)))
         .collect();
     let alone = |bug: &&&Quirk| {
-        let mut others = QUIRKS.iter().filter(|other| other.id != bug.id);
+        let mut others = bugs().filter(|other| other.id != bug.id);
         fails_without(&mut others)
     };
     let sufficient: Vec<&Quirk> = needed.iter().filter(alone).copied().collect();

@@ -109,13 +109,10 @@ impl Script {
         };
         let mut left = self.commands.clone();
         let first = left.iter().position(lets_pass)?;
-        let waits = |command: &Command| {
-            matches!(
-                command,
-                Command::Timing(Timing::At(..) | Timing::After(..) | Timing::When(..))
-            )
-        };
-        if !left[first..].iter().all(|one| lets_pass(one) || waits(one)) {
+        if !left[first..]
+            .iter()
+            .all(|one| lets_pass(one) || one.deferred().is_some())
+        {
             return None;
         }
         left.retain(|command| match command {
@@ -303,21 +300,15 @@ fn all() -> Nodes {
 
 /// What a command does, now or at its moment.
 pub(super) fn action_of(command: &Command) -> Option<&Action> {
-    match command {
+    match command.deferred().unwrap_or(command) {
         Command::Action(action) => Some(action),
-        Command::Timing(
-            Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
-        ) => action_of(inner),
         _ => None,
     }
 }
 
 fn action_mut(command: &mut Command) -> Option<&mut Action> {
-    match command {
+    match command.inner_mut() {
         Command::Action(action) => Some(action),
-        Command::Timing(
-            Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
-        ) => action_mut(inner),
         _ => None,
     }
 }

@@ -7,6 +7,7 @@ use determinism::Time;
 use records::NodeId;
 
 use super::failure::Failure;
+use super::script::action_of;
 use super::shrink::{Given, files_of};
 use crate::describe::without_numbers;
 use crate::observer::{Happening, JournalEntry};
@@ -90,16 +91,9 @@ impl<'a> Sweep<'a> {
             let ScenarioLine::Statement(statement) = line else {
                 return false;
             };
-            let mut command = &statement.command.value;
-            while let Command::Timing(
-                Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),
-            ) = command
-            {
-                command = later;
-            }
             matches!(
-                command,
-                Command::Action(Action::Process(ProcessAction::Start(..)))
+                action_of(&statement.command.value),
+                Some(Action::Process(ProcessAction::Start(..)))
             )
         };
         let line = scenario.lines.iter().position(starts).ok_or_else(|| {

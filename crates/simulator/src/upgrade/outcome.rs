@@ -164,9 +164,9 @@ impl Outcome {
         }
         let releases = self.path.releases();
         let is_there = |affected: &[Release]| affected.iter().any(|one| releases.contains(one));
-        let possible = QUIRKS
-            .iter()
-            .filter(|quirk| is_there(quirk.affects) && !quirk.only_delays());
+        let possible = QUIRKS.iter().filter(|quirk| {
+            is_there(quirk.affects) && !quirk.only_delays() && !quirk.is_outside_the_contract()
+        });
         let explains = |id: &str| {
             let quirks = Quirks {
                 with: Vec::new(),

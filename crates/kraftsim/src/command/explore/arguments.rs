@@ -48,6 +48,10 @@ pub struct CountingArgs {
     /// activations, answers, lost messages
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub coverage: Option<PathBuf>,
+    /// Also find out which rules and known bugs of the releases decide something: each seed runs again with other rules. This takes
+    /// at least twice as long
+    #[arg(long, requires = "coverage", conflicts_with = "table")]
+    pub rules: bool,
 }
 
 /// Arguments of `kraftsim explore`.

@@ -71,9 +71,12 @@ impl Coverage {
         format!("not saturated: {why}")
     }
 
+    pub(super) fn has(&self, one: &Reached) -> bool {
+        self.seeds.contains_key(one)
+    }
+
     fn missing<'a>(&self, to_reach: &'a BTreeSet<Reached>) -> Vec<&'a Reached> {
-        let is_missing = |one: &&Reached| !self.seeds.contains_key(one);
-        to_reach.iter().filter(is_missing).collect()
+        to_reach.iter().filter(|one| !self.has(one)).collect()
     }
 
     pub(super) fn document(&self, to_reach: &BTreeSet<Reached>) -> Value {

@@ -2,7 +2,8 @@ use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
-use simulator::explore::{Exploration, SeedOutcome};
+use releases::RuleInForce;
+use simulator::explore::{Exploration, Reached, SeedOutcome};
 
 use super::seeds::Seeds;
 use super::summary::{Ended, Summary};
@@ -11,6 +12,9 @@ use crate::jobs::{Jobs, progress_bar};
 
 /// Seeds that each job is given before the next are handed out: enough that no job waits long for another.
 const SEEDS_A_JOB: usize = 32;
+/// After at most so many seeds, the rules that they took are no longer tried. The number does not depend on the jobs, so the result
+/// does not either.
+const SEEDS_WITH_THE_SAME_RULES: u64 = 128;
 
 /// Runs seeds, some at once, until Ctrl-C or until its time is over.
 pub(super) struct Runner {
@@ -18,6 +22,8 @@ pub(super) struct Runner {
     until: Option<Instant>,
     /// Whether the seeds end when they reach nothing new.
     pub(super) until_saturated: bool,
+    /// The rules for which a seed is searched in which they decide something.
+    pub(super) rules: Vec<RuleInForce>,
 }
 
 impl Runner {
@@ -27,6 +33,7 @@ impl Runner {
             jobs: Jobs::new(jobs)?,
             until: length.and_then(|length| Instant::now().checked_add(length)),
             until_saturated: false,
+            rules: Vec::new(),
         })
     }
 
@@ -54,12 +61,21 @@ impl Runner {
         mut count: impl FnMut(&SeedOutcome),
     ) -> Summary {
         let mut summary = Summary::default();
-        for seeds in seeds {
+        let ranges: Box<dyn Iterator<Item = Seeds>> = if self.rules.is_empty() {
+            Box::new(seeds.iter().copied())
+        } else {
+            Box::new(
+                seeds
+                    .iter()
+                    .flat_map(|all| all.growing(SEEDS_WITH_THE_SAME_RULES)),
+            )
+        };
+        for seeds in ranges {
             if summary.ran > 0 && self.is_over() {
                 summary.ended = Ended::Time;
                 break;
             }
-            let ended = self.run_range(exploration, *seeds, progress, &mut summary, &mut count);
+            let ended = self.run_range(exploration, seeds, progress, &mut summary, &mut count);
             summary.ended = ended;
             if ended != Ended::AllRan {
                 break;
@@ -76,7 +92,14 @@ impl Runner {
         summary: &mut Summary,
         count: &mut impl FnMut(&SeedOutcome),
     ) -> Ended {
-        let run = |seed| exploration.seed(seed);
+        let mut open = self.rules.clone();
+        open.retain(|rule| !summary.coverage.has(&Reached::from(*rule)));
+        let run = |seed| {
+            let mut outcome = exploration.seed(seed);
+            let taken = outcome.rules_taken(&open);
+            outcome.reached.extend(taken.into_iter().map(Reached::from));
+            outcome
+        };
         self.each(seeds, progress, run, |outcome| {
             let known = summary.distinct.len();
             count(&outcome);

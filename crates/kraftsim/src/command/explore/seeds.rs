@@ -46,6 +46,16 @@ impl Seeds {
         self.to - self.from
     }
 
+    /// The seeds in ranges of 1, 2, 4 and so on up to `most` seeds, in order.
+    pub(super) fn growing(self, most: u64) -> impl Iterator<Item = Seeds> {
+        let range = move |from: u64| {
+            let size = (from - self.from).saturating_add(1).min(most);
+            let to = from.saturating_add(size).min(self.to);
+            (from < to).then_some(Seeds { from, to })
+        };
+        std::iter::successors(range(self.from), move |last| range(last.to))
+    }
+
     /// The seeds in portions of a size, in order.
     pub(super) fn portions(self, size: usize) -> impl Iterator<Item = std::ops::Range<u64>> {
         let size = size.max(1) as u64;
@@ -102,5 +112,15 @@ mod tests {
         let seeds = Seeds { from: 3, to: 14 };
         let all: Vec<u64> = seeds.portions(4).flatten().collect();
         assert_eq!(all, (3..14).collect::<Vec<u64>>());
+    }
+
+    #[test]
+    fn growing_ranges_contain_every_seed_once() {
+        let ranges = |from, to| {
+            let ranges = Seeds { from, to }.growing(4);
+            ranges.map(|range| range.to_string()).collect::<Vec<_>>()
+        };
+        assert_eq!(ranges(5, 18), ["5", "6..8", "8..12", "12..16", "16..18"]);
+        assert_eq!(ranges(u64::MAX - 2, u64::MAX).len(), 2);
     }
 }

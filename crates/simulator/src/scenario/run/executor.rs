@@ -1,6 +1,6 @@
 //! Executes the statements of a scenario one after the other.
 
-use releases::Release;
+use releases::{Release, Variation};
 
 use super::keeper::{Keeper, Occasion};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
@@ -29,6 +29,8 @@ pub struct Options {
     pub release: Option<Release>,
     /// Known bugs that are added to or removed from every release, after the declarations of the scenario.
     pub quirks: Quirks,
+    /// Rules that get another behaviour after that.
+    pub variation: Variation,
     /// Whether messages are encoded and decoded. This overrides the scenario.
     pub wire: Option<Wire>,
     /// Whether the journal contains messages and disk operations.
@@ -47,7 +49,7 @@ pub enum States {
 impl Options {
     /// Whether there are no changes to the scenario.
     fn is_plain(&self) -> bool {
-        self.release.is_none() && self.quirks.is_empty()
+        self.release.is_none() && self.quirks.is_empty() && self.variation.varied.is_empty()
     }
 }
 
@@ -276,6 +278,7 @@ fn setting(scenario: &Scenario, options: &Options) -> Setting {
         setting.force_release(release);
     }
     setting.force_quirks(&options.quirks);
+    setting.variation = options.variation.clone();
     setting
 }
 

@@ -1,0 +1,145 @@
+//! Bugs that kraftsim found in Kafka. They have names instead of numbers, and `docs/findings` describes them.
+
+use crate::controller::{CheckpointState, OpenTransactionRecords, TransactionAfterLeadership};
+use crate::loader::AbortedRecords;
+use crate::raft::{OwnVoteAtStart, VotersAfterCheckpoint, VotersAfterTruncation};
+use crate::{Quirk, Release, Safeguard};
+
+/// The releases in which a controller can add itself to the voters.
+const SINCE_AUTO_JOIN: &[Release] = Release::ALL.split_at(Release::V4_2_0 as usize).1;
+
+pub(crate) const FOUND_BUGS: &[Quirk] = &[
+    Quirk {
+        id: "ABORTED-RECORDS",
+        affects: &Release::ALL,
+        field: "loader.aborted_records",
+        summary: "If a committed batch follows the end of an aborted transaction in the same callback, the metadata \
+                  loader publishes the records of this transaction.",
+        source: "metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java (replay, \
+                 maybeFlushBatches)",
+        scenario: Some("simulations/museum/ABORTED-RECORDS.scenario"),
+        apply: |rules| rules.loader.aborted_records = AbortedRecords::ForgottenAtFlush,
+    },
+    Quirk {
+        id: "MISSING-EPOCHS",
+        affects: &Release::ALL,
+        field: "safeguards.epochs_are_complete",
+        summary: "If a controller is killed while it deletes old snapshots, it may forget in which epochs the beginning of its log \
+                  was written. As a leader, it then does not notice that the log of a follower has other records there.",
+        source: "storage/src/main/java/org/apache/kafka/storage/internals/log/UnifiedLog.java (maybeIncrementLogStartOffset, \
+                 the constructor); real controllers of 4.4.0 do so: docs/findings/missing-epochs.md",
+        scenario: Some("simulations/museum/MISSING-EPOCHS.scenario"),
+        apply: |rules| rules.safeguards.epochs_are_complete = Safeguard::Missing,
+    },
+    Quirk {
+        id: "OWN-VOTE-OF-NO-VOTER",
+        affects: &Release::ALL,
+        field: "raft.own_vote_at_start",
+        summary: "A controller that voted for itself, and does not find itself among the voters of its log, does not start in this \
+                  epoch.",
+        source: "raft/src/main/java/org/apache/kafka/raft/QuorumState.java (initialize); Kafka does so: \
+                 tests/findings/removed-voter-voted-for-itself",
+        scenario: Some("simulations/findings/removed-voter-voted-for-itself.scenario"),
+        apply: |rules| rules.raft.own_vote_at_start = OwnVoteAtStart::AlwaysCandidate,
+    },
+    Quirk {
+        id: "PARTIAL-BOOTSTRAP",
+        affects: &Release::ALL,
+        field: "controller.open_transaction_records",
+        summary: "If the log ends within the bootstrap transaction, after metadata.version, the next controller \
+                  aborts the transaction and does not write it again. The log stays without metadata.version.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; Kafka does so: \
+                 tests/golden/g-partial-transaction-1-static-4.4.0",
+        scenario: Some("simulations/museum/PARTIAL-BOOTSTRAP.scenario"),
+        apply: |rules| {
+            rules.controller.open_transaction_records = OpenTransactionRecords::Counted;
+        },
+    },
+    Quirk {
+        id: "FORGOTTEN-TRANSACTION",
+        affects: &Release::ALL,
+        field: "controller.transaction_after_leadership",
+        summary: "A controller that loses the leadership within a transaction of several batches forgets which part of it is \
+                  committed. If it had written the whole transaction, it ends when the next controller aborts it.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (deactivate does not revert \
+                 transactionStartOffset); Kafka's own classes do so: oracle/schedules/forgotten-transaction.jsonl",
+        scenario: Some("simulations/museum/FORGOTTEN-TRANSACTION.scenario"),
+        apply: |rules| {
+            rules.controller.transaction_after_leadership = TransactionAfterLeadership::AsWritten;
+        },
+    },
+    Quirk {
+        id: "RECORD-AFTER-CHECKPOINT",
+        affects: &Release::ALL,
+        field: "controller.checkpoint_state",
+        summary: "If a controller loads a checkpoint and exactly one more record, becomes active, and loses the \
+                  leadership before anything else is committed, this record is missing in its memory. When it is \
+                  active again, it decides with the old value.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (endLoadSnapshot, \
+                 maybeAdvanceLastStableOffset); Kafka's own classes do so: \
+                 oracle/schedules/record-after-a-checkpoint.jsonl",
+        scenario: Some("simulations/findings/record-after-a-checkpoint.scenario"),
+        apply: |rules| rules.controller.checkpoint_state = CheckpointState::AtNextRecord,
+    },
+    Quirk {
+        id: "VOTERS-AFTER-CHECKPOINT",
+        affects: &Release::ALL,
+        field: "raft.voters_after_checkpoint",
+        summary: "If the first record after a new checkpoint is an uncommitted voter set, a replica forgets all earlier \
+                  voter sets. If another leader replaces this record, the replica knows no voters at all.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (onSnapshotFrozen calls truncateOldEntries \
+                 with the end offset); Kafka's own classes do so: oracle/schedules/voters-after-a-checkpoint.jsonl",
+        scenario: Some("simulations/museum/VOTERS-AFTER-CHECKPOINT.scenario"),
+        apply: |rules| {
+            rules.raft.voters_after_checkpoint = VotersAfterCheckpoint::LastUpToEndOffset;
+        },
+    },
+    Quirk {
+        id: "VOTERS-AFTER-TRUNCATION",
+        affects: &Release::ALL,
+        field: "raft.voters_after_truncation",
+        summary: "After a replica truncates its log, it continues to look for voter sets from the old end of \
+                  the log. It never sees a voter set that is appended before that offset. It then counts \
+                  majorities of the old voter set and, as a leader, changes the old voter set.",
+        source: "raft/src/main/java/org/apache/kafka/raft/internals/KRaftControlRecordStateMachine.java \
+                 (truncateNewEntries leaves nextOffset); Kafka's own classes do so: \
+                 oracle/schedules/reappended-voters.jsonl",
+        scenario: Some("simulations/museum/VOTERS-AFTER-TRUNCATION.scenario"),
+        apply: |rules| {
+            rules.raft.voters_after_truncation = VotersAfterTruncation::ReadFromTheOldEnd;
+        },
+    },
+    Quirk {
+        id: "CLOCK-GOES-BACK",
+        affects: &Release::ALL,
+        field: "safeguards.raft_time_is_monotonic",
+        summary: "After the wall clock was set back, no timeout of raft ends until the clock has caught up. Meanwhile, \
+                  nobody replaces a dead leader.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (poll); Kafka's own classes do so: \
+                 oracle/schedules/clock-goes-back.jsonl",
+        scenario: Some("simulations/findings/clock-goes-back.scenario"),
+        apply: |rules| rules.safeguards.raft_time_is_monotonic = Safeguard::Missing,
+    },
+    Quirk {
+        id: "SILENT-LEADER",
+        affects: SINCE_AUTO_JOIN,
+        field: "safeguards.joins_only_a_live_leader",
+        summary: "A controller that wants to become a voter asks a leader that no longer answers, again and again. It \
+                  never finds the new leader.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (pollFollowerAsObserver); Kafka's own \
+                 classes do so: oracle/schedules/observer-of-a-silent-leader.jsonl",
+        scenario: Some("simulations/findings/observer-of-a-silent-leader.scenario"),
+        apply: |rules| rules.safeguards.joins_only_a_live_leader = Safeguard::Missing,
+    },
+    Quirk {
+        id: "UNSYNCED-TAIL",
+        affects: &Release::ALL,
+        field: "safeguards.log_is_synced_at_start",
+        summary: "A restarted voter acknowledges a batch that its previous process did not sync. A power loss can then \
+                  remove a committed batch.",
+        source: "storage/src/main/java/org/apache/kafka/storage/internals/log/LogSegment.java (recover); real \
+                 controllers do so: tests/findings/unsynced-tail",
+        scenario: Some("simulations/findings/unsynced-tail.scenario"),
+        apply: |rules| rules.safeguards.log_is_synced_at_start = Safeguard::Missing,
+    },
+];

@@ -1,0 +1,121 @@
+//! Changes rules on purpose. If a run then differs, these rules decided something in it.
+
+use std::fmt;
+
+use crate::{RuleRow, Rules};
+
+/// One of the things that make up the behaviour of a release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RuleInForce {
+    /// The room and the name of a rule, and the name of the behaviour that applies.
+    Rule([&'static str; 3]),
+    /// The id of an active known bug.
+    Quirk(&'static str),
+}
+
+impl fmt::Display for RuleInForce {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            RuleInForce::Rule([room, name, behaviour]) => write!(f, "{room}.{name} = {behaviour}"),
+            RuleInForce::Quirk(id) => f.write_str(id),
+        }
+    }
+}
+
+/// Rules that get another behaviour, and known bugs that are removed. The default changes nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Variation {
+    pub varied: Vec<RuleInForce>,
+    /// Chooses the new behaviour of a rule that has more than two.
+    pub choice: u64,
+}
+
+impl Rules {
+    /// The active known bugs, and all rules that none of them sets and that have another possible behaviour.
+    pub fn in_force(&self) -> Vec<RuleInForce> {
+        let is_free = |row: &RuleRow| {
+            let field = Some((row.room, row.name));
+            row.behaviours.len() > 1 && self.quirks().all(|bug| bug.field.split_once('.') != field)
+        };
+        let rules = self.rows().into_iter().filter(is_free);
+        let rules = rules.map(|row| RuleInForce::Rule([row.room, row.name, row.behaviour.name]));
+        rules
+            .chain(self.quirks().map(|bug| RuleInForce::Quirk(bug.id)))
+            .collect()
+    }
+
+    /// Applies those parts of a variation that are in force here.
+    pub fn vary(&mut self, variation: &Variation) {
+        if variation.varied.is_empty() {
+            return;
+        }
+        let mut own = self.in_force();
+        own.retain(|one| variation.varied.contains(one));
+        for one in &own {
+            if let RuleInForce::Quirk(id) = one {
+                *self = self.without(id).expect("an active bug is known");
+            }
+        }
+        let is_varied = &|rule| own.contains(&RuleInForce::Rule(rule));
+        self.config.vary(is_varied, variation.choice);
+        self.storage.vary(is_varied, variation.choice);
+        self.bootstrap.vary(is_varied, variation.choice);
+        self.raft.vary(is_varied, variation.choice);
+        self.listener.vary(is_varied, variation.choice);
+        self.controller.vary(is_varied, variation.choice);
+        self.replication.vary(is_varied, variation.choice);
+        self.loader.vary(is_varied, variation.choice);
+        self.safeguards.vary(is_varied, variation.choice);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::Release;
+
+    /// The rules that are different after the variation.
+    fn changed(release: Release, varied: &[RuleInForce], choice: u64) -> Vec<RuleRow> {
+        let mut rules = release.rules();
+        let (before, varied) = (rules.rows(), varied.to_vec());
+        rules.vary(&Variation { varied, choice });
+        rules
+            .rows()
+            .into_iter()
+            .filter(|row| !before.contains(row))
+            .collect()
+    }
+
+    #[test]
+    fn each_variation_changes_one_rule_and_can_give_it_every_other_behaviour() {
+        for release in [Release::V3_9_2, Release::V4_4_0] {
+            for one in release.rules().in_force() {
+                let rows = changed(release, &[one], u64::MAX);
+                assert_eq!(rows.len(), 1, "{release}: {one}");
+                if let RuleInForce::Rule([_, name, _]) = one {
+                    assert_eq!(rows[0].name, name);
+                    let others = rows[0].behaviours.len() - 1;
+                    let behaviour = |choice| changed(release, &[one], choice)[0].behaviour.name;
+                    let chosen: BTreeSet<_> = (0..others as u64).map(behaviour).collect();
+                    assert_eq!(chosen.len(), others, "{one}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_rules_of_another_release_change_nothing() {
+        let own = Release::V3_9_2.rules().in_force();
+        let mut foreign = Release::V4_4_0.rules().in_force();
+        foreign.retain(|one| !own.contains(one));
+        assert_eq!(changed(Release::V3_9_2, &foreign, 0), []);
+        // Without its bug, 3.9 has the behaviour of 4.4. This must not be varied a second time.
+        foreign.push(RuleInForce::Quirk("KAFKA-14145"));
+        assert_eq!(
+            changed(Release::V3_9_2, &foreign, 0)[0].behaviour.name,
+            "Pushed"
+        );
+    }
+}
