@@ -231,7 +231,10 @@ const CIRCLES: &[(&str, &[&[&str]])] = &[
         ]],
     ),
     // A quirk changes rules, and rules contain their quirks.
-    ("releases", &[&["early_bugs", "quirk", "rules"]]),
+    (
+        "releases",
+        &[&["early_bugs", "found_bugs", "quirk", "rules"]],
+    ),
     ("raft", &[]),
     ("listener", &[]),
     ("image", &[]),
