@@ -161,6 +161,10 @@ test("each activation tells what the listener was told, and how it ended", () =>
   // Offset 0 is the leader change.
   assert.equal(first.result, `committed: up to offset ${first.writes.split("; ").length}`);
   assert.equal(results("FORGOTTEN-TRANSACTION")[0], "aborted");
+  // The same run without the activation that aborts the transaction.
+  const whole = runs.find((run) => run.file.endsWith("/FORGOTTEN-TRANSACTION.scenario"));
+  const unaborted = { ...whole, events: whole.events.toSpliced(ways(whole)[0].at(-1).place, 1) };
+  assert.match(ways(unaborted)[0].at(-1).text, /^partly committed/);
   assert.match(named("state-4-static-on-4.4.0")[1][1].text, /^handleLoadBootstrap.*\nhandleCommit of offsets 0 to \d+\nhandleLeaderChange/);
 });
 

@@ -108,7 +108,7 @@ room! {
         /// Does raft's time continue when the wall clock is set back?
         raft_time_is_monotonic: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does a controller that wants to join look for another leader after its fetch timeout?
+        /// Does an observer look for another leader after its fetch timeout, instead of asking to join (possible since 4.2)?
         joins_only_a_live_leader: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a replica sync the log that it finds at its start?

@@ -376,6 +376,23 @@ fn the_rules_that_decide_are_the_same_for_one_job_and_for_two() {
 }
 
 #[test]
+fn seeds_that_ran_without_rules_run_again_and_a_taken_rule_is_not_tried_again() {
+    let work = tempfile::tempdir().expect("a temporary folder");
+    let folder = work.path().to_str().expect("UTF-8");
+    let file = format!("{folder}/reached.tsv");
+    let is_taken_once = ["--resume", "--resume --rules", "--rules"].map(|options| {
+        let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
+        let mut words: Vec<&str> = line.split(' ').collect();
+        words.extend(["--failures", folder, "--coverage", &file]);
+        let (exit, _, said) = kraftsim_with_warnings(&words);
+        assert_eq!(exit, Exit::Held, "{said}");
+        let reached = std::fs::read_to_string(&file).expect("it is written");
+        reached.contains("\n1\trule\traft.pre_vote = ")
+    });
+    assert_eq!(is_taken_once, [false, true, true]);
+}
+
+#[test]
 fn the_largest_count_stays() {
     let work = tempfile::tempdir().expect("a temporary folder");
     let file = work.path().join("reached.tsv");

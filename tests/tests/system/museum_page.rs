@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use kraftsim_tests::bug_search::read_searches;
-use kraftsim_tests::museum::{RESULTS, page, shows};
+use kraftsim_tests::museum::{RESULTS, in_a_release, page, shows};
 use kraftsim_tests::repository;
 
 /// The texts between backquotes.
@@ -67,4 +67,22 @@ fn every_scenario_shows_its_bug_and_holds_without_it() {
         .filter_map(|bug| Some(format!("{}: {}", bug.id, shows(bug, &root).err()?)))
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn the_recorded_seeds_still_find_their_bugs() {
+    let searches = read_searches(RESULTS).unwrap();
+    for bug in releases::QUIRKS
+        .iter()
+        .filter(|bug| !bug.is_outside_the_contract())
+    {
+        if let Some(hit) = &searches[bug.id].median {
+            assert_eq!(
+                in_a_release(bug).violated_by(hit),
+                hit.invariants,
+                "{}",
+                bug.id
+            );
+        }
+    }
 }

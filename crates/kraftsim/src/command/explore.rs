@@ -23,6 +23,7 @@ use simulator::explore::{Exploration, Profile, Reached, SeedOutcome};
 
 pub use self::arguments::ExploreArgs;
 use self::counts::Counts;
+use self::coverage::AllRuns;
 use self::failures::KeptFailure;
 pub use self::profile::{SeedKind, shipped};
 use self::runner::Runner;
@@ -109,8 +110,14 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
             .into());
     }
     let exploration = args.exploration(&releases, args.selection())?;
-    if args.counting.rules {
+    if args.counting.rules
+        && let Some(path) = &args.counting.coverage
+    {
+        let earlier = AllRuns::read(path)?;
         runner.rules = exploration.rules_in_force();
+        runner
+            .rules
+            .retain(|rule| !earlier.has(&Reached::from(*rule)));
     }
     explore(args, &exploration, &runner, console)
 }

@@ -181,6 +181,8 @@ impl Replica {
                 .raft_time_is_monotonic
                 .is_present()
         {
+            // Raft takes the new pace, and goes on from its own time.
+            config.clock = clock.moved_by(jump_ms.saturating_neg());
             return;
         }
         config.clock = clock;

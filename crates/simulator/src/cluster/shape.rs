@@ -209,16 +209,20 @@ impl ClusterShape {
     /// For some seeds, makes logs and checkpoints arrive in many pieces, and lets the bootstrap transaction have several
     /// batches.
     ///
-    /// Kafka does not survive a log that ends within the bootstrap transaction. Therefore each of [`TRANSACTION_BUGS`] must be
-    /// removed, or be added by name, which shows that the user wants to find it.
+    /// Kafka does not survive a log that ends within the bootstrap transaction. Therefore all of [`TRANSACTION_BUGS`] must be
+    /// removed, or one of them must be added by name, which shows that the user wants to find it.
     pub(crate) fn with_drawn_pieces(mut self, rules: &[Rules]) -> Self {
         let mut rng = Rng::from_seed(self.seed).fork("pieces");
         let (small_appends, small_fetches) = (rng.chance(1, 3), rng.chance(1, 3));
         let records = rng.range(2, 4) as u32;
         let bytes = rng.pick(&["100", "300", "900"]).copied();
-        let mut bugs = rules.iter().flat_map(Rules::quirks).map(|bug| bug.id);
-        let is_wanted = |id: &str| self.quirks.with.iter().any(|one| one == id);
-        if small_appends && bugs.all(|id| !TRANSACTION_BUGS.contains(&id) || is_wanted(id)) {
+        let is_met = |id: &str| TRANSACTION_BUGS.contains(&id);
+        let survives = !rules
+            .iter()
+            .flat_map(Rules::quirks)
+            .any(|bug| is_met(bug.id));
+        let is_wanted = self.quirks.with.iter().any(|id| is_met(id));
+        if small_appends && (survives || is_wanted) {
             self.small_appends = Some(records);
         }
         for key in PIECES {

@@ -71,7 +71,7 @@ mod tests {
             let taken = outcome.rules_taken(&rules);
             let has = |name: &str| taken.iter().any(|one| one.to_string().starts_with(name));
             assert_eq!(has("KAFKA-20839"), meets_the_bug, "{seed}");
-            assert!(has("storage.bootstrap_file = "), "{seed}: {taken:?}");
+            assert!(has("listener.zero_checkpoint = "), "{seed}: {taken:?}");
             assert!(!has("safeguards.scram_is_written = "), "{seed}");
             for one in &taken {
                 assert_eq!(outcome.rules_taken(&[*one]), [*one]);

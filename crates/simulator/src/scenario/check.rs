@@ -318,10 +318,14 @@ impl Checker {
 
     fn later(&mut self, command: &Command, span: &Span) -> Checked {
         if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
+            let problem = |what: &str| Problem::new(span.clone(), what);
             return Err(match command {
-Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => Problem::new(span.clone(), "`restart` and `upgrade` take simulated time, and only a command of one moment is possible here").suggesting("write `stop`, and later `start`"),
-_ => Problem::new(span.clone(), "this command cannot follow `at`, `after`, `when` or `never`"),
-});
+                Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => {
+                    problem("`restart` and `upgrade` take time, so they cannot be scheduled")
+                        .suggesting("write `stop`, and later `start`")
+                }
+                _ => problem("this command cannot follow `at`, `after`, `when` or `never`"),
+            });
         }
         self.command(command, span)
     }

@@ -147,6 +147,16 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             behaviour.name, behaviour.sentence
         )?;
     }
+    for quirk in QUIRKS.iter().filter(|quirk| quirk.field == full_name(row)) {
+        if !quirk.affects.is_empty() {
+            let releases: Vec<&str> = quirk.affects.iter().map(|one| one.name()).collect();
+            let (id, releases) = (quirk.id, releases.join(", "));
+            writeln!(
+                page,
+                "\nThese releases have {id}, and follow its row: {releases}."
+            )?;
+        }
+    }
     Ok(())
 }
 

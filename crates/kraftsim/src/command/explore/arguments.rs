@@ -48,8 +48,8 @@ pub struct CountingArgs {
     /// activations, answers, lost messages
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub coverage: Option<PathBuf>,
-    /// Also find out which rules and known bugs of the releases decide something: each seed runs again with other rules. This takes
-    /// at least twice as long
+    /// Also find out which rules and known bugs of the releases decide something: each seed runs again with other rules. The first
+    /// seed runs about a hundred times, even with --for, and later seeds about twice
     #[arg(long, requires = "coverage", conflicts_with = "table")]
     pub rules: bool,
 }
@@ -198,7 +198,8 @@ impl ExploreArgs {
         let again = self.again(&self.releases(), &self.selection(), 0);
         let mut content = Digest::new();
         content.write_bytes(format!("{:?}", self.profile).as_bytes());
-        let options = again.replacen(" --seeds 0", "", 1);
+        let rules = if self.counting.rules { " --rules" } else { "" };
+        let options = again.replacen(" --seeds 0", rules, 1);
         format!("{options} # profile {:016x}", content.value())
     }
 

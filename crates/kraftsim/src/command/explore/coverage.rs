@@ -154,6 +154,12 @@ impl AllRuns {
         lines.collect::<Result<_, _>>().map(AllRuns)
     }
 
+    /// Whether some run reached this.
+    pub(super) fn has(&self, one: &Reached) -> bool {
+        let seeds = self.0.get(&(one.kind.to_owned(), one.what.clone()));
+        seeds.is_some_and(|seeds| *seeds > 0)
+    }
+
     /// Adds a run, and writes the file. It is read again first: another exploration may have added its runs meanwhile.
     pub(super) fn add(
         &mut self,
