@@ -255,16 +255,18 @@ impl Walk<'_> {
         };
         for entry in self.disk.list(&dir)? {
             let path = path::join(below, &entry.name);
-            if let Err(excess) = self.budget.entry() {
-                self.reading.leave_out(below, excess);
-                return Ok(());
-            }
             let (kind, via) = (entry.kind, entry.via);
             let want = (self.want)(&Candidate {
                 path: &path,
                 kind,
                 via,
             });
+            if want != Want::Nothing
+                && let Err(excess) = self.budget.entry()
+            {
+                self.reading.leave_out(below, excess);
+                return Ok(());
+            }
             match (want, kind) {
                 (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
                 (Want::Refused(why), _) => self.reading.leave_out(path, why),

@@ -8,8 +8,11 @@ use config::meta_properties;
 use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree};
 use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
 use simulator::rehearse::{FoundDirectory, WantIn};
 
+use super::metadata_logs::{self, MetadataLogs};
+use crate::limits::MOST_CONFIG_BYTES;
 use crate::{Diagnosis, archive};
 
 const LINK: &str = "a symbolic link, which may lead elsewhere on this machine than on the host: copy what it leads to, as cp -L and tar -h do";
@@ -23,6 +26,7 @@ pub(super) struct HostCopy {
     /// The path that the user gave.
     path: String,
     kind: CopyKind,
+    logs: MetadataLogs,
 }
 
 #[derive(Debug)]
@@ -50,7 +54,7 @@ enum Standing {
 /// A directory of a configuration, with its place in the copy.
 #[derive(Clone, Debug)]
 pub(super) struct Placed {
-    dir: String,
+    pub(super) dir: String,
     /// Path in the copy; empty if the copy itself is this directory.
     below: String,
     standing: Standing,
@@ -64,17 +68,29 @@ impl HostCopy {
         let path = named.to_owned();
         if Path::new(named).is_dir() {
             let kind = CopyKind::Directory;
-            return Ok(HostCopy { path, kind });
+            let logs = metadata_logs::below(Path::new(named));
+            return Ok(HostCopy { path, kind, logs });
         }
         let (file, within) = archive::split(Path::new(named)).map_err(unusable)?;
         let mut directories = BTreeMap::new();
+        let mut logs = MetadataLogs::new();
         let mut note = |found: &Candidate| {
-            if let Some(path) = archive::inside(found.path, &within) {
-                note_directories(&mut directories, path, found.kind);
+            let Some(path) = archive::inside(found.path, &within) else {
+                return Want::Nothing;
+            };
+            note_directories(&mut directories, path, found.kind);
+            logs.extend(metadata_logs::directory_of(path).map(|dir| (dir.to_owned(), None)));
+            match (found.name(), found.kind) {
+                (
+                    meta_properties::FILE_NAME,
+                    EntryKind::File {
+                        size: ..=MOST_CONFIG_BYTES,
+                    },
+                ) => Want::File,
+                _ => Want::Nothing,
             }
-            Want::Nothing
         };
-        // This pass reads only names, with its own limit, so that the whole limit remains for the files.
+        // This pass has its own limit, so that the whole limit remains for the files.
         let listing = archive::open(&file, &mut Budget::default(), &mut note);
         let Some((_, listing)) = listing.map_err(|error| unusable(error.to_string()))? else {
             return Err(
@@ -82,13 +98,20 @@ impl HostCopy {
                     .expected("a directory, or a .tar, .tar.gz or .tar.xz"),
             );
         };
+        let (files, not_read) = listing.parts();
+        for file in files {
+            let dir = archive::inside(&file.path, &within).map(path::parent);
+            if let Some(owner) = dir.and_then(|dir| logs.get_mut(dir)) {
+                *owner = file.content.as_ref().and_then(metadata_logs::owner);
+            }
+        }
         let kind = CopyKind::Archive {
             file,
             within,
             directories,
-            not_read: listing.parts().1,
+            not_read,
         };
-        Ok(HostCopy { path, kind })
+        Ok(HostCopy { path, kind, logs })
     }
 
     /// Finds the directories of a configuration in the copy. The common parent directories of all of them can be
@@ -124,11 +147,34 @@ impl HostCopy {
         best.ok_or_else(|| self.nothing_found(dirs, &links))
     }
 
+    /// The directories with a metadata log that are not among `placed`, and do not belong to another node.
+    pub(super) fn other_logs(&self, placed: &[Placed], node: NodeId) -> Vec<Placed> {
+        let Some(first) = placed.first() else {
+            return Vec::new();
+        };
+        let host_path = path::without_dots(&first.dir);
+        let root = host_path.strip_suffix(&first.below).unwrap_or_default();
+        let others = self.logs.iter().filter(|(below, owner)| {
+            owner.is_none_or(|owner| owner == node) && placed.iter().all(|one| one.below != **below)
+        });
+        let others = others.map(|(below, _)| Placed {
+            dir: path::clean(&path::join(root, below)),
+            below: below.clone(),
+            standing: Standing::LogDirectory,
+        });
+        others.collect()
+    }
+
     fn nothing_found(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {
         let not_read = match &self.kind {
             CopyKind::Directory => links,
             CopyKind::Archive { not_read, .. } => not_read.as_slice(),
         };
+        let logs = self.logs.keys().map(|below| NotRead {
+            path: path::join(&self.path, below),
+            why: "it holds a metadata log; if it is this node's log directory, name it with --data"
+                .to_owned(),
+        });
         Diagnosis::new(format!("none of these log directories exists there: {}", dirs.join(", ")))
             .at(self.path.as_str())
             .expected(format!(
@@ -136,6 +182,7 @@ impl HostCopy {
                 meta_properties::FILE_NAME
             ))
             .found_each(not_read)
+            .found_each(&logs.collect::<Vec<_>>())
     }
 
     fn standing(&self, below: &str, links: &mut Vec<NotRead>) -> Standing {

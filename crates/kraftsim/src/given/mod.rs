@@ -3,7 +3,11 @@
 //! Reading order: [`NodesArgs`] (the arguments), `Subject` (a node with its data), `host_copy` (directories that
 //! were copied from hosts), [`standing`] (the content of the directories).
 
+mod entry_point;
 mod host_copy;
+mod metadata_logs;
+mod not_checked;
+mod setting;
 pub mod standing;
 pub(crate) mod subject;
 
@@ -20,6 +24,9 @@ use storage_tool::Draws as _;
 use crate::system_draws::SystemDraws;
 use crate::{CommandError, Console, Diagnosis};
 
+pub use self::entry_point::EntryPointExit;
+pub use self::not_checked::NotChecked;
+pub use self::setting::Setting;
 pub(crate) use self::subject::Subject;
 
 /// Arguments that say which nodes are meant.

@@ -13,9 +13,9 @@ use releases::{Rules, is_known_key};
 use simulator::rehearse::{FoundDirectory, LoadedNode, WantIn, load};
 use simulator::run::nearest_key;
 
-use super::Gathered;
 use super::host_copy::HostCopy;
 use super::standing::{StandingFile, files};
+use super::{EntryPointExit, Gathered, NotChecked, Setting};
 use crate::config_file::{config_for_any, read_properties};
 use crate::limits::MOST_LISTED;
 use crate::{CommandError, Console, Diagnosis};
@@ -25,6 +25,14 @@ pub(crate) struct Subject {
     pub(crate) config_path: String,
     pub(crate) loaded: LoadedNode,
     pub(crate) found: Vec<StandingFile>,
+    /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
+    pub(crate) other_directories: Vec<String>,
+    pub(crate) not_checked: Vec<NotChecked>,
+    /// How the configuration was read.
+    pub(crate) notes: Vec<String>,
+    /// Set if the node's container exits before Kafka starts.
+    pub(crate) exit: Option<EntryPointExit>,
+    properties: Properties,
 }
 
 impl Subject {
@@ -42,11 +50,15 @@ impl Subject {
         warn_of_slips(config_path, &properties, console)?;
         let config = accepted(config_path, releases, &properties)?;
         let of_this_node = |data: &&Gathered| data.node == config.node_id;
+        let mut other_directories = Vec::new();
         let loaded = match gathered.iter().find(of_this_node) {
             None => load(config, |dirs, want| in_place(dirs, budget, want)),
             Some(data) => {
                 let copy = HostCopy::open(&data.path)?;
-                let placed = copy.place(&config.all_directories())?;
+                let mut placed = copy.place(&config.all_directories())?;
+                let others = copy.other_logs(&placed, config.node_id);
+                other_directories.extend(others.iter().map(|other| other.dir.clone()));
+                placed.extend(others);
                 load(config, |_, want| copy.read(&placed, budget, want))
             }
         };
@@ -59,7 +71,28 @@ impl Subject {
             config_path: config_path.to_owned(),
             loaded,
             found,
+            other_directories,
+            not_checked: Vec::new(),
+            notes: Vec::new(),
+            exit: None,
+            properties,
         })
+    }
+
+    /// Where, and under which name, the user's file sets a property.
+    pub(crate) fn setting(&self, key: &str) -> Setting {
+        Setting {
+            name: key.to_owned(),
+            file: self.config_path.clone(),
+            line: self.properties.line_number(key),
+            service: None,
+            is_property: true,
+        }
+    }
+
+    /// A path of the configuration as the host sees it.
+    pub(crate) fn host_path(&self, path: &str) -> String {
+        path.to_owned()
     }
 
     pub(crate) fn node(&self) -> NodeId {

@@ -1,3 +1,5 @@
+use std::collections::BTreeSet;
+
 use config::ServerConfig;
 use disk::tree::{Candidate, NotRead, Reading, Want};
 use disk::{Disk, DiskError, EntryKind, path};
@@ -42,7 +44,8 @@ pub type WantIn<'a> = dyn FnMut(&str, &Candidate) -> Want + 'a;
 /// Copies what a controller reads of the directories of a configuration; `read` is given their paths, and how to know what is
 /// wanted of them.
 ///
-/// Other partitions' directories stay out, and so do index files, which a start makes anew.
+/// Of every other folder, such as a topic's partition, only the name and the `partition.metadata` are kept. Index files
+/// stay out, because a start rebuilds them. `read` may return more directories than it was asked for.
 pub fn load(
     config: ServerConfig,
     read: impl FnOnce(&[String], &mut WantIn) -> Vec<FoundDirectory>,
@@ -56,10 +59,24 @@ pub fn load(
     };
     let dirs = loaded.config.server().all_directories();
     let notes = &mut loaded.notes;
-    for found in read(&dirs, &mut |dir, found| want(dir, found, notes)) {
+    // An archive need not list a folder itself, and a folder may be unreadable, so the names are collected here.
+    let mut folders = BTreeSet::new();
+    let directories = read(&dirs, &mut |dir, found| match other_folder(found) {
+        Some(folder) => {
+            folders.insert(path::join(dir, folder));
+            want_of_other_folder(found)
+        }
+        None => want(dir, found, notes),
+    });
+    for found in directories {
         match found.reading {
-            Ok(reading) => loaded.copy(&found.dir, &found.place, reading),
+            Ok(reading) => loaded.copy(&found.dir, &found.place, reading, &folders),
             Err(error) => loaded.failed(found.place, error),
+        }
+    }
+    for folder in folders {
+        if let Err(error) = loaded.disk.create_dir_all(&folder) {
+            loaded.failed(folder, error);
         }
     }
     loaded.disk.settle();
@@ -67,7 +84,7 @@ pub fn load(
 }
 
 impl LoadedNode {
-    fn copy(&mut self, dir: &str, place: &str, reading: Reading) {
+    fn copy(&mut self, dir: &str, place: &str, reading: Reading, folders: &BTreeSet<String>) {
         let below = reading.directories().iter();
         let made = below.map(|below| path::join(dir, below));
         for dir in std::iter::once(dir.to_owned()).chain(made) {
@@ -88,6 +105,17 @@ impl LoadedNode {
                 self.disk.put(&path::join(dir, &file.path), content);
             }
         }
+        // No controller opens these folders, and `lost+found` is usually readable only by root.
+        let (in_folders, not_read): (Vec<_>, Vec<_>) = not_read.into_iter().partition(|one| {
+            let folder = one.path.split('/').next().unwrap_or_default();
+            !folder.is_empty() && folders.contains(&path::join(dir, folder))
+        });
+        if let Some(first) = in_folders.first() {
+            self.notes.push(format!(
+                "{place}: the topic id of {} of its folders is unknown; {first}",
+                in_folders.len()
+            ));
+        }
         self.not_read
             .extend(not_read.into_iter().map(|one| NotRead {
                 path: path::join(place, &one.path),
@@ -107,6 +135,30 @@ impl LoadedNode {
                 why: error.to_string(),
             }),
         }
+    }
+}
+
+/// The folder that an entry is, or lies in, unless a controller uses that name.
+fn other_folder<'a>(found: &Candidate<'a>) -> Option<&'a str> {
+    let folder = match found.path.split_once('/') {
+        Some((folder, _)) => folder,
+        None if found.kind == EntryKind::Directory => found.path,
+        None => return None,
+    };
+    let is_other =
+        folder != METADATA_LOG_DIR_NAME && FileKind::of_name(folder) == FileKind::Unknown;
+    is_other.then_some(folder)
+}
+
+fn want_of_other_folder(found: &Candidate) -> Want {
+    match (found.path.split_once('/'), found.kind) {
+        (None, _) => Want::Whole,
+        (Some((_, "partition.metadata")), EntryKind::File { size })
+            if size <= MOST_BYTES_OF_OTHERS =>
+        {
+            Want::File
+        }
+        _ => Want::Nothing,
     }
 }
 

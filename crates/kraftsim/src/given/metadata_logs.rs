@@ -1,0 +1,61 @@
+//! Finds the metadata logs in a copy of a host, whether or not a configuration names their directories.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+use bytes::Bytes;
+use config::meta_properties;
+use config::properties::Properties;
+use disk::tree::{MOST_DEPTH, MOST_ENTRIES};
+use disk::{path, regular};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+
+use crate::limits::MOST_CONFIG_BYTES;
+
+/// The directories that hold a `__cluster_metadata-0`, by their path in the copy, each with the node that its
+/// `meta.properties` names.
+pub(super) type MetadataLogs = BTreeMap<String, Option<NodeId>>;
+
+/// Searches a directory tree. Links are not followed.
+pub(super) fn below(root: &Path) -> MetadataLogs {
+    let mut logs = MetadataLogs::new();
+    let mut pending = vec![(String::new(), 0)];
+    for _ in 0..MOST_ENTRIES {
+        let Some((dir, depth)) = pending.pop() else {
+            break;
+        };
+        for entry in fs::read_dir(root.join(&dir))
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            if !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                continue;
+            }
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if name == METADATA_LOG_DIR_NAME {
+                let file = root.join(&dir).join(meta_properties::FILE_NAME);
+                let content = regular::read(&file, MOST_CONFIG_BYTES).ok();
+                logs.insert(dir.clone(), content.as_ref().and_then(owner));
+            } else if depth < MOST_DEPTH && !entry.path().join("partition.metadata").exists() {
+                pending.push((path::join(&dir, &name), depth + 1));
+            }
+        }
+    }
+    logs
+}
+
+/// The directory that holds the metadata log to which a path belongs.
+pub(super) fn directory_of(member: &str) -> Option<&str> {
+    let mut folders = [member, path::parent(member)].into_iter();
+    let log = folders.find(|folder| path::file_name(folder) == METADATA_LOG_DIR_NAME)?;
+    Some(path::parent(log))
+}
+
+/// The node that a `meta.properties` names.
+pub(super) fn owner(content: &Bytes) -> Option<NodeId> {
+    let properties = Properties::parse(meta_properties::FILE_NAME, content).ok()?;
+    properties.get("node.id")?.parse().ok().map(NodeId)
+}

@@ -1,0 +1,47 @@
+//! A property as the user's file spells it.
+
+use std::fmt;
+
+/// Where a property is set, or would have to be set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Setting {
+    /// The name of the property, or of the variable that sets it.
+    pub name: String,
+    pub file: String,
+    /// `None` if the file does not set it.
+    pub line: Option<usize>,
+    /// The service, if the node comes from a Compose file.
+    pub service: Option<String>,
+    pub(super) is_property: bool,
+}
+
+impl Setting {
+    /// `NAME=value`
+    pub fn assignment(&self, value: &str) -> String {
+        format!("{}={value}", self.name)
+    }
+
+    /// Whether the file is a Java properties file.
+    pub fn is_property(&self) -> bool {
+        self.is_property
+    }
+
+    /// The file, with the line number if there is one.
+    pub fn place(&self) -> String {
+        match self.line {
+            Some(line) => format!("{}:{line}", self.file),
+            None => self.file.clone(),
+        }
+    }
+}
+
+impl fmt::Display for Setting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)?;
+        if let Some(service) = &self.service {
+            write!(f, " of service {service}")?;
+        }
+        write!(f, " in {}", self.place())
+    }
+}
