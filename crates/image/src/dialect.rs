@@ -3,7 +3,7 @@
 use records::feature::FeatureTable;
 use releases::controller::{KRaftVersionFeatureRecord, ZkMigration};
 use releases::loader::{ElrInSnapshot, UnnamedListeners};
-use releases::{Mutants, Rules};
+use releases::{Mutants, Rules, SupportedConfigs};
 
 /// The rules that decide how a record changes an image.
 #[derive(Clone, Copy, Debug)]
@@ -18,6 +18,8 @@ pub struct Dialect {
     pub unnamed_listeners: UnnamedListeners,
     /// Whether the release stores the state of a migration from `ZooKeeper`.
     pub zk_migration: ZkMigration,
+    /// The configs whose records are replayed.
+    pub supported_configs: SupportedConfigs,
     /// The planted bugs that change an image, for tests of the invariants.
     pub mutants: Mutants,
 }
@@ -31,6 +33,7 @@ impl Dialect {
             elr_in_snapshot: rules.loader.elr_in_snapshot,
             unnamed_listeners: rules.loader.unnamed_listeners,
             zk_migration: rules.controller.zk_migration,
+            supported_configs: SupportedConfigs::of(rules.release),
             mutants: rules.mutants,
         }
     }

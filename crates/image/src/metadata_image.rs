@@ -126,7 +126,7 @@ impl MetadataImage {
             MetadataRecord::UnregisterBroker(r) => self.cluster.unregister_broker(r, delta, hash),
             MetadataRecord::Topic(r) => self.topics.add_topic(r, delta, hash),
             MetadataRecord::Partition(r) => self.topics.add_partition(r, delta, hash)?,
-            MetadataRecord::Config(r) => self.configs.apply(r, delta, hash),
+            MetadataRecord::Config(r) => self.configs.apply(r, dialect, delta, hash),
             MetadataRecord::PartitionChange(r) => self.topics.change_partition(r, delta, hash)?,
             MetadataRecord::FenceBroker(r) => self.cluster.fence(r, delta, hash)?,
             MetadataRecord::UnfenceBroker(r) => self.cluster.unfence(r, delta, hash)?,

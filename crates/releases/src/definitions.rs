@@ -223,7 +223,10 @@ fn place_of(by_key: &[(usize, &str, usize)], key: &str) -> Option<usize> {
 
 /// The rows of a table that apply to `release`, without their last column. That column contains the releases:
 /// `SINCE..UNTIL`.
-fn rows(table: &'static str, release: Release) -> impl Iterator<Item = Vec<&'static str>> {
+pub(crate) fn rows(
+    table: &'static str,
+    release: Release,
+) -> impl Iterator<Item = Vec<&'static str>> {
     let release = release.published();
     let holds = move |range: &str| {
         let (since, until) = range.split_once("..").unwrap_or(("", ""));

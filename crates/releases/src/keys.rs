@@ -4,43 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use crate::definitions::DEFINITIONS;
+use crate::supported_configs::is_group_or_metrics_config;
 use crate::topic_configs::TopicConfig;
-
-/// Configurations of groups and of client metrics. No release defines one of them as a password
-/// (`4.4:group-coordinator/…/coordinator/group/GroupConfig.java`,
-/// `4.4:server/…/server/metrics/ClientMetricsConfigs.java`).
-const OF_GROUPS_AND_METRICS: [&str; 30] = [
-    "consumer.assignment.interval.ms",
-    "consumer.assignor.offload.enable",
-    "consumer.heartbeat.interval.ms",
-    "consumer.session.timeout.ms",
-    "errors.deadletterqueue.copy.record.enable",
-    "errors.deadletterqueue.topic.name",
-    "interval.ms",
-    "match",
-    "metrics",
-    "share.assignment.interval.ms",
-    "share.assignor.offload.enable",
-    "share.auto.offset.reset",
-    "share.delivery.count.limit",
-    "share.heartbeat.interval.ms",
-    "share.isolation.level",
-    "share.partition.max.record.locks",
-    "share.record.lock.duration.ms",
-    "share.renew.acknowledge.enable",
-    "share.session.timeout.ms",
-    "streams.acceptable.recovery.lag",
-    "streams.assignment.interval.ms",
-    "streams.assignor.name",
-    "streams.assignor.offload.enable",
-    "streams.heartbeat.interval.ms",
-    "streams.initial.rebalance.delay.ms",
-    "streams.num.standby.replicas",
-    "streams.num.warmup.replicas",
-    "streams.rack.aware.assignment.tags",
-    "streams.session.timeout.ms",
-    "streams.task.offset.interval.ms",
-];
+use crate::{Definitions, Release};
 
 /// Configurations of Kafka's own authorizer. No release defines them as server configurations
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).
@@ -103,9 +69,36 @@ pub fn may_be_secret(key: &str) -> bool {
         return *is_password;
     }
     let is_public = of_provider(key) == Some("class")
-        || OF_GROUPS_AND_METRICS.contains(&key)
+        || is_group_or_metrics_config(key)
+        || OF_AUTHORIZER.contains(&key)
         || TopicConfig::all().any(|config| config.name == key);
     !is_public
+}
+
+/// The first release that no longer defines `key`, if an earlier one did and `release` does not.
+pub fn removed_in(key: &str, release: Release) -> Option<Release> {
+    let older = Release::ALL.into_iter().filter(|older| *older <= release);
+    let last = older
+        .rev()
+        .find(|older| Definitions::of(*older).get(key).is_some())?;
+    Release::ALL
+        .into_iter()
+        .find(|next| last < *next && *next <= release)
+}
+
+/// What to set instead of a removed key (`4.4:docs/getting-started/upgrade.md`).
+pub fn replacement(key: &str) -> Option<&'static str> {
+    Some(match key {
+        "auto.include.jmx.reporter" => "metric.reporters",
+        "delegation.token.master.key" => "delegation.token.secret.key",
+        "eligible.leader.replicas.enable" => "the feature eligible.leader.replicas.version",
+        "group.share.enable" => "the feature share.version",
+        "inter.broker.protocol.version" => "the feature metadata.version",
+        "log.message.timestamp.difference.max.ms" => {
+            "log.message.timestamp.before.max.ms and log.message.timestamp.after.max.ms"
+        }
+        _ => return None,
+    })
 }
 
 #[cfg(test)]

@@ -11,7 +11,8 @@
 //! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`quirk`], [`mutant`] (planted
 //! bugs that Kafka never had), [`variation`] (rules that are changed on purpose).
 //! There are also some tables: [`definitions`] (keys of
-//! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`], [`client`].
+//! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`],
+//! [`SupportedConfigs`], [`classes`], [`client`].
 //!
 //! ```
 //! use releases::Release;
@@ -25,6 +26,7 @@
 //! ```
 
 pub mod bootstrap;
+pub mod classes;
 pub mod client;
 pub mod config;
 pub mod controller;
@@ -44,6 +46,7 @@ pub mod rule;
 pub mod rules;
 pub mod safeguards;
 pub mod storage;
+mod supported_configs;
 pub mod topic_configs;
 pub mod variation;
 
@@ -64,4 +67,5 @@ pub use rule::{Behaviour, Behaviours, RuleRow};
 pub use rules::Rules;
 pub use safeguards::{Safeguard, SafeguardRules};
 pub use storage::StorageRules;
+pub use supported_configs::SupportedConfigs;
 pub use variation::{RuleInForce, Variation};

@@ -6,7 +6,7 @@ use determinism::java::{HashTable, hash_string};
 use imbl::OrdMap;
 use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord};
 
-use crate::{Delta, Part, entry_hash};
+use crate::{Delta, Dialect, Part, entry_hash};
 
 /// `ConfigResource.Type.TOPIC`.
 pub const TOPIC: i8 = 2;
@@ -63,8 +63,20 @@ impl ConfigsImage {
         self.resources.is_empty()
     }
 
-    pub(crate) fn apply(&mut self, record: &ConfigRecord, delta: &mut Delta, hash: &mut u64) {
+    pub(crate) fn apply(
+        &mut self,
+        record: &ConfigRecord,
+        dialect: &Dialect,
+        delta: &mut Delta,
+        hash: &mut u64,
+    ) {
         delta.touch(Part::Configs);
+        if !dialect
+            .supported_configs
+            .contains(record.resource_type, &record.name)
+        {
+            return;
+        }
         let resource = (record.resource_type, record.resource_name.as_str().into());
         let mut configs = self.resources.get(&resource).cloned().unwrap_or_default();
         let old = match &record.value {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use image::{Delta, Dialect, MetadataImage};
 use records::metadata::MetadataRecord;
+use releases::SupportedConfigs;
 
 use super::by_offset::ByOffset;
 use super::content::{CommittedBatch, from_offset};
@@ -30,7 +31,8 @@ pub(super) struct Ladders {
     /// In what the last observed image differs from the plain state.
     difference: Option<String>,
     /// Whether nodes loaded records from a source other than the log. Releases up to 4.2 do this with the zero
-    /// checkpoint of a newer tool. A comparison is then impossible.
+    /// checkpoint of a newer tool. A comparison is then impossible. So it is once the log has a config that some releases
+    /// drop: an image then depends on which release wrote the snapshot below it.
     off: bool,
 }
 
@@ -44,6 +46,8 @@ struct Ladder {
     rungs: ByOffset<u64>,
     /// The offset after the last replayed batch.
     folded: i64,
+    /// Whether a replayed config is one that some releases drop.
+    has_unsupported_config: bool,
 }
 
 impl Ladders {
@@ -74,6 +78,7 @@ impl Ladders {
             Observed::Image(known) | Observed::Stable(known) => {
                 let ladder = self.of.entry(known.rules.release.name()).or_default();
                 ladder.climb(committed, &Dialect::of(known.rules));
+                self.off |= ladder.has_unsupported_config;
                 self.plain.follow(committed);
                 self.compare_plainly(known);
             }
@@ -114,6 +119,10 @@ impl Ladder {
             return;
         }
         for (offset, record) in batch.with_offsets() {
+            if let MetadataRecord::Config(config) = &record.record {
+                self.has_unsupported_config |=
+                    !SupportedConfigs::in_every_release(config.resource_type, &config.name);
+            }
             match &record.record {
                 MetadataRecord::BeginTransaction(_) => self.before = Some(self.image.clone()),
                 MetadataRecord::EndTransaction(_) => self.before = None,

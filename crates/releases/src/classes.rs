@@ -1,0 +1,69 @@
+//! Kafka's own plug-in classes, release by release.
+//!
+//! `data/classes.tsv` was read from the jars of the releases (`oracle/kafka-oracle classes`).
+
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
+
+use crate::Release;
+use crate::definitions::rows;
+
+/// The authorizer that keeps its ACLs in the metadata log.
+pub const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+/// The authorizer that keeps its ACLs in `ZooKeeper`.
+pub const ZOOKEEPER_AUTHORIZER: &str = "kafka.security.authorizer.AclAuthorizer";
+/// The default of `principal.builder.class`.
+pub const DEFAULT_PRINCIPAL_BUILDER: &str =
+    "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
+/// The server's callback handler for signed OAuth tokens.
+pub const OAUTH_VALIDATOR: &str =
+    "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler";
+
+/// Removed classes with their successors. The last two were removed before the oldest simulated release.
+const REPLACEMENTS: [(&str, &str); 5] = [
+    (ZOOKEEPER_AUTHORIZER, STANDARD_AUTHORIZER),
+    (
+        "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerLoginCallbackHandler",
+        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",
+    ),
+    (
+        "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
+        OAUTH_VALIDATOR,
+    ),
+    (
+        "kafka.security.auth.SimpleAclAuthorizer",
+        STANDARD_AUTHORIZER,
+    ),
+    (
+        "org.apache.kafka.common.security.auth.DefaultPrincipalBuilder",
+        DEFAULT_PRINCIPAL_BUILDER,
+    ),
+];
+
+/// The releases that contain a plug-in class of Kafka, oldest first; `None` for any other class.
+pub fn releases_with(class: &str) -> Option<&'static [Release]> {
+    static TABLE: OnceLock<BTreeMap<&str, Vec<Release>>> = OnceLock::new();
+    let table = TABLE.get_or_init(|| {
+        let mut table = BTreeMap::from(REPLACEMENTS.map(|(removed, _)| (removed, Vec::new())));
+        for release in Release::ALL {
+            for columns in rows(include_str!("../data/classes.tsv"), release) {
+                table.entry(columns[0]).or_default().push(release);
+            }
+        }
+        table
+    });
+    table.get(class).map(Vec::as_slice)
+}
+
+/// The class to use instead of a removed one.
+pub fn replacement(class: &str) -> Option<&'static str> {
+    let mut pairs = REPLACEMENTS.iter();
+    pairs.find_map(|(removed, successor)| (*removed == class).then_some(*successor))
+}
+
+/// The first release that lacks `class` after an earlier one had it, if that is `release` or an older one.
+pub fn removed_in(class: &str, release: Release) -> Option<Release> {
+    let last = releases_with(class)?.last()?;
+    let next = Release::ALL.into_iter().find(|next| next > last);
+    next.filter(|next| *next <= release)
+}

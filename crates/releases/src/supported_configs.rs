@@ -1,0 +1,98 @@
+//! [`SupportedConfigs`]: the dynamic configs that a release keeps when it replays the metadata log.
+
+use records::feature::Line;
+use records::feature::Line::{V4_2, V4_3, V4_4};
+
+use crate::Release;
+use crate::topic_configs::TopicConfig;
+
+// The ids of `ConfigResource.Type`.
+const TOPIC: i8 = 2;
+const BROKER: i8 = 4;
+const CLIENT_METRICS: i8 = 16;
+const GROUP: i8 = 32;
+
+/// `4.4:server/…/server/metrics/ClientMetricsConfigs.java`.
+const CLIENT_METRICS_CONFIGS: [&str; 3] = ["interval.ms", "match", "metrics"];
+
+/// Each config of a group, with the first line that knows it among those that filter
+/// (`group-coordinator/…/coordinator/group/GroupConfig.java` of 4.2, 4.3 and 4.4).
+const GROUP_CONFIGS: &[(&str, Line)] = &[
+    ("consumer.assignment.interval.ms", V4_3),
+    ("consumer.assignor.offload.enable", V4_3),
+    ("consumer.heartbeat.interval.ms", V4_2),
+    ("consumer.session.timeout.ms", V4_2),
+    ("errors.deadletterqueue.copy.record.enable", V4_4),
+    ("errors.deadletterqueue.topic.name", V4_4),
+    ("share.assignment.interval.ms", V4_3),
+    ("share.assignor.offload.enable", V4_3),
+    ("share.auto.offset.reset", V4_2),
+    ("share.delivery.count.limit", V4_3),
+    ("share.heartbeat.interval.ms", V4_2),
+    ("share.isolation.level", V4_2),
+    ("share.partition.max.record.locks", V4_3),
+    ("share.record.lock.duration.ms", V4_2),
+    ("share.renew.acknowledge.enable", V4_3),
+    ("share.session.timeout.ms", V4_2),
+    ("streams.acceptable.recovery.lag", V4_4),
+    ("streams.assignment.interval.ms", V4_3),
+    ("streams.assignor.name", V4_4),
+    ("streams.assignor.offload.enable", V4_3),
+    ("streams.heartbeat.interval.ms", V4_2),
+    ("streams.initial.rebalance.delay.ms", V4_2),
+    ("streams.num.standby.replicas", V4_2),
+    ("streams.num.warmup.replicas", V4_4),
+    ("streams.rack.aware.assignment.tags", V4_4),
+    ("streams.session.timeout.ms", V4_2),
+    ("streams.task.offset.interval.ms", V4_4),
+];
+
+/// Which `ConfigRecord`s the controller and the metadata loader replay (KAFKA-19851;
+/// `4.4:server/…/server/config/DefaultSupportedConfigChecker.java`). A skipped record stays in the log, but is in no
+/// image and no new snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SupportedConfigs {
+    /// All records.
+    All,
+    /// Those of brokers, and those whose name this line defines for the type of their resource.
+    DefinedBy(Line),
+}
+
+impl SupportedConfigs {
+    /// The filter of a release.
+    pub fn of(release: Release) -> Self {
+        if release < Release::V4_2_1 {
+            SupportedConfigs::All
+        } else {
+            SupportedConfigs::DefinedBy(release.rule_set().line())
+        }
+    }
+
+    /// Whether a record for this type of resource and this config is replayed.
+    pub fn contains(self, resource_type: i8, name: &str) -> bool {
+        let SupportedConfigs::DefinedBy(line) = self else {
+            return true;
+        };
+        match resource_type {
+            TOPIC => TopicConfig::named(line, name).is_some(),
+            BROKER => true,
+            CLIENT_METRICS => CLIENT_METRICS_CONFIGS.contains(&name),
+            GROUP => GROUP_CONFIGS
+                .iter()
+                .any(|(known, since)| *known == name && *since <= line),
+            _ => false,
+        }
+    }
+
+    /// Whether every release replays such a record.
+    pub fn in_every_release(resource_type: i8, name: &str) -> bool {
+        let mut filters = Release::ALL.into_iter().map(Self::of);
+        filters.all(|filter| filter.contains(resource_type, name))
+    }
+}
+
+/// Whether any release defines `name` for groups or client metrics.
+pub(crate) fn is_group_or_metrics_config(name: &str) -> bool {
+    CLIENT_METRICS_CONFIGS.contains(&name) || GROUP_CONFIGS.iter().any(|(known, _)| *known == name)
+}
