@@ -1,6 +1,6 @@
 //! The configuration of a server: `server.properties`, `meta.properties`, and the text format of both.
 //!
-//! This crate reads no files and does not know quorums. It converts text to typed settings like a release, and
+//! This crate reads no files. It converts text to typed settings like a release, and
 //! refuses the same settings.
 //!
 //! Reading order:
@@ -9,6 +9,7 @@
 //! * [`meta_properties`]: the cluster and the node to which a log directory belongs.
 //! * [`environment`]: the same settings as environment variables; [`providers`]: values from other places.
 //! * [`ServerConfig`]: the content of `server.properties`; [`ConfigError`]: the reasons for a refusal.
+//! * [`preflight`]: failures that follow from the configurations of a quorum, and what they leave unchecked.
 //!
 //! ```
 //! use config::ServerConfig;
@@ -25,6 +26,7 @@ pub mod environment;
 mod java_date;
 mod java_number;
 pub mod meta_properties;
+pub mod preflight;
 pub mod properties;
 pub mod providers;
 mod server;

@@ -94,7 +94,7 @@ impl World {
         }
         self.note("answer", direction.from);
         let answer = match content {
-            Carried::Disconnected(request) => {
+            Carried::Failed(request, _) => {
                 Some((number_of(request), AdministratorAnswer::Disconnected))
             }
             Carried::Message(payload) => {

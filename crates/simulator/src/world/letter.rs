@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use node::{Connection, Destination, Payload, RequestId};
-use raft::message::Response;
+use raft::message::{Errors, Response};
 use records::NodeId;
 use releases::Rules;
 
@@ -22,8 +22,8 @@ pub(super) struct Envelope {
 #[derive(Clone, Debug)]
 pub(super) enum Carried {
     Message(Payload),
-    /// The connection of the request with this number was lost.
-    Disconnected(RequestId),
+    /// The request with this number lost its connection, or was rejected.
+    Failed(RequestId, Errors),
 }
 
 /// An undelivered message that the caller owns. The caller can deliver it, let it fail, or drop it.

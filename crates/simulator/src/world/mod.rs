@@ -3,11 +3,13 @@
 //! Reading order: [`World`], [`Machine`] (a disk, a clock, a process), `process` (starting and ending processes), `clock` (wrong
 //! clocks),
 //! `administrator` (requests from outside), `schedule` (the order of events), `sending` (the receivers of messages),
+//! `admission` (authentication and authorization),
 //! `by_hand` (a world that its caller schedules), `letter` (an undelivered message: [`Letter`]), `wire` (encoded
 //! messages), `event` (the events of the scheduler), `alarms` (the times at which threads have work), `in_flight` (requests that wait for a response), `slab` (the
 //! memory for messages), `sight` (recorded messages and disk operations).
 
 mod administrator;
+mod admission;
 mod alarms;
 mod by_hand;
 mod clock;

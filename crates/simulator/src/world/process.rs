@@ -1,5 +1,6 @@
 use determinism::{Rng, Time};
 use node::{Connection, Ended, Node, NodeChance, NodeStart, Parts, RequestId, StartError, Thread};
+use raft::message::Errors;
 use records::NodeId;
 use std::sync::Arc;
 
@@ -211,14 +212,25 @@ impl World {
         connection: Connection,
     ) {
         let direction = Direction { from, to };
+        self.tell_failed(direction, request, connection, Errors::BROKER_NOT_AVAILABLE);
+    }
+
+    /// Fails a request. `direction` is that of its response.
+    pub(super) fn tell_failed(
+        &mut self,
+        direction: Direction,
+        request: RequestId,
+        connection: Connection,
+        error: Errors,
+    ) {
         if self.network.state(direction) == LinkState::Cut {
             self.in_flight.close(connection);
             return;
         }
-        if let Some(machine) = self.machine(from) {
+        if let Some(machine) = self.machine(direction.from) {
             let sender = machine.rules.clone();
             let at = self.now + self.network.delay(direction);
-            let content = Carried::Disconnected(request);
+            let content = Carried::Failed(request, error);
             let envelope = Envelope {
                 direction,
                 connection,

@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use node::{Ended, Lifecycle, Payload, RaftEvent, SeamWatcher, Sender, Thread, Versions};
-use raft::message::{Errors, Request};
+use raft::message::Request;
 use records::NodeId;
 
 use tracing::level_filters::LevelFilter;
@@ -308,11 +308,11 @@ impl World {
                 };
                 node.deliver(now, sender, payload);
             }
-            Carried::Disconnected(request) => {
+            Carried::Failed(request, error) => {
                 if !self.in_flight.close(connection) {
                     return;
                 }
-                node.request_failed(now, request, Errors::BROKER_NOT_AVAILABLE);
+                node.request_failed(now, request, error);
             }
         }
     }

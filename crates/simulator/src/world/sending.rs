@@ -76,10 +76,16 @@ impl World {
                 }
                 return;
             }
-            (_, Some(request), Fate::Arrives(_)) => self.in_flight.open(direction, request),
-            (_, Some(request), Fate::Stranded(_)) => {
+            (_, Some(request), Fate::Arrives(_) | Fate::Stranded(_)) => {
                 let connection = self.in_flight.open(direction, request);
-                self.tell_disconnected(to, from, request, connection);
+                if let Some(error) = self.rejection(direction, &destination) {
+                    let back = Direction { from: to, to: from };
+                    self.tell_failed(back, request, connection, error);
+                    return;
+                }
+                if matches!(fate, Fate::Stranded(_)) {
+                    self.tell_disconnected(to, from, request, connection);
+                }
                 connection
             }
             _ => return,

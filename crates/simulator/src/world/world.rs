@@ -56,6 +56,8 @@ pub struct World {
     pub(super) letters: Option<Vec<Letter>>,
     /// How long the disk operations of the current event took. Its messages leave after them.
     pub(super) lag: Time,
+    /// Whether any machine ever had a configuration with which requests can be rejected.
+    pub(super) may_reject: bool,
 }
 
 impl World {
@@ -84,6 +86,7 @@ impl World {
             sights: Sights::default(),
             letters: None,
             lag: Time::ZERO,
+            may_reject: false,
         }
     }
 
@@ -91,6 +94,7 @@ impl World {
     /// process.
     pub fn add(&mut self, config: NodeConfig, rules: Rules) {
         let id = config.node_id();
+        self.may_reject |= config::preflight::may_reject(config.server());
         let (config, rules) = (Arc::new(config), Arc::new(rules));
         if let Some(at) = self.by_id.get(&id) {
             let machine = Arc::make_mut(&mut self.machines[usize::from(*at)]);

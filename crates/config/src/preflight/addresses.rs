@@ -1,0 +1,96 @@
+//! Addresses of voters that collide.
+
+use records::NodeId;
+use releases::config::UnadvertisedController;
+
+use super::Cause;
+use crate::{HostAndPort, ServerConfig};
+
+fn is_localhost(host: &str) -> bool {
+    host == "127.0.0.1" || host.eq_ignore_ascii_case("localhost")
+}
+
+fn is_same(one: &HostAndPort, other: &HostAndPort) -> bool {
+    one.port == other.port
+        && (one.host.eq_ignore_ascii_case(&other.host)
+            || is_localhost(&one.host) && is_localhost(&other.host))
+}
+
+/// The address that a node advertises or binds, if its listeners name a host.
+fn own_address(config: &ServerConfig) -> Option<HostAndPort> {
+    let listeners =
+        config.effective_advertised_controller_listeners(UnadvertisedController::AtMachineName);
+    let listener = listeners.into_iter().next()?;
+    let port = u16::try_from(listener.port)
+        .ok()
+        .filter(|port| *port != 0)?;
+    Some(HostAndPort {
+        host: listener.host?,
+        port,
+    })
+}
+
+fn collision(voters: &[(NodeId, HostAndPort)], address: &HostAndPort) -> Option<Cause> {
+    let mut same: Vec<_> = voters
+        .iter()
+        .filter(|(_, other)| is_same(address, other))
+        .collect();
+    same.sort();
+    (same.len() > 1).then(|| Cause::VotersShareAnAddress {
+        voters: same.iter().map(|(id, _)| *id).collect(),
+        address: same[0].1.clone(),
+    })
+}
+
+/// The collisions among the static voters of `config`, or, in a dynamic quorum, that of its advertised address.
+pub(super) fn collisions(config: &ServerConfig, all: &[ServerConfig]) -> Vec<Cause> {
+    let voters = &config.quorum_voters;
+    if !voters.is_empty() {
+        return voters
+            .iter()
+            .filter_map(|(_, address)| collision(voters, address))
+            .collect();
+    }
+    let advertised = all
+        .iter()
+        .filter_map(|node| Some((node.node_id, own_address(node)?)));
+    let advertised: Vec<_> = advertised.collect();
+    let own = own_address(config).and_then(|own| collision(&advertised, &own));
+    own.into_iter().collect()
+}
+
+/// The collision that makes `sender` connect to itself instead of `voter`.
+pub(super) fn loops_back(sender: &ServerConfig, voter: NodeId) -> Option<Cause> {
+    let (own, address) = (
+        sender.quorum_voter(sender.node_id)?,
+        sender.quorum_voter(voter)?,
+    );
+    let is_own = voter != sender.node_id
+        && is_same(own, address)
+        && is_localhost(&own.host)
+        && sender.controller_listeners().any(|listener| {
+            listener.port == i32::from(own.port)
+                && (listener.binds_everywhere()
+                    || listener.host.as_deref().is_some_and(is_localhost))
+        });
+    is_own.then(|| collision(&sender.quorum_voters, own))?
+}
+
+/// `controller.quorum.voters` with each wrong address replaced by the one in that voter's listeners; `None` if this
+/// does not give every voter its own address.
+pub(super) fn corrected_voters(config: &ServerConfig, all: &[ServerConfig]) -> Option<String> {
+    let mut voters = config.quorum_voters.clone();
+    for (id, address) in &mut voters {
+        if address.host == "0.0.0.0" || collision(&config.quorum_voters, address).is_some() {
+            *address = own_address(all.iter().find(|node| node.node_id == *id)?)?;
+        }
+    }
+    let is_distinct = voters
+        .iter()
+        .all(|(_, address)| collision(&voters, address).is_none());
+    let entries: Vec<_> = voters
+        .iter()
+        .map(|(id, address)| format!("{id}@{address}"))
+        .collect();
+    (is_distinct && !entries.is_empty()).then(|| entries.join(","))
+}

@@ -1,0 +1,55 @@
+//! The classes that a configuration makes a server load.
+
+use releases::definitions::ValueKind;
+use releases::{Definitions, of_listener};
+
+use super::security::{AUTHORIZER, Channel};
+use super::{is_unresolved, items, line};
+use crate::{ProcessRole, ServerConfig};
+
+/// Each loaded class with the key that names it.
+pub(super) fn loaded(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)> {
+    let lines = config.lines.iter().filter(|(key, value)| {
+        value.contains('.') && names_classes(config, key) && !is_unresolved(value)
+    });
+    lines.flat_map(|(key, value)| {
+        // Assignors can also have short names.
+        let classes = items(value, ',').filter(|item| item.contains('.'));
+        classes.map(move |class| (key.as_str(), class))
+    })
+}
+
+fn names_classes(config: &ServerConfig, key: &str) -> bool {
+    let provider = key
+        .strip_prefix("config.providers.")
+        .and_then(|rest| rest.strip_suffix(".class"));
+    if let Some(provider) = provider {
+        return items(line(config, "config.providers").unwrap_or(""), ',')
+            .any(|name| name == provider);
+    }
+    let (prefix, bare) = of_listener(key);
+    let Some((_, definition)) = Definitions::of(config.release).get(bare) else {
+        return false;
+    };
+    // Parsing such a value loads the class, even if nothing uses it. A listener parses all values with its prefix
+    // (`4.4:clients/…/common/config/AbstractConfig.java`, `valuesWithPrefixOverride`).
+    if definition.kind == ValueKind::Class {
+        return prefix.is_empty()
+            || Channel::all(config).any(|channel| prefix.starts_with(&channel.key("")));
+    }
+    let is_broker = config.has_role(ProcessRole::Broker);
+    match key {
+        AUTHORIZER | "metric.reporters" | "kafka.metrics.reporters" | "security.providers" => true,
+        "replica.selector.class"
+        | "group.consumer.assignors"
+        | "group.share.assignors"
+        | "group.streams.assignors"
+        | "group.share.persister.class.name"
+        | "group.share.dlq.manager.class.name" => is_broker,
+        "remote.log.storage.manager.class.name" | "remote.log.metadata.manager.class.name" => {
+            let enabled = line(config, "remote.log.storage.system.enable");
+            is_broker && enabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
+        }
+        _ => false,
+    }
+}

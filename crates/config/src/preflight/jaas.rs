@@ -1,0 +1,59 @@
+//! [`JaasEntry`]: the value of `sasl.jaas.config` (`4.4:clients/…/common/security/JaasConfig.java`).
+
+use std::collections::BTreeMap;
+
+use super::is_unresolved;
+
+/// A login module with its options. It holds passwords, so it does not implement `Debug`.
+pub(super) struct JaasEntry<'a> {
+    pub(super) module: &'a str,
+    pub(super) options: BTreeMap<&'a str, &'a str>,
+    pub(super) is_terminated: bool,
+}
+
+impl<'a> JaasEntry<'a> {
+    /// Reads `MODULE FLAG NAME=VALUE …;`. The result is `None` for any other form, such as one with comments or
+    /// escapes, and nothing is concluded from it.
+    pub(super) fn parse(mut text: &'a str) -> Option<Self> {
+        if text.contains('\\') {
+            return None;
+        }
+        let module = token(&mut text)?;
+        let _flag = token(&mut text)?;
+        let mut options = BTreeMap::new();
+        while !matches!(text, "" | ";") {
+            let name = token(&mut text)?;
+            text = text.strip_prefix('=')?;
+            options.insert(name, token(&mut text)?);
+        }
+        Some(JaasEntry {
+            module,
+            options,
+            is_terminated: text == ";",
+        })
+    }
+
+    /// The value of an option, if it is set and known.
+    pub(super) fn option(&self, name: &str) -> Option<&'a str> {
+        self.options
+            .get(name)
+            .copied()
+            .filter(|value| !is_unresolved(value))
+    }
+}
+
+/// Removes a word or a quoted string from the front of `text`.
+fn token<'a>(text: &mut &'a str) -> Option<&'a str> {
+    let start = text.trim_start();
+    let (token, rest) = match start.chars().next()? {
+        quote @ ('"' | '\'') => start[1..].split_once(quote)?,
+        first if first.is_alphabetic() => {
+            let end =
+                start.find(|letter: char| !letter.is_alphanumeric() && !"._-$".contains(letter));
+            start.split_at(end.unwrap_or(start.len()))
+        }
+        _ => return None,
+    };
+    *text = rest.trim();
+    Some(token)
+}

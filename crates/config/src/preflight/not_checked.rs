@@ -1,0 +1,108 @@
+//! [`NotChecked`]: what a configuration depends on beyond its properties.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use releases::classes::{STANDARD_AUTHORIZER, releases_with};
+use releases::of_listener;
+
+use super::security::{Channel, has_standard_authorizer, super_users};
+use super::{classes, is_unresolved, items};
+use crate::{ProcessRole, ServerConfig};
+
+/// Something that can make a real node fail, and that the simulation assumes to work.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum NotChecked {
+    /// The broker of a node with both roles.
+    BrokerHalf,
+    /// Key stores, certificates and host name verification.
+    Tls { listener: String },
+    /// JAAS files, passwords and identity providers.
+    SaslCredentials { listener: String },
+    /// The principal of a controller, or the super users, are not known from the properties.
+    ControllerPrincipal,
+    /// A class that the simulation does not run.
+    PluginClass { class: String },
+    /// The JVM's list of allowed OAuth endpoints (`4.4:docs/getting-started/upgrade.md`).
+    OAuthAllowedUrls,
+    /// A value that refers to a variable or a config provider.
+    UnresolvedValue { key: String },
+}
+
+/// What is not checked for one node, sorted and without duplicates.
+pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
+    let mut found = BTreeSet::new();
+    if config.has_role(ProcessRole::Broker) {
+        found.insert(NotChecked::BrokerHalf);
+    }
+    let mut plugins: Vec<&str> = classes::loaded(config).map(|(_, class)| class).collect();
+    for channel in Channel::all(config) {
+        let listener = channel.listener.name.clone();
+        if channel.listener.security_protocol.ends_with("SSL") {
+            found.insert(NotChecked::Tls {
+                listener: listener.clone(),
+            });
+        }
+        if channel.uses_sasl() {
+            found.insert(NotChecked::SaslCredentials { listener });
+            let mechanisms = items(channel.enabled_mechanisms(), ',');
+            let modules = mechanisms.filter_map(|mechanism| Some(channel.jaas(mechanism)?.module));
+            // The first word of a malformed entry could be a part of a secret.
+            plugins.extend(modules.filter(|module| {
+                module.ends_with("LoginModule") && releases_with(module).is_none()
+            }));
+        }
+    }
+    plugins.retain(|class| *class != STANDARD_AUTHORIZER);
+    found.extend(plugins.into_iter().map(|class| NotChecked::PluginClass {
+        class: class.to_owned(),
+    }));
+    let principal = Channel::outbound(config).and_then(|channel| channel.principal_of(channel));
+    if has_standard_authorizer(config) && principal.and(super_users(config)).is_none() {
+        found.insert(NotChecked::ControllerPrincipal);
+    }
+    for (key, value) in &config.lines {
+        if let "sasl.oauthbearer.jwks.endpoint.url" | "sasl.oauthbearer.token.endpoint.url" =
+            of_listener(key).1
+        {
+            found.insert(NotChecked::OAuthAllowedUrls);
+        }
+        if is_unresolved(value) {
+            found.insert(NotChecked::UnresolvedValue { key: key.clone() });
+        }
+    }
+    found.into_iter().collect()
+}
+
+impl NotChecked {
+    /// A stable name for programs.
+    pub fn name(&self) -> &'static str {
+        match self {
+            NotChecked::BrokerHalf => "broker-half",
+            NotChecked::Tls { .. } => "tls",
+            NotChecked::SaslCredentials { .. } => "sasl-credentials",
+            NotChecked::ControllerPrincipal => "controller-principal",
+            NotChecked::PluginClass { .. } => "plugin-class",
+            NotChecked::OAuthAllowedUrls => "oauth-allowed-urls",
+            NotChecked::UnresolvedValue { .. } => "unresolved-value",
+        }
+    }
+}
+
+impl fmt::Display for NotChecked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            NotChecked::BrokerHalf => f.write_str("the broker half of a combined node"),
+            NotChecked::Tls { listener } => write!(f, "TLS keys and certificates of the listener {listener}"),
+            NotChecked::SaslCredentials { listener } => write!(f, "SASL credentials and JAAS files of the listener {listener}"),
+            NotChecked::ControllerPrincipal => f.write_str("whether the principals of the controllers are in super.users"),
+            NotChecked::PluginClass { class } => write!(f, "the plug-in class {class}"),
+            NotChecked::OAuthAllowedUrls => f.write_str(
+                "whether the system property org.apache.kafka.sasl.oauthbearer.allowed.urls lists the OAuth \
+                 endpoints, as Kafka 4.0 and later require",
+            ),
+            NotChecked::UnresolvedValue { key } => write!(f, "the unresolved value of {key}"),
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! [`RemovedProperty`]: a line that a release no longer reads.
+
+use std::fmt;
+
+use releases::Release;
+use releases::keys::{removed_in, replacement};
+
+use crate::ServerConfig;
+
+/// A property that an earlier release read. Kafka starts and ignores it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct RemovedProperty {
+    pub key: String,
+    /// The first simulated release that ignores it.
+    pub since: Release,
+    /// What to set instead.
+    pub replacement: Option<&'static str>,
+}
+
+/// The lines that the release of `config` no longer reads, sorted by key.
+pub fn removed_properties(config: &ServerConfig) -> Vec<RemovedProperty> {
+    let removed = config.lines.keys().filter_map(|key| {
+        Some(RemovedProperty {
+            since: removed_in(key, config.release)?,
+            key: key.clone(),
+            replacement: replacement(key),
+        })
+    });
+    removed.collect()
+}
+
+impl RemovedProperty {
+    /// A stable name for programs.
+    pub fn name(&self) -> &'static str {
+        "removed-property"
+    }
+}
+
+impl fmt::Display for RemovedProperty {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{} was removed: Kafka {} and later ignore it",
+            self.key, self.since
+        )?;
+        self.replacement
+            .map_or(Ok(()), |replacement| write!(f, "; use {replacement}"))
+    }
+}

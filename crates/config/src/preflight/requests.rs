@@ -1,0 +1,154 @@
+//! Whether a controller accepts the requests of another one.
+
+use super::security::{Channel, EARLY_START, SERVER_HANDLER, has_standard_authorizer, super_users};
+use super::{Cause, addresses, is_unresolved, items, line};
+use crate::ServerConfig;
+
+/// What a controller knows about its clients once it has caught up with a leader.
+pub trait LoadedMetadata {
+    /// Whether `user` has a credential for the SCRAM mechanism with this id in `UserScramCredentialRecord`.
+    fn has_scram_credential(&self, mechanism: i8, user: &str) -> bool;
+    /// What the ACLs say about `ClusterAction` on the cluster.
+    fn cluster_action(&self, principal: &str) -> AclMatch;
+}
+
+/// The result of looking up an action in the ACLs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum AclMatch {
+    /// The action is allowed, at least from some hosts.
+    Allowed,
+    /// The resource has ACLs, and they do not allow the action.
+    Denied,
+    /// The resource has no ACLs.
+    NoAcls,
+}
+
+/// Whether [`rejection`] can find anything with this node on either side. Most simulated nodes need no check.
+pub fn may_reject(config: &ServerConfig) -> bool {
+    has_standard_authorizer(config)
+        || config
+            .controller_listeners()
+            .any(|listener| listener.security_protocol != "PLAINTEXT")
+        || config
+            .quorum_voters
+            .iter()
+            .any(|(voter, _)| addresses::loops_back(config, *voter).is_some())
+}
+
+/// Why a request of `sender` to this port of `receiver` fails. `metadata` is `None` until the receiver has caught up.
+pub fn rejection(
+    sender: &ServerConfig,
+    receiver: &ServerConfig,
+    port: Option<u16>,
+    metadata: Option<&dyn LoadedMetadata>,
+) -> Option<Cause> {
+    addresses::loops_back(sender, receiver.node_id)
+        .or_else(|| security_rejection(sender, receiver, port, metadata))
+}
+
+pub(super) fn security_rejection(
+    sender: &ServerConfig,
+    receiver: &ServerConfig,
+    port: Option<u16>,
+    metadata: Option<&dyn LoadedMetadata>,
+) -> Option<Cause> {
+    let client = Channel::outbound(sender)?;
+    let server = client.peer(receiver, port)?;
+    let (used, expected) = (
+        client.listener.security_protocol,
+        server.listener.security_protocol,
+    );
+    if used != expected {
+        let listener = server.listener.name.clone();
+        return Some(Cause::SecurityProtocolMismatch {
+            listener,
+            expected,
+            used,
+        });
+    }
+    authentication(client, server, metadata)
+        .or_else(|| late_start(server).filter(|_| metadata.is_none()))
+        .or_else(|| authorization(client, server, metadata))
+}
+
+/// `4.4:clients/…/common/network/SaslChannelBuilder.java`, `createServerCallbackHandlers`.
+fn authentication(
+    client: Channel<'_>,
+    server: Channel<'_>,
+    metadata: Option<&dyn LoadedMetadata>,
+) -> Option<Cause> {
+    if !server.uses_sasl() || is_unresolved(client.client_mechanism()) {
+        return None;
+    }
+    let (listener, mechanism) = (
+        server.listener.name.clone(),
+        client.client_mechanism().to_owned(),
+    );
+    if !items(server.enabled_mechanisms(), ',')
+        .any(|enabled| enabled == mechanism || is_unresolved(enabled))
+    {
+        return Some(Cause::SaslMechanismNotEnabled {
+            listener,
+            mechanism,
+        });
+    }
+    // A plug-in has its own source of credentials.
+    if server.of_mechanism(&mechanism, SERVER_HANDLER).is_some() {
+        return None;
+    }
+    let scram_id = match mechanism.as_str() {
+        "SCRAM-SHA-256" => 1,
+        "SCRAM-SHA-512" => 2,
+        "PLAIN" => {
+            let users = server.password_entry(&mechanism)?;
+            let user = format!("user_{}", client.credential("username")?);
+            let matches = users.options.contains_key(user.as_str())
+                && users.option(&user)? == client.credential("password")?;
+            return (!matches).then_some(Cause::PlainCredentialsRejected { listener });
+        }
+        _ => return None,
+    };
+    // Only `ScramPublisher` fills the credential cache (`4.4:core/…/server/ControllerServer.scala`).
+    let Some(metadata) = metadata else {
+        return Some(Cause::ScramBetweenControllers { mechanism });
+    };
+    let is_known = metadata.has_scram_credential(scram_id, client.credential("username")?);
+    (!is_known).then_some(Cause::UnknownScramUser { mechanism })
+}
+
+/// `4.4:metadata/…/authorizer/StandardAuthorizer.java`, `start`.
+fn late_start(server: Channel<'_>) -> Option<Cause> {
+    let listener = &server.listener.name;
+    let is_early = items(line(server.config, EARLY_START)?, ',').any(|name| name == listener);
+    (has_standard_authorizer(server.config) && !is_early).then(|| Cause::ListenerStartsLate {
+        listener: listener.clone(),
+    })
+}
+
+/// `4.4:metadata/…/authorizer/StandardAuthorizerData.java`, `authorize`.
+fn authorization(
+    client: Channel<'_>,
+    server: Channel<'_>,
+    metadata: Option<&dyn LoadedMetadata>,
+) -> Option<Cause> {
+    let super_users = super_users(server.config)?;
+    let principal = server.principal_of(client);
+    if super_users
+        .iter()
+        .any(|user| principal.as_ref().is_none_or(|principal| principal == user))
+    {
+        return None;
+    }
+    let Some(metadata) = metadata else {
+        return Some(Cause::AuthorizerBlocksVotes { principal });
+    };
+    let principal = principal?;
+    let is_allowed = match metadata.cluster_action(&principal) {
+        AclMatch::Allowed => true,
+        AclMatch::Denied => false,
+        AclMatch::NoAcls => line(server.config, "allow.everyone.if.no.acl.found")
+            .is_some_and(|value| value.eq_ignore_ascii_case("true") || is_unresolved(value)),
+    };
+    (!is_allowed).then_some(Cause::ClusterActionDenied { principal })
+}

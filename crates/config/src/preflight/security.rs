@@ -1,0 +1,143 @@
+//! The security settings of a listener, and those of the authorizer.
+
+use releases::classes::{DEFAULT_PRINCIPAL_BUILDER, STANDARD_AUTHORIZER};
+
+use super::jaas::JaasEntry;
+use super::{is_unresolved, items, line};
+use crate::{Listener, ServerConfig};
+
+pub(super) const AUTHORIZER: &str = "authorizer.class.name";
+pub(super) const SUPER_USERS: &str = "super.users";
+pub(super) const EARLY_START: &str = "early.start.listeners";
+pub(super) const CONTROLLER_MECHANISM: &str = "sasl.mechanism.controller.protocol";
+pub(super) const JAAS_CONFIG: &str = "sasl.jaas.config";
+pub(super) const SERVER_HANDLER: &str = "sasl.server.callback.handler.class";
+pub(super) const ANONYMOUS: &str = "User:ANONYMOUS";
+const DEFAULT_MECHANISM: &str = "GSSAPI";
+const PASSWORD_MODULES: [&str; 2] = [
+    "org.apache.kafka.common.security.plain.PlainLoginModule",
+    "org.apache.kafka.common.security.scram.ScramLoginModule",
+];
+
+/// The properties as one listener sees them (`4.4:clients/…/common/network/ChannelBuilders.java`).
+#[derive(Clone, Copy)]
+pub(super) struct Channel<'a> {
+    pub(super) config: &'a ServerConfig,
+    pub(super) listener: &'a Listener,
+}
+
+impl<'a> Channel<'a> {
+    pub(super) fn all(config: &'a ServerConfig) -> impl Iterator<Item = Self> {
+        config
+            .listeners
+            .iter()
+            .map(move |listener| Channel { config, listener })
+    }
+
+    pub(super) fn named(config: &'a ServerConfig, name: &str) -> Option<Self> {
+        Self::all(config).find(|channel| channel.listener.name == name)
+    }
+
+    /// A controller connects with the settings of its first controller listener
+    /// (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
+    pub(super) fn outbound(config: &'a ServerConfig) -> Option<Self> {
+        Self::named(config, config.controller_listener_names.first()?)
+    }
+
+    /// The listener of `receiver` at which a connection from this channel arrives. Without a known port, or with a
+    /// mapped one, it is the listener of the same name.
+    pub(super) fn peer(self, receiver: &'a ServerConfig, port: Option<u16>) -> Option<Self> {
+        let mut listeners = receiver.controller_listeners();
+        let listener = listeners.find(|listener| Some(listener.port) == port.map(i32::from));
+        Self::named(receiver, &listener.unwrap_or(self.listener).name)
+    }
+
+    pub(super) fn uses_sasl(self) -> bool {
+        self.listener.security_protocol.starts_with("SASL")
+    }
+
+    /// `listener.name.NAME.KEY`.
+    pub(super) fn key(self, key: &str) -> String {
+        format!("listener.name.{}.{key}", self.listener.name.to_lowercase())
+    }
+
+    /// `listener.name.NAME.MECHANISM.KEY`.
+    pub(super) fn mechanism_key(self, mechanism: &str, key: &str) -> String {
+        self.key(&format!("{}.{key}", mechanism.to_lowercase()))
+    }
+
+    /// The listener's own value, or else that of the server.
+    pub(super) fn get(self, key: &str) -> Option<&'a str> {
+        line(self.config, &self.key(key)).or_else(|| line(self.config, key))
+    }
+
+    /// A value that Kafka reads only with the prefix of a mechanism.
+    pub(super) fn of_mechanism(self, mechanism: &str, key: &str) -> Option<&'a str> {
+        line(self.config, &self.mechanism_key(mechanism, key))
+    }
+
+    /// The mechanisms that the listener offers, separated by commas.
+    pub(super) fn enabled_mechanisms(self) -> &'a str {
+        self.get("sasl.enabled.mechanisms")
+            .unwrap_or(DEFAULT_MECHANISM)
+    }
+
+    /// The mechanism with which this node connects to controllers.
+    pub(super) fn client_mechanism(self) -> &'a str {
+        line(self.config, CONTROLLER_MECHANISM).unwrap_or(DEFAULT_MECHANISM)
+    }
+
+    pub(super) fn jaas(self, mechanism: &str) -> Option<JaasEntry<'a>> {
+        JaasEntry::parse(self.of_mechanism(mechanism, JAAS_CONFIG)?)
+    }
+
+    /// The JAAS entry, if its module is one of Kafka's that take names and passwords from their options.
+    pub(super) fn password_entry(self, mechanism: &str) -> Option<JaasEntry<'a>> {
+        self.jaas(mechanism)
+            .filter(|entry| PASSWORD_MODULES.contains(&entry.module))
+    }
+
+    /// The `username` or `password` with which this node connects, unless a plug-in or a token may replace it.
+    pub(super) fn credential(self, option: &str) -> Option<&'a str> {
+        let mechanism = self.client_mechanism();
+        let is_set = |key: &&str| {
+            self.get(key)
+                .or(self.of_mechanism(mechanism, key))
+                .is_some()
+        };
+        let entry = self.password_entry(mechanism)?;
+        let is_replaced = ["sasl.client.callback.handler.class", "sasl.login.class"]
+            .iter()
+            .any(is_set)
+            || entry.options.contains_key("tokenauth");
+        entry.option(option).filter(|_| !is_replaced)
+    }
+
+    /// The principal that this listener gives to `client`, if the properties decide it
+    /// (`4.4:clients/…/authenticator/DefaultKafkaPrincipalBuilder.java`).
+    pub(super) fn principal_of(self, client: Channel<'_>) -> Option<String> {
+        let builder = self.get("principal.builder.class");
+        if builder.is_some_and(|class| class != DEFAULT_PRINCIPAL_BUILDER) {
+            return None;
+        }
+        if self.uses_sasl() {
+            return Some(format!("User:{}", client.credential("username")?));
+        }
+        let may_get_certificate = self.listener.security_protocol == "SSL"
+            && (self
+                .get("ssl.client.auth")
+                .is_some_and(|auth| !auth.eq_ignore_ascii_case("none"))
+                || self.get("ssl.engine.factory.class").is_some());
+        (!may_get_certificate).then(|| ANONYMOUS.to_owned())
+    }
+}
+
+pub(super) fn has_standard_authorizer(config: &ServerConfig) -> bool {
+    line(config, AUTHORIZER) == Some(STANDARD_AUTHORIZER)
+}
+
+/// The super users of `StandardAuthorizer`; `None` without this authorizer, or if they are unknown.
+pub(super) fn super_users(config: &ServerConfig) -> Option<Vec<&str>> {
+    let users = line(config, SUPER_USERS).unwrap_or("");
+    (has_standard_authorizer(config) && !is_unresolved(users)).then(|| items(users, ';').collect())
+}

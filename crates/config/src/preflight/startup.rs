@@ -1,0 +1,81 @@
+//! Settings with which a process exits during startup.
+
+use releases::Definitions;
+use releases::classes::{OAUTH_VALIDATOR, ZOOKEEPER_AUTHORIZER, releases_with};
+
+use super::security::{AUTHORIZER, Channel, JAAS_CONFIG, SERVER_HANDLER, super_users};
+use super::{Cause, classes, items, line};
+use crate::ServerConfig;
+
+/// Why the release that has read `config` exits with it.
+pub(crate) fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
+    let (mut causes, release) = (Vec::new(), config.release);
+    for (key, class) in classes::loaded(config) {
+        if releases_with(class).is_some_and(|releases| !releases.contains(&release)) {
+            let (key, class) = (key.to_owned(), class.to_owned());
+            causes.push(Cause::MissingClass {
+                key,
+                class,
+                release,
+            });
+        } else if (key, class) == (AUTHORIZER, ZOOKEEPER_AUTHORIZER)
+            && line(config, "zookeeper.connect")
+                .or(line(config, "authorizer.zookeeper.url"))
+                .is_none()
+        {
+            causes.push(Cause::AuthorizerNeedsZooKeeper);
+        }
+    }
+    // `4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`.
+    if config
+        .quorum_voters
+        .iter()
+        .any(|(_, address)| address.host == "0.0.0.0")
+    {
+        causes.push(Cause::UnroutableVoter);
+    }
+    if super_users(config).is_some_and(|users| users.iter().any(|user| !user.contains(':'))) {
+        causes.push(Cause::MalformedSuperUser);
+    }
+    for channel in Channel::all(config).filter(|channel| channel.uses_sasl()) {
+        for mechanism in items(channel.enabled_mechanisms(), ',') {
+            if channel
+                .jaas(mechanism)
+                .is_some_and(|entry| !entry.is_terminated)
+            {
+                let key = channel.mechanism_key(mechanism, JAAS_CONFIG);
+                causes.push(Cause::UnterminatedJaasConfig { key });
+            }
+            for claim in ["audience", "issuer"] {
+                if lacks_expected_claim(channel, mechanism, claim) {
+                    let listener = channel.listener.name.clone();
+                    causes.push(Cause::OAuthClaimNotVerified { listener, claim });
+                }
+            }
+        }
+    }
+    causes
+}
+
+/// The requirement came with the property that turns it off (`4.4:clients/…/oauthbearer/BrokerJwtValidator.java`).
+fn lacks_expected_claim(channel: Channel<'_>, mechanism: &str, claim: &str) -> bool {
+    let get = |key: &str| {
+        channel
+            .of_mechanism(mechanism, key)
+            .or(channel.get(key))
+            .filter(|value| !value.is_empty())
+    };
+    let opt_out = format!("sasl.oauthbearer.allow.unverified.{claim}");
+    let is_kafkas_validator = |class: &str| {
+        let name = class.strip_prefix("org.apache.kafka.common.security.oauthbearer.");
+        matches!(name, Some("DefaultJwtValidator" | "BrokerJwtValidator"))
+    };
+    Definitions::of(channel.config.release)
+        .get(&opt_out)
+        .is_some()
+        && channel.of_mechanism(mechanism, SERVER_HANDLER) == Some(OAUTH_VALIDATOR)
+        && get("sasl.oauthbearer.jwt.validator.class").is_none_or(is_kafkas_validator)
+        && get("sasl.oauthbearer.jwks.endpoint.url").is_some()
+        && get(&format!("sasl.oauthbearer.expected.{claim}")).is_none()
+        && get(&opt_out).is_none_or(|value| value.eq_ignore_ascii_case("false"))
+}
