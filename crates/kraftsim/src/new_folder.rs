@@ -5,20 +5,69 @@
 //! existing files are not opened.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write as _};
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use disk::path::{Misplaced, below};
 use disk::{Disk, EntryKind, path};
+use simulator::describe::visible;
 
-use crate::Diagnosis;
+use crate::{Console, Diagnosis};
+
+/// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    Umask,
+    /// For content that can hold secrets.
+    OwnerOnly,
+}
+
+impl Access {
+    fn mode(self) -> u32 {
+        match self {
+            Access::Umask => 0o777,
+            Access::OwnerOnly => 0o700,
+        }
+    }
+
+    fn create_file(self, path: &Path) -> io::Result<File> {
+        OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(self.mode() & 0o666)
+            .open(path)
+    }
+
+    fn create_dir(self, path: &Path) -> io::Result<()> {
+        DirBuilder::new().mode(self.mode()).create(path)
+    }
+
+    /// [`new_file`] with this access.
+    pub(crate) fn new_file(self, path: &Path, option: &str) -> Result<File, Diagnosis> {
+        self.create_file(path)
+            .map_err(|error| not_made(path, option, &error))
+    }
+
+    /// Tells the user if what was written at `path` must not be shared.
+    pub(crate) fn warn(self, path: &Path, console: &mut Console) {
+        if self == Access::OwnerOnly {
+            // A closed standard error must not keep the result from being printed.
+            let _ = writeln!(
+                console.err,
+                "warning: {} can hold secrets, such as SCRAM keys and passwords; it is written with mode 0600, do not share it",
+                visible(&path.display().to_string())
+            );
+        }
+    }
+}
 
 /// A folder that did not exist before.
 #[derive(Debug)]
 pub struct NewFolder {
     path: PathBuf,
+    access: Access,
 }
 
 /// Why something was not written.
@@ -56,8 +105,7 @@ fn failed(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
 
 /// Creates a new file for an option such as `--write`.
 pub fn new_file(path: &Path, option: &str) -> Result<File, Diagnosis> {
-    let made = OpenOptions::new().write(true).create_new(true).open(path);
-    made.map_err(|error| not_made(path, option, &error))
+    Access::Umask.new_file(path, option)
 }
 
 /// Checks before a long run that no two options name the same new file or folder.
@@ -257,6 +305,16 @@ impl NewFolder {
         option: &str,
         fill: impl FnOnce(&NewFolder) -> Result<(), Diagnosis>,
     ) -> Result<(), Diagnosis> {
+        NewFolder::with_access(dir, option, Access::Umask, fill)
+    }
+
+    /// [`Self::for_option`], with this access for the folder and all in it.
+    pub(crate) fn with_access(
+        dir: &Path,
+        option: &str,
+        access: Access,
+        fill: impl FnOnce(&NewFolder) -> Result<(), Diagnosis>,
+    ) -> Result<(), Diagnosis> {
         let name = dir.file_name().and_then(|name| name.to_str());
         let Some(name) = name else {
             let what = format!("{option} needs the name of a new folder");
@@ -266,7 +324,8 @@ impl NewFolder {
             Some(parent) if !parent.as_os_str().is_empty() => parent,
             _ => Path::new("."),
         };
-        let folder = NewFolder::create(parent, name).map_err(|error| error.of_option(option))?;
+        let folder = NewFolder::create_with(parent, name, access)
+            .map_err(|error| error.of_option(option))?;
         let filled = fill(&folder);
         if filled.is_err() {
             // If this fails too, only the first error is reported.
@@ -277,11 +336,19 @@ impl NewFolder {
 
     /// Creates the folder `name` in `parent`. If `parent` does not exist, it is created too.
     pub fn create(parent: &Path, name: &str) -> Result<Self, WriteError> {
+        NewFolder::create_with(parent, name, Access::Umask)
+    }
+
+    pub(crate) fn create_with(
+        parent: &Path,
+        name: &str,
+        access: Access,
+    ) -> Result<Self, WriteError> {
         let name = checked(name)?;
         fs::create_dir_all(parent).map_err(failed(parent))?;
         let path = parent.join(name);
-        fs::create_dir(&path).map_err(failed(&path))?;
-        Ok(NewFolder { path })
+        access.create_dir(&path).map_err(failed(&path))?;
+        Ok(NewFolder { path, access })
     }
 
     /// Creates the folder `name` in `parent` with everything that `fill` writes. If this fails, nothing stays.
@@ -311,7 +378,7 @@ impl NewFolder {
         let mut path = self.path.clone();
         for part in checked(name)?.split('/') {
             path.push(part);
-            match fs::create_dir(&path) {
+            match self.access.create_dir(&path) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
                     let found = fs::symlink_metadata(&path).map_err(failed(&path))?;
                     if !found.is_dir() {
@@ -332,7 +399,7 @@ impl NewFolder {
             parent => self.folder(parent)?,
         }
         let path = self.path.join(&name);
-        let file = OpenOptions::new().write(true).create_new(true).open(&path);
+        let file = self.access.create_file(&path);
         file.and_then(|mut file| file.write_all(content))
             .map_err(failed(&path))
     }

@@ -16,8 +16,9 @@ function foundAt(run, node, start, log) {
   const texts = [...files].filter(([path]) => path.endsWith(".checkpoint")).map(([path, file]) => {
     const records = partsOf(file).filter((part) => part >= 0).flatMap((part) => run.batches[part].slice(3)).filter((text) => !CONTROL.test(text));
     const some = records.slice(0, 2).join(", ") + (records.length > 2 ? ` and ${records.length - 2} more` : "");
-    return `${path.split("/").at(-1).replace(/^0+-0+\./, "0-0.")} (${some || "no metadata records"})`;
+    return `${path.split("/").at(-1).replace(/^0+-0+\./, "0-0.")} (${partsOf(file).some((part) => part.omitted) ? `${file.size} bytes` : some || "no metadata records"})`;
   });
+  if (texts.length > MOST_TOLD) texts.splice(0, texts.length - MOST_TOLD + 1, `${texts.length - MOST_TOLD + 1} other checkpoints`);
   return [...texts, log].join("; ");
 }
 

@@ -1,10 +1,11 @@
 // The files and the metadata of each node after an event. A file is a list of parts: the index of a batch, a text, or the negative
-// number of bytes that are no whole batch.
+// number of bytes that are no whole batch. `{ omitted }` counts bytes that the report leaves out.
 
 const MOST_BATCHES = 30, MOST_HEX = 24;
 
 function partSize(run, part) {
   if (typeof part === "string") return new TextEncoder().encode(part).length;
+  if (part.omitted) return part.omitted;
   return part < 0 ? -part : run.bytes[part][1][1] + 12;
 }
 
@@ -29,6 +30,7 @@ function change(run, nodes, [event, id, kind, what, kept, parts]) {
   if (kind === "file") {
     let top = node.files.get(what)?.top ?? null;
     while (top && top.size > kept) top = top.before;
+    if ((top?.size ?? 0) < kept) top = withPart(run, top, { omitted: kept - (top?.size ?? 0) });
     // Parts behind this one are new.
     const old = top;
     for (const part of parts) top = withPart(run, top, part);
@@ -138,6 +140,7 @@ function fileContent(run, file, place, most = MOST_BATCHES) {
   });
   const made = parts.slice(-most).map(([part, begin, isNew]) => {
     if (typeof part === "string") return element("pre", part);
+    if (part.omitted) return element("p", `byte ${begin}: ${part.omitted} bytes, not in this report`, "soft");
     if (part < 0) return element("p", `byte ${begin}: ${-part} bytes that are no whole batch`, "bad");
     return batchDetails(run, part, begin, isNew);
   });

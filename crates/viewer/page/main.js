@@ -45,7 +45,8 @@ async function open(number) {
   showText(run, go);
   showActivations(run, go);
   showDifference([run, ...compared.filter((one) => one !== run)], visit);
-  if (Simulator.isHere()) {
+  by("alive").hidden = !Simulator.isHere() || !run.files;
+  if (!by("alive").hidden) {
     offerMend();
     by("verdict").querySelector(".tools")?.append(button("Run it again", () => again(requestOf(run))));
     showChoices(run);

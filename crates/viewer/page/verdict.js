@@ -52,12 +52,16 @@ function violationArticle(run, one, go) {
 function showVerdict(run, go) {
   const [worst] = run.violations, title = run.title ?? (worst ? `${worst.id} is violated` : run.file);
   by("title").textContent = run.request ? nameOf(RUNS[numberOf(run)]) : title;
-  document.title = `${title} – kraftsim`;
+  document.title = `${by("result")?.querySelector("h1").textContent ?? title} – kraftsim`;
   const shown = run.violations.length ? "ends as the scenario expects: with a violation" : run.request ? "holds: no rule is violated" : "ends as the scenario expects";
   // A changed run need not do what its scenario waits for.
   const isOther = run.request && !run.violations.length, failed = isOther ? "≠ goes another way than the scenario expects" : "✗ failed";
-  const verdict = element("strong", run.held ? `✓ ${shown}` : failed, run.held ? "good" : isOther ? "" : "bad");
+  // The scenario of a rehearsal expects nothing, so it "holds" even if every node is down.
+  const example = run.request ? "A changed run, which the result above does not cover" : "One of the runs behind the result above";
+  const verdict = by("result") ? example : element("strong", run.held ? `✓ ${shown}` : failed, run.held ? "good" : isOther ? "" : "bad");
   by("summary").replaceChildren(verdict, ` · ${run.events.length} listed events in ${seconds(run.simulated)} · hash `, element("code", run.hash));
+  by("omissions").textContent = run.omissions.join(" ");
+  by("omissions").hidden = !run.omissions.length;
   const articles = run.violations.map((one) => violationArticle(run, one, go));
   articles[0]?.append(showCause(run, go));
   const failures = run.failures.map(([line, message]) => {

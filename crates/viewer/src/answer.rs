@@ -10,7 +10,7 @@ use simulator::run::Quirks;
 use simulator::scenario::run::{Files, Options, run};
 use simulator::scenario::{Problem, parse};
 
-use crate::Recording;
+use crate::{Embedding, Recording, Report};
 
 /// A request of the page to run a scenario.
 #[derive(Debug, Deserialize)]
@@ -85,7 +85,12 @@ fn recorded(request: &Request) -> Result<String, Problem> {
         options: &options,
         loaded: &loaded,
     };
-    let text = serde_json::to_string(&recording);
+    // The files came from the page, so they are as redacted as its author wanted.
+    let report = Report {
+        embedding: Embedding::Verbatim,
+        ..Report::default()
+    };
+    let text = serde_json::to_string(&recording.on_page(&report, 1));
     text.map_err(|error| Problem::new(0..0, error.to_string()))
 }
 

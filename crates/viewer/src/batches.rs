@@ -1,57 +1,121 @@
 //! The batches of a run as data: each of them once, with its records, its bytes and their names.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
-use raft_log::FileKind;
-use raft_log::batch::{Batch, Checksum, read_batches_with};
+use raft_log::batch::{BATCH_OVERHEAD, Batch, Checksum, read_batches_with};
 use serde::Serialize;
 use serde_json::{Value, json};
-use simulator::describe::{RecordField, batch_lines, record_fields};
+use simulator::describe::{RecordField, batch_lines, counted, record_fields};
 
-use crate::Each;
+use crate::budget::{Budget, MAX_LISTED_BATCHES};
+use crate::embedded::Omission;
+use crate::{Each, redact};
 
 /// The batches of all logs and files, without duplicates.
 #[derive(Default)]
 pub(crate) struct Batches {
     places: BTreeMap<Bytes, usize>,
-    list: Vec<Batch>,
+    list: Vec<Listed>,
+    /// Set if the run loads files. Otherwise the simulator made all data, which is small and holds no real secret.
+    budget: Option<Budget>,
+    omissions: BTreeSet<Omission>,
+}
+
+struct Listed {
+    batch: Batch,
+    /// Otherwise the page gets only the header.
+    has_records: bool,
 }
 
 impl Batches {
+    pub(crate) fn within(budget: Option<Budget>) -> Self {
+        Batches {
+            budget,
+            ..Batches::default()
+        }
+    }
+
     /// The index of the batch.
     pub(crate) fn place(&mut self, batch: &Batch) -> usize {
         let next = self.list.len();
         let place = *self.places.entry(batch.bytes().clone()).or_insert(next);
         if place == next {
-            self.list.push(batch.clone());
+            self.list.push(Listed {
+                batch: batch.clone(),
+                has_records: self.budget.is_none(),
+            });
         }
         place
     }
 
     /// The parts of a file. A text is one part. Otherwise the parts are the indexes of the batches, and at the end the
     /// negative number of bytes that are no whole batch. These may contain secrets, so the page does not get them.
+    /// `{"omitted": N}` stands for bytes that are left out.
     pub(crate) fn parts(&mut self, path: &str, bytes: &Bytes) -> Vec<Value> {
-        let has_batches = matches!(
-            FileKind::of_name(path.rsplit('/').next().unwrap_or_default()),
-            FileKind::Segment | FileKind::Checkpoint | FileKind::Legacy
-        );
-        if !has_batches && let Ok(text) = std::str::from_utf8(bytes) {
-            return vec![text.into()];
+        if !redact::has_batches(path)
+            && let Ok(text) = str::from_utf8(bytes)
+        {
+            return vec![match self.budget {
+                None => text.into(),
+                Some(_) => self.redacted_text(path, bytes),
+            }];
         }
-        let mut reader = read_batches_with("", bytes, 0, Checksum::Ignore);
+        let reader = read_batches_with("", bytes, 0, Checksum::Ignore);
+        let found: Vec<Batch> = reader.map_while(Result::ok).collect();
+        let room = self.budget.map_or(usize::MAX, |budget| {
+            MAX_LISTED_BATCHES.min(budget.batches.saturating_sub(self.list.len()))
+        });
+        let (older, newer) = found.split_at(found.len().saturating_sub(room));
+        let size = |batches: &[Batch]| batches.iter().map(Batch::size).sum::<usize>();
         let mut parts: Vec<Value> = Vec::new();
-        let mut end = 0;
-        while let Some(Ok(batch)) = reader.next() {
-            end += batch.size();
-            parts.push(self.place(&batch).into());
+        if !older.is_empty() {
+            parts.push(self.omit(size(older), Omission::Records));
         }
+        parts.extend(newer.iter().map(|batch| Value::from(self.place(batch))));
+        let end = size(&found);
         if end < bytes.len() {
             parts.push((-signed(bytes.len() - end)).into());
         }
         parts
+    }
+
+    fn redacted_text(&mut self, path: &str, bytes: &Bytes) -> Value {
+        match redact::file(path, bytes) {
+            Some(text) => String::from_utf8_lossy(&text).into(),
+            None => self.omit(bytes.len(), Omission::UnreadableRecords),
+        }
+    }
+
+    fn omit(&mut self, bytes: usize, why: Omission) -> Value {
+        self.omissions.insert(why);
+        json!({ "omitted": bytes })
+    }
+
+    /// Redacts the batches that fit the budget, and returns what is left out. The smallest come first: those are the ones that
+    /// elections and activations write.
+    pub(crate) fn finish(&mut self) -> BTreeSet<Omission> {
+        if let Some(budget) = self.budget {
+            let mut by_size: Vec<&mut Listed> = self.list.iter_mut().collect();
+            by_size.sort_by_key(|listed| listed.batch.size());
+            let mut total = 0;
+            for listed in by_size {
+                total += listed.batch.size();
+                if total > budget.decoded_bytes {
+                    self.omissions.insert(Omission::Records);
+                } else if let Some(batch) = redact::batch(&listed.batch) {
+                    *listed = Listed {
+                        batch,
+                        has_records: true,
+                    };
+                } else {
+                    self.omissions.insert(Omission::UnreadableRecords);
+                }
+            }
+        }
+        std::mem::take(&mut self.omissions)
     }
 
     /// The fields of a header, each with its position and its size.
@@ -59,7 +123,7 @@ impl Batches {
         let fields = self
             .list
             .first()
-            .map_or_else(Vec::new, Batch::header_fields);
+            .map_or_else(Vec::new, |listed| listed.batch.header_fields());
         let fields = fields.iter();
         fields
             .map(|field| json!([field.bytes.start, field.bytes.len(), field.name]))
@@ -68,13 +132,21 @@ impl Batches {
 
     /// `[first offset, last offset, epoch, record, …]` for each batch.
     pub(crate) fn records(&self) -> impl Serialize {
-        Each(&self.list, |batch: &Batch| {
+        Each(&self.list, |Listed { batch, has_records }: &Listed| {
             let first = [
                 batch.base_offset(),
                 batch.last_offset(),
                 batch.leader_epoch().into(),
             ];
-            let records = batch_lines(batch).into_iter().map(|line| json!(line.text));
+            let records: Vec<Value> = if *has_records {
+                batch_lines(batch)
+                    .into_iter()
+                    .map(|line| json!(line.text))
+                    .collect()
+            } else {
+                let count = counted(batch.count().unsigned_abs().into(), "record");
+                vec![json!(format!("{count}, not in this report"))]
+            };
             let parts = first.map(Value::from).into_iter().chain(records);
             parts.collect::<Vec<_>>()
         })
@@ -83,15 +155,28 @@ impl Batches {
     /// `[bytes, values of the header, fields of each record]` for each batch. The fields are `position, size, name, value`,
     /// one after the other. Secret bytes are zeros.
     pub(crate) fn bytes(&self) -> impl Serialize {
-        Each(&self.list, |batch: &Batch| {
-            let records = record_fields(batch);
-            let mut bytes = batch.bytes().to_vec();
+        Each(&self.list, |Listed { batch, has_records }: &Listed| {
+            let (records, mut bytes) = if *has_records {
+                (record_fields(batch), batch.bytes().to_vec())
+            } else {
+                let mut header = batch.bytes()[..BATCH_OVERHEAD].to_vec();
+                header[redact::CRC].fill(0);
+                (Vec::new(), header)
+            };
             let secrets = records.iter().flatten().filter(|field| field.is_hidden());
             for field in secrets {
                 bytes[field.bytes.clone()].fill(0);
             }
             let header = batch.header_fields().into_iter();
-            let header: Vec<i64> = header.map(|field| field.value).collect();
+            let header: Vec<Value> = header
+                .map(|field| {
+                    if *has_records || field.bytes != redact::CRC {
+                        json!(field.value)
+                    } else {
+                        json!("(redacted)")
+                    }
+                })
+                .collect();
             let flat = |fields: &Vec<RecordField>| {
                 let fields = fields.iter();
                 let fields = fields.flat_map(|field| {

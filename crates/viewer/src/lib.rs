@@ -14,11 +14,15 @@
 
 mod answer;
 mod batches;
+mod budget;
+mod embedded;
 mod events;
 #[cfg(target_arch = "wasm32")]
 mod exports;
 mod grid;
 mod recording;
+mod redact;
+mod verdict;
 
 use std::io::{self, BufWriter, Write};
 
@@ -32,13 +36,18 @@ use serde_json::{Value, json};
 use simulator::Detail;
 use simulator::scenario::run::{Options, States};
 
+use recording::PageRun;
+
 pub use answer::answer;
+pub use embedded::Embedding;
 pub use grid::{Grid, GridCell, GridRow};
 pub use recording::{Each, Recording};
+pub use verdict::{Status, Verdict};
 
 /// The placeholders in [`PAGE`].
-const PLACES: [&str; 5] = [
+const PLACES: [&str; 6] = [
     "/*STYLE*/",
+    "/*RESULT*/",
     "/*ABOUT*/",
     "/*RUNS*/",
     "/*SIMULATOR*/",
@@ -105,23 +114,51 @@ pub fn write(
     grids: &[Grid],
     made_by: Option<&str>,
 ) -> io::Result<()> {
-    let summaries: Vec<Value> = runs.iter().map(Recording::summary).collect();
-    page(out, &about(summaries.as_slice(), grids, made_by), |out| {
-        runs.iter().enumerate().try_for_each(|(number, run)| {
-            write!(out, "<script type=\"text/plain\" id=\"run-{number}\">")?;
-            packed(out, run)?;
-            out.write_all(b"</script>\n")
+    Report {
+        grids,
+        made_by,
+        ..Report::default()
+    }
+    .write(out, runs)
+}
+
+/// What a page has besides its runs.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Report<'a> {
+    /// Stands on top. The runs then only illustrate it, and get no verdict of their own.
+    pub verdict: Option<&'a Verdict>,
+    pub grids: &'a [Grid],
+    /// The command that made the runs.
+    pub made_by: Option<&'a str>,
+    pub embedding: Embedding,
+}
+
+impl Report<'_> {
+    /// Writes the page with these runs.
+    pub fn write(&self, out: &mut impl Write, runs: &[Recording<'_>]) -> io::Result<()> {
+        let loading = runs.iter().filter(|run| !run.loaded.is_empty()).count();
+        let runs: Vec<_> = runs.iter().map(|run| run.on_page(self, loading)).collect();
+        let summaries: Vec<Value> = runs.iter().map(PageRun::summary).collect();
+        let about = about(summaries.as_slice(), self.grids, self.made_by);
+        page(out, self.verdict, &about, |out| {
+            runs.iter().enumerate().try_for_each(|(number, run)| {
+                write!(out, "<script type=\"text/plain\" id=\"run-{number}\">")?;
+                packed(out, run)?;
+                out.write_all(b"</script>\n")
+            })
         })
-    })
+    }
 }
 
 /// Writes a page without runs. The page makes them from the scenarios, so this build must be alive: see [`is_alive`].
 pub fn write_playground(out: &mut impl Write, exercises: &[Exercise]) -> io::Result<()> {
-    page(out, &about(exercises, &[], None), |_| Ok(()))
+    page(out, None, &about(exercises, &[], None), |_| Ok(()))
 }
 
 fn page<W: Write>(
     out: &mut W,
+    verdict: Option<&Verdict>,
     about: &Value,
     mut runs: impl FnMut(&mut W) -> io::Result<()>,
 ) -> io::Result<()> {
@@ -134,6 +171,7 @@ fn page<W: Write>(
         rest = after;
         match place {
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
+            "/*RESULT*/" => verdict.map_or(Ok(()), |verdict| verdict.write_html(out))?,
             "/*ABOUT*/" => data(out, about)?,
             "/*RUNS*/" => runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,
@@ -158,7 +196,7 @@ fn about(runs: &(impl Serialize + ?Sized), grids: &[Grid], made_by: Option<&str>
 }
 
 /// Writes a run as compressed JSON in base64. The page reads it only when the reader opens the run.
-fn packed(out: &mut impl Write, run: &Recording<'_>) -> io::Result<()> {
+fn packed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()> {
     let text = EncoderWriter::new(out, &BASE64_STANDARD);
     let mut json = BufWriter::new(GzEncoder::new(text, Compression::fast()));
     serde_json::to_writer(&mut json, run)?;

@@ -1,20 +1,23 @@
 //! A run as data for the page. The events are in order, in a compact form that allows a hundred thousand of them.
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
 use releases::Release;
 use serde::Serialize;
-use serde::ser::{SerializeMap as _, Serializer};
+use serde::ser::{SerializeMap, Serializer};
 use serde_json::{Value, json};
-use simulator::scenario::run::{Changed, Files, Options, ScenarioOutcome, StateChange, Verdict};
+use simulator::scenario::run::{
+    Changed, Files, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
+};
 use simulator::scenario::{Place, Scenario};
 use simulator::search::cause_of_violation;
 
 use crate::batches::{Batches, signed};
+use crate::budget::Budget;
+use crate::embedded::{Embedding, Omission};
 use crate::events::Events;
+use crate::{Report, Status};
 
 /// A run of a scenario, in the format that the page reads. The events are in the form of `Events`. An event refers to a batch by
 /// its index in `batches`. A change of a file or of the metadata is `[event, node, kind, …]`.
@@ -42,20 +45,46 @@ impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for Each<'a, T, F> {
     }
 }
 
-impl Recording<'_> {
-    /// The run in a few words.
-    pub(crate) fn summary(&self) -> Value {
-        let outcome = self.outcome;
-        json!({
-            "file": self.file,
-            "title": outcome.title,
-            "held": holds(self.scenario, outcome),
-            "events": outcome.journal.len(),
-        })
+impl<'a> Recording<'a> {
+    /// The run as one of `runs` on a page that load files.
+    pub(crate) fn on_page(self, report: &Report<'_>, runs: usize) -> PageRun<'a> {
+        let failed = report
+            .verdict
+            .is_some_and(|verdict| verdict.status == Status::Failed);
+        PageRun {
+            recording: self,
+            held: !failed && holds(self.scenario, self.outcome),
+            embedding: report.embedding,
+            budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(runs)),
+        }
     }
 }
 
 impl Serialize for Recording<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.on_page(&Report::default(), 1).serialize(serializer)
+    }
+}
+
+/// A recording with the limits of its page.
+pub(crate) struct PageRun<'a> {
+    recording: Recording<'a>,
+    held: bool,
+    embedding: Embedding,
+    budget: Option<Budget>,
+}
+
+/// The indexes in the journal of the events that the page gets, in ascending order.
+struct Selection(Vec<usize>);
+
+impl Selection {
+    /// How many of the first `entries` of the journal are selected.
+    fn before(&self, entries: usize) -> usize {
+        self.0.partition_point(|at| *at < entries)
+    }
+}
+
+impl Serialize for PageRun<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Recording {
             file,
@@ -64,13 +93,21 @@ impl Serialize for Recording<'_> {
             outcome,
             options,
             loaded,
-        } = *self;
+        } = self.recording;
+        let mut cause = cause_of_violation(&outcome.journal);
+        let selection = Selection(match self.budget {
+            Some(budget) => budget.select(&outcome.journal, &cause),
+            None => (0..outcome.journal.len()).collect(),
+        });
+        for at in &mut cause {
+            *at = selection.before(*at);
+        }
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("file", file)?;
         map.serialize_entry("title", &outcome.title)?;
         map.serialize_entry("text", text)?;
         map.serialize_entry("choices", &choices(options))?;
-        map.serialize_entry("held", &holds(scenario, outcome))?;
+        map.serialize_entry("held", &self.held)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         let nodes: Vec<i32> = outcome.left.iter().map(|left| left.node.0).collect();
@@ -81,15 +118,11 @@ impl Serialize for Recording<'_> {
             .zip(&outcome.printed);
         let commands = commands.map(|((statement, began), printed)| {
             let Place { line, .. } = Place::of(text, statement.command.span.start);
-            json!([began, line, printed])
+            json!([selection.before(*began), line, printed])
         });
-        let files = loaded.iter().map(|(path, files)| {
-            let encoded = files
-                .iter()
-                .map(|(name, content)| (name, BASE64_STANDARD.encode(content)));
-            (path, encoded.collect::<Vec<_>>())
-        });
-        map.serialize_entry("files", &files.collect::<BTreeMap<_, _>>())?;
+        let max_bytes = self.budget.map_or(0, |budget| budget.file_bytes);
+        let files = self.embedding.encode(loaded, max_bytes);
+        map.serialize_entry("files", &files.as_ref().ok())?;
         map.serialize_entry("commands", &commands.collect::<Vec<_>>())?;
         let failures = outcome
             .failures
@@ -100,31 +133,70 @@ impl Serialize for Recording<'_> {
         map.serialize_entry("violations", &violations(outcome))?;
         let rules = outcome.activations.iter().map(|one| one.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;
-        map.serialize_entry("cause", &cause_of_violation(&outcome.journal))?;
-        let batches = RefCell::new(Batches::default());
+        map.serialize_entry("cause", &cause)?;
+        let mut omissions = self.history(&mut map, &selection)?;
+        let is_masked = self.embedding == Embedding::Redacted && !loaded.is_empty();
+        omissions.extend(files.err().or(is_masked.then_some(Omission::Secrets)));
+        let omissions: Vec<String> = omissions.into_iter().map(Omission::text).collect();
+        map.serialize_entry("omissions", &omissions)?;
+        map.end()
+    }
+}
+
+impl PageRun<'_> {
+    /// The run in a few words.
+    pub(crate) fn summary(&self) -> Value {
+        let outcome = self.recording.outcome;
+        json!({
+            "file": self.recording.file,
+            "title": outcome.title,
+            "held": self.held,
+            "events": outcome.journal.len(),
+        })
+    }
+
+    /// Writes the events, the changes, and the batches to which both refer. Returns what it leaves out.
+    fn history<M: SerializeMap>(
+        &self,
+        map: &mut M,
+        selection: &Selection,
+    ) -> Result<BTreeSet<Omission>, M::Error> {
+        let outcome = self.recording.outcome;
+        let batches = RefCell::new(Batches::within(self.budget));
         let events = RefCell::new(Events::default());
         map.serialize_entry(
             "events",
-            &Each(&outcome.journal, |entry| {
-                events.borrow_mut().next(entry, &mut batches.borrow_mut())
+            &Each(&selection.0, |at: &usize| {
+                events
+                    .borrow_mut()
+                    .next(&outcome.journal[*at], &mut batches.borrow_mut())
             }),
         )?;
         // Differences need less space than the numbers of the steps.
         let before = Cell::new(0);
-        let steps = Each(&outcome.steps, |step: &u64| step - before.replace(*step));
+        let with_step = &selection.0[..selection.before(outcome.steps.len())];
+        let steps = Each(with_step, |at: &usize| {
+            outcome.steps[*at] - before.replace(outcome.steps[*at])
+        });
         map.serialize_entry("steps", &steps)?;
         map.serialize_entry("names", &events.into_inner().names())?;
         map.serialize_entry(
             "changes",
             &Each(&outcome.changes, |change| {
-                changed(change, &mut batches.borrow_mut())
+                changed(change, selection, &mut batches.borrow_mut())
             }),
         )?;
-        let batches = batches.into_inner();
+        let mut batches = batches.into_inner();
+        let mut omissions = batches.finish();
+        let dropped = outcome.journal.len() - selection.0.len();
+        omissions.extend((dropped > 0).then_some(Omission::Events(dropped)));
+        let mut files = self.recording.loaded.values().flatten();
+        let is_large = files.any(|(_, content)| content.len() as u64 > MAX_RECORDED_BYTES);
+        omissions.extend(is_large.then_some(Omission::Records));
         map.serialize_entry("batches", &batches.records())?;
         map.serialize_entry("header", &batches.header())?;
         map.serialize_entry("bytes", &batches.bytes())?;
-        map.end()
+        Ok(omissions)
     }
 }
 
@@ -187,8 +259,8 @@ fn holds(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
 }
 
 /// The event is the last one before the end of the change; −1 before the first event.
-fn changed(change: &StateChange, batches: &mut Batches) -> Value {
-    let event = signed(change.entries) - 1;
+fn changed(change: &StateChange, selection: &Selection, batches: &mut Batches) -> Value {
+    let event = signed(selection.before(change.entries)) - 1;
     let node = change.node.0;
     match &change.what {
         Changed::File { path, kept, rest } => {

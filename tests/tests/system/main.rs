@@ -37,6 +37,7 @@ mod pages;
 mod paths;
 mod readme;
 mod reads_only;
+mod rehearsal_reports;
 mod releases_page;
 mod rules_and_facts;
 mod scenario_pages;

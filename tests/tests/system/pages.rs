@@ -12,7 +12,7 @@ use kraftsim_tests::repository::root;
 use serde_json::Value;
 
 /// All runs of a page, in order.
-fn runs(page: &str) -> Vec<Value> {
+pub(crate) fn runs(page: &str) -> Vec<Value> {
     let texts = (0..).map_while(|number| element(page, "text/plain", &format!("run-{number}")));
     let unpacked = texts.map(|text| {
         let bytes = BASE64_STANDARD.decode(text).unwrap();

@@ -61,23 +61,53 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         timings::seeds(&plans, args.copies.seeds, leader)
     };
     // If something cannot be written, the results are printed first.
-    let write = |dir| kept::write(&plans, &runs, dir);
-    let written = args.write.as_deref().map_or(Ok(()), write);
     let mut typed = console.typed.clone();
     if args.copies.nodes.now.is_none() {
         typed.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
     }
-    let report = |file| kept::report(&plans, &runs, file, &typed);
+    let harmed = |run: &Rehearsal| run.has_losses() || !run.violations.is_empty();
+    let unmet = args.require.iter().filter(|one| !is_met(**one, &runs));
+    let exit = Exit::failed_if((runs.count_where(harmed) + unmet.count()) as u64);
+    let page = kept::Page {
+        verdict: &page_verdict(&subjects, &plans, &runs, exit)?,
+        secrets: Secrets::shown_if(args.show_secrets),
+        typed: &typed,
+    };
+    let write = |dir| kept::write(&plans, &runs, dir, &page, console);
+    let written = args.write.as_deref().map_or(Ok(()), write);
+    let report = |file| kept::report(&plans, &runs, file, &page, console);
     let reported = args.report.as_deref().map_or(Ok(()), report);
-    let keep = |dir| kept::keep(&plans, &runs, dir);
+    let keep = |dir| kept::keep(&plans, &runs, dir, console);
     let kept = args.keep.as_deref().map_or(Ok(()), keep);
     print(args, console, &subjects, &plans, &runs)?;
     written.and(reported).and(kept)?;
-    let harmed = |run: &Rehearsal| run.has_losses() || !run.violations.is_empty();
-    let unmet = args.require.iter().filter(|one| !is_met(**one, &runs));
-    Ok(Exit::failed_if(
-        (runs.count_where(harmed) + unmet.count()) as u64,
-    ))
+    Ok(exit)
+}
+
+/// The first screen, for the top of a page.
+fn page_verdict(
+    subjects: &[Subject],
+    plans: &[Plan],
+    runs: &Runs,
+    exit: Exit,
+) -> std::io::Result<viewer::Verdict> {
+    let (mut out, mut err, mut is_good) = (Vec::new(), Vec::new(), true);
+    for (plan, timings) in plans.iter().zip(&runs.timings) {
+        let summary = Summary::of(subjects, plan, timings, runs);
+        is_good &= summary.headline.tone == Tone::Good;
+        text::print(
+            &mut Console::new(&mut out, &mut err, crate::Style::Plain),
+            &summary,
+        )?;
+    }
+    let status = match exit {
+        Exit::Held if is_good => viewer::Status::Passed,
+        Exit::Held => viewer::Status::Warning,
+        _ => viewer::Status::Failed,
+    };
+    let text = String::from_utf8_lossy(&out);
+    let mut lines = text.lines().map(str::to_owned);
+    Ok(viewer::Verdict::new(status, lines.next().unwrap_or_default()).details(lines))
 }
 
 fn print(

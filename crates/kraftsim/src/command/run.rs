@@ -24,7 +24,7 @@ use simulator::{Detail, Wire};
 use self::report::RunReport;
 use self::scenarios::ScenarioText;
 use crate::log_args::LogArgs;
-use crate::new_folder::{check_different, check_new_file, replace_file};
+use crate::new_folder::{Access, check_different, check_new_file, replace_file};
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
 use crate::trace_args::TraceArgs;
@@ -59,6 +59,9 @@ pub struct RunArgs {
     /// Write the runs as an interactive page: one HTML file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
+    /// Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
+    #[arg(long)]
+    pub show_secrets: bool,
     /// What the crates of the model say.
     #[command(flatten)]
     pub log: LogArgs,
@@ -117,11 +120,25 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
     // If something cannot be written, the results are printed first.
     let keep = |dir| keep::keep(&reports, dir);
     let kept = args.keep.as_deref().map_or(Ok(()), keep);
+    let is_private = |report| keep::access(report) == Access::OwnerOnly;
+    if let (Some(dir), Ok(())) = (&args.keep, &kept)
+        && reports.iter().any(is_private)
+    {
+        Access::OwnerOnly.warn(dir, console);
+    }
     let is_changed = options.release.is_some()
         || options.wire.is_some()
         || options.quirks != simulator::run::Quirks::default();
-    let typed = is_changed.then_some(console.typed.as_slice());
-    let save = |file| viewed::save(file, &reports, &[], typed);
+    let typed = is_changed.then(|| console.typed.clone());
+    let page = viewed::PageOptions {
+        typed: typed.as_deref(),
+        secrets: json::Secrets::shown_if(args.show_secrets),
+        ..viewed::PageOptions::PLAIN
+    };
+    let save = |file| {
+        page.save(file, &reports)
+            .map(|access| access.warn(file, console))
+    };
     let saved = args.report.as_deref().map_or(Ok(()), save);
     match args.output.form() {
         OutputForm::Json => {

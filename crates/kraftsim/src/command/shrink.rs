@@ -89,6 +89,7 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     let written = match &args.write {
         Some(path) => moved(&text, &source.path, path)
             .and_then(|text| write_new(path, &text, "--write"))
+            .inspect(|()| scenarios::access_for(&text).warn(path, console))
             .map(|()| true),
         None => Ok(false),
     };

@@ -115,7 +115,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
     let written = args
         .write
         .as_ref()
-        .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows));
+        .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(&source, &sweep, &rows)?;
         viewed::save(file, &reports, &[], Some(&console.typed))
@@ -254,11 +254,13 @@ fn write(
     source: &ScenarioText,
     sweep: &Sweep<'_>,
     rows: &[(SweepEnding, Ended<'_>)],
+    console: &mut Console,
 ) -> Result<(), Diagnosis> {
     let failed = rows
         .iter()
         .filter(|(ending, _)| *ending != SweepEnding::Held);
-    NewFolder::for_option(dir, "--write", |folder| {
+    let access = scenarios::access_for(&source.text);
+    NewFolder::with_access(dir, "--write", access, |folder| {
         for (at, (_, row)) in failed.enumerate() {
             let name = format!("{}.scenario", at + 1);
             let (scenario, ending) = (sweep.with(row.first), visible(&row.text));
@@ -269,5 +271,7 @@ fn write(
                 .map_err(|error| error.of_option("--write"))?;
         }
         Ok(())
-    })
+    })?;
+    access.warn(dir, console);
+    Ok(())
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use disk::tree::Budget;
 use records::NodeId;
 use simulator::rehearse::{Ending, Plan, PlannedNode, Rehearsal};
 use simulator::run::Spanned;
@@ -13,16 +12,48 @@ use simulator::scenario::{Command, Scenario, ScenarioLine, Statement};
 
 use super::timings::Runs;
 use super::words;
-use crate::command::run::loader::{Loader, files_below};
+use crate::command::run::loader::Loader;
 use crate::command::run::report::RunReport;
-use crate::command::run::viewed::{PAGE_NAME, page, save};
+use crate::command::run::viewed::{PAGE_NAME, PageOptions};
 use crate::command::run::{self, keep, scenarios::ScenarioText};
 use crate::given::Gathered;
-use crate::new_folder::{NewFolder, WriteError};
-use crate::{Diagnosis, Style};
+use crate::json::Secrets;
+use crate::new_folder::{Access, NewFolder, WriteError};
+use crate::{Console, Diagnosis, Style};
 
 /// Where the directories lie that the scenarios load.
 const FOUND: &str = "found";
+
+/// What the page of a rehearsal has besides its runs.
+pub(super) struct Page<'a> {
+    pub(super) verdict: &'a viewer::Verdict,
+    pub(super) secrets: Secrets,
+    /// The command line that repeats the rehearsal.
+    pub(super) typed: &'a [String],
+}
+
+impl Page<'_> {
+    fn options(&self) -> PageOptions<'_> {
+        PageOptions {
+            verdict: Some(self.verdict),
+            grids: &[],
+            typed: Some(self.typed),
+            secrets: self.secrets,
+        }
+    }
+}
+
+/// Makes a folder for copies of the nodes' files, which hold all their secrets.
+fn private_folder(
+    dir: &Path,
+    option: &str,
+    console: &mut Console,
+    fill: impl FnOnce(&NewFolder) -> Result<(), Diagnosis>,
+) -> Result<(), Diagnosis> {
+    NewFolder::with_access(dir, option, Access::OwnerOnly, fill)?;
+    Access::OwnerOnly.warn(dir, console);
+    Ok(())
+}
 
 /// Refuses a target inside a directory that is read. Nothing may change there.
 pub(super) fn is_outside_of_data(
@@ -59,8 +90,15 @@ fn endings(runs: &Runs) -> impl Iterator<Item = (usize, &Ending)> {
 }
 
 /// Writes `DIR/ending-N/node-ID` with what each node leaves.
-pub(super) fn keep(plans: &[Plan], runs: &Runs, dir: &Path) -> Result<(), Diagnosis> {
-    NewFolder::for_option(dir, "--keep", |folder| keep_in(folder, plans, runs))
+pub(super) fn keep(
+    plans: &[Plan],
+    runs: &Runs,
+    dir: &Path,
+    console: &mut Console,
+) -> Result<(), Diagnosis> {
+    private_folder(dir, "--keep", console, |folder| {
+        keep_in(folder, plans, runs)
+    })
 }
 
 fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagnosis> {
@@ -90,9 +128,15 @@ fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagno
 
 /// Writes `DIR/ending-N.scenario` for each way to end, the directories that they load below `DIR/found`,
 /// and a page that shows these runs.
-pub(super) fn write(plans: &[Plan], runs: &Runs, dir: &Path) -> Result<(), Diagnosis> {
+pub(super) fn write(
+    plans: &[Plan],
+    runs: &Runs,
+    dir: &Path,
+    page: &Page<'_>,
+    console: &mut Console,
+) -> Result<(), Diagnosis> {
     let failed = |error: WriteError| error.of_option("--write");
-    NewFolder::for_option(dir, "--write", |folder| {
+    private_folder(dir, "--write", console, |folder| {
         for (node, name, directory) in directories(&plans[0]) {
             let mut disk = node.disk.clone();
             folder.copy(&mut disk, &directory, &name).map_err(failed)?;
@@ -104,7 +148,14 @@ pub(super) fn write(plans: &[Plan], runs: &Runs, dir: &Path) -> Result<(), Diagn
                 .file(&report.source.name, text.as_bytes())
                 .map_err(failed)?;
         }
-        folder.file(PAGE_NAME, &page(&reports)).map_err(failed)
+        // The scenarios beside the page repeat its runs.
+        let options = PageOptions {
+            typed: None,
+            ..page.options()
+        };
+        folder
+            .file(PAGE_NAME, &options.render(&reports))
+            .map_err(failed)
     })
 }
 
@@ -113,9 +164,12 @@ pub(super) fn report(
     plans: &[Plan],
     runs: &Runs,
     file: &Path,
-    typed: &[String],
+    page: &Page<'_>,
+    console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    save(file, &reports(plans, runs)?, &[], Some(typed))
+    let access = page.options().save(file, &reports(plans, runs)?)?;
+    access.warn(file, console);
+    Ok(())
 }
 
 /// The directories of a plan's nodes, each with the name that the scenarios have for it.
@@ -134,9 +188,10 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
 fn reports(plans: &[Plan], runs: &Runs) -> Result<Vec<RunReport>, Diagnosis> {
     let (mut loads, mut found) = (Vec::new(), BTreeMap::new());
     for (node, name, directory) in directories(&plans[0]) {
-        let mut disk = node.disk.clone();
-        let files = files_below(&mut disk, &directory, &mut Budget::default());
-        let files = files.map_err(Diagnosis::new)?;
+        let files = node.disk.files_in(&directory);
+        let files = files
+            .map(|file| (file.name.to_owned(), file.content()))
+            .collect();
         loads.push(load(node.config.node_id(), &name, &directory));
         found.insert(name, files);
     }

@@ -8,9 +8,9 @@ use disk::Disk as _;
 use simulator::scenario::run::Left;
 
 use super::report::RunReport;
-use super::scenarios::ScenarioText;
+use super::scenarios::{ScenarioText, access_for};
 use crate::Diagnosis;
-use crate::new_folder::{NewFolder, WriteError};
+use crate::new_folder::{Access, NewFolder, WriteError};
 
 /// Settings whose values are lists of directories.
 const DIRECTORIES: [&str; 2] = ["log.dirs", "log.dir"];
@@ -54,6 +54,15 @@ pub(crate) fn keep(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
         })?;
     }
     Ok(())
+}
+
+/// Who may read what the nodes of this run leave. Secrets come only from loaded files and from `set`.
+pub(crate) fn access(report: &RunReport) -> Access {
+    if report.loaded.is_empty() {
+        access_for(&report.source.text)
+    } else {
+        Access::OwnerOnly
+    }
 }
 
 enum Unkept {
@@ -112,7 +121,7 @@ fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
 }
 
 fn scenario(report: &RunReport, dir: &str) -> Result<(), Unkept> {
-    let folder = NewFolder::create(Path::new(dir), name_of(&report.source)?)?;
+    let folder = NewFolder::create_with(Path::new(dir), name_of(&report.source)?, access(report))?;
     for left in &report.outcome.left {
         node_left(left, &folder, &format!("node-{}", left.node))?;
     }

@@ -116,11 +116,7 @@ impl Loader {
 }
 
 /// All files below a directory, with their relative paths.
-pub(crate) fn files_below(
-    disk: &mut dyn Disk,
-    directory: &str,
-    budget: &mut Budget,
-) -> Result<Files, String> {
+fn files_below(disk: &mut dyn Disk, directory: &str, budget: &mut Budget) -> Result<Files, String> {
     let reading = read_tree(disk, directory, budget, &mut |found| want(found));
     whole(
         Path::new(directory),

@@ -11,7 +11,7 @@ use simulator::scenario::{parse, without_secrets};
 
 use crate::Diagnosis;
 use crate::limits::MOST_SCENARIO_BYTES;
-use crate::new_folder::{new_file, not_completed};
+use crate::new_folder::{Access, not_completed};
 
 /// The suffix of scenario files.
 const SUFFIX: &str = "scenario";
@@ -68,9 +68,23 @@ pub(crate) fn one(path: &PathBuf) -> Result<ScenarioText, Diagnosis> {
     }
 }
 
+/// Who may read a file with this scenario.
+pub(crate) fn access_for(text: &str) -> Access {
+    let mut commands = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with(['#', '|']) && !line.starts_with("title "));
+    if commands.any(|line| without_secrets(line) != line) {
+        Access::OwnerOnly
+    } else {
+        Access::Umask
+    }
+}
+
 /// Writes a scenario for an option such as `--write`. A file that exists already is not changed.
 pub(crate) fn write_new(path: &Path, text: &str, option: &str) -> Result<(), Diagnosis> {
-    let written = new_file(path, option)?.write_all(text.as_bytes());
+    let written = access_for(text)
+        .new_file(path, option)?
+        .write_all(text.as_bytes());
     written.map_err(|error| not_completed(path, &error))
 }
 

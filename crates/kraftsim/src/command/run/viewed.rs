@@ -3,11 +3,12 @@
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-use viewer::{Grid, Recording};
+use viewer::{Embedding, Grid, Recording, Report, Verdict};
 
 use super::report::RunReport;
 use crate::Diagnosis;
-use crate::new_folder::{new_file, not_completed};
+use crate::json::Secrets;
+use crate::new_folder::{Access, not_completed};
 
 /// The name of the page in a folder of scenarios.
 pub(crate) const PAGE_NAME: &str = "report.html";
@@ -20,10 +21,48 @@ pub(crate) fn save(
     grids: &[Grid],
     typed: Option<&[String]>,
 ) -> Result<(), Diagnosis> {
-    let made_by = typed.map(repeated);
-    let mut out = BufWriter::new(new_file(path, "--report")?);
-    let written = write(&mut out, reports, grids, made_by.as_deref()).and_then(|()| out.flush());
-    written.map_err(|error| not_completed(path, &error))
+    PageOptions {
+        grids,
+        typed,
+        ..PageOptions::PLAIN
+    }
+    .save(path, reports)
+    .map(drop)
+}
+
+/// What a page has besides its runs.
+pub(crate) struct PageOptions<'a> {
+    pub(crate) verdict: Option<&'a Verdict>,
+    pub(crate) grids: &'a [Grid],
+    pub(crate) typed: Option<&'a [String]>,
+    pub(crate) secrets: Secrets,
+}
+
+impl PageOptions<'_> {
+    pub(crate) const PLAIN: PageOptions<'static> = PageOptions {
+        verdict: None,
+        grids: &[],
+        typed: None,
+        secrets: Secrets::Redacted,
+    };
+
+    /// Makes the file of `--report`, and returns who may read it.
+    pub(crate) fn save(&self, path: &Path, reports: &[RunReport]) -> Result<Access, Diagnosis> {
+        let access = match self.secrets {
+            Secrets::Shown => Access::OwnerOnly,
+            Secrets::Redacted => Access::Umask,
+        };
+        let mut out = BufWriter::new(access.new_file(path, "--report")?);
+        let written = write(&mut out, reports, self).and_then(|()| out.flush());
+        written.map_err(|error| not_completed(path, &error))?;
+        Ok(access)
+    }
+
+    pub(crate) fn render(&self, reports: &[RunReport]) -> Vec<u8> {
+        let mut out = Vec::new();
+        write(&mut out, reports, self).expect("memory can be written");
+        out
+    }
 }
 
 /// Options that create files, which exist now, and those that depend on earlier runs.
@@ -57,18 +96,15 @@ fn repeated(typed: &[String]) -> String {
 
 /// A page that shows these runs.
 pub(crate) fn page(reports: &[RunReport]) -> Vec<u8> {
-    let mut out = Vec::new();
-    write(&mut out, reports, &[], None).expect("memory can be written");
-    out
+    PageOptions::PLAIN.render(reports)
 }
 
-fn write(
-    out: &mut impl Write,
-    reports: &[RunReport],
-    grids: &[Grid],
-    made_by: Option<&str>,
-) -> io::Result<()> {
-    let texts: Vec<String> = reports.iter().map(|report| report.source.shown()).collect();
+fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>) -> io::Result<()> {
+    let texts = reports.iter().map(|report| match options.secrets {
+        Secrets::Shown => report.source.text.clone(),
+        Secrets::Redacted => report.source.shown(),
+    });
+    let texts: Vec<String> = texts.collect();
     let recordings = reports.iter().zip(&texts).map(|(report, text)| Recording {
         file: &report.source.name,
         text,
@@ -78,7 +114,15 @@ fn write(
         loaded: &report.loaded,
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
-    viewer::write(out, &recordings, grids, made_by)
+    let made_by = options.typed.map(repeated);
+    let mut report = Report::default();
+    report.verdict = options.verdict;
+    report.grids = options.grids;
+    report.made_by = made_by.as_deref();
+    if options.secrets == Secrets::Shown {
+        report.embedding = Embedding::Verbatim;
+    }
+    report.write(out, &recordings)
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ pub use history::History;
 pub use keeper::Stop;
 pub use looking::look;
 pub use outcome::{Left, Mismatch, ScenarioOutcome, Verdict};
-pub use recorder::{Changed, StateChange};
+pub use recorder::{Changed, MAX_RECORDED_BYTES, StateChange};
 pub use session::Session;
 pub(crate) use trial::{Trial, trial};
 

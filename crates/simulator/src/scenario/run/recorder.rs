@@ -8,16 +8,21 @@ use listener::RaftClient as _;
 use node::Node;
 use quorum_controller::Controller;
 use raft_log::FileKind;
+use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
 use super::keeper::Occasion;
-use super::looking::look;
+use super::show::abridged_image;
+use crate::describe::visible;
 use crate::observer::{Happening, JournalEntry};
 use crate::run::Run;
-use crate::run::action::Nodes;
-use crate::scenario::verbs::looking::Looking;
 use crate::world::Machine;
 use crate::{Direction, LinkState};
+
+/// If more bytes than this appear in a file at once, only their number is recorded. Production segments have a gigabyte.
+pub const MAX_RECORDED_BYTES: u64 = 1 << 20;
+/// The configs, and the SCRAM users, that are recorded of an image.
+const MAX_IMAGE_ENTRIES: usize = 50;
 
 /// A change of a node's files or of the metadata that it knows.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,6 +37,7 @@ pub struct StateChange {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Changed {
     /// The file now consists of its first `kept` bytes and of `rest`. The path is relative to the metadata directory.
+    /// `kept` includes bytes that were never recorded: see [`MAX_RECORDED_BYTES`].
     File {
         path: String,
         kept: u64,
@@ -63,12 +69,19 @@ pub(super) struct Recorder {
 #[derive(Clone, Debug, Default)]
 struct Seen {
     operations: u64,
-    /// The content of each file, in the parts in which it was written.
-    files: BTreeMap<String, Vec<Bytes>>,
+    files: BTreeMap<String, SeenFile>,
     image: Option<ImageKey>,
     unreachable: Vec<NodeId>,
     paused: bool,
     queue: (Vec<&'static str>, Vec<i64>),
+}
+
+#[derive(Clone, Debug, Default)]
+struct SeenFile {
+    /// The size of the beginning that was too large to record.
+    skipped: u64,
+    /// The content after that, in the parts in which it was written.
+    parts: Vec<Bytes>,
 }
 
 /// If this is the same, the output of `image` is the same, too.
@@ -139,7 +152,10 @@ impl Seen {
         self.operations = disk.operations();
         let mut changed = Vec::new();
         let mut before = std::mem::take(&mut self.files);
-        for file in disk.files_in(folder) {
+        for file in disk
+            .files_in(folder)
+            .filter(|file| !is_topic_data(file.name))
+        {
             let (name, size) = (file.name.to_owned(), file.size());
             let kind = FileKind::of_name(path::file_name(&name));
             if matches!(kind, FileKind::Index | FileKind::Lock) {
@@ -147,19 +163,34 @@ impl Seen {
             }
             let known = before.remove(&name);
             let is_new = known.is_none();
-            let mut parts = known.unwrap_or_default();
-            let known_size = size_of(&parts);
-            let full_path = path::join(folder, &name);
+            let SeenFile {
+                mut skipped,
+                mut parts,
+            } = known.unwrap_or_default();
+            let known_size = skipped + size_of(&parts);
             // A process only appends to a segment, or truncates it.
-            let (kept, rest) = if by_process && kind == FileKind::Segment && size >= known_size {
-                let rest = disk.look_at(&full_path, known_size);
-                (known_size, rest.unwrap_or_default())
+            let is_appended = by_process && kind == FileKind::Segment && size >= known_size;
+            let recorded = if kind == FileKind::Segment {
+                known_size
             } else {
-                let content = disk.look(&full_path).unwrap_or_default();
-                let kept = keep_common(&mut parts, &content);
-                (kept, content.slice(kept as usize..))
+                0
             };
-            if is_new || !rest.is_empty() || size < known_size {
+            if size < skipped || size > recorded + MAX_RECORDED_BYTES {
+                skipped = if size > MAX_RECORDED_BYTES { size } else { 0 };
+                parts.clear();
+            }
+            let read_from = |at| {
+                disk.look_at(&path::join(folder, &name), at)
+                    .unwrap_or_default()
+            };
+            let (kept, rest) = if is_appended && skipped <= known_size {
+                (known_size, read_from(known_size))
+            } else {
+                let content = read_from(skipped);
+                let common = keep_common(&mut parts, &content);
+                (skipped + common, content.slice(common as usize..))
+            };
+            if is_new || !rest.is_empty() || size != known_size {
                 changed.push(Changed::File {
                     path: name.clone(),
                     kept,
@@ -169,7 +200,7 @@ impl Seen {
             if !rest.is_empty() {
                 parts.push(rest);
             }
-            self.files.insert(name, parts);
+            self.files.insert(name, SeenFile { skipped, parts });
         }
         let removed = before.into_keys().map(|path| Changed::Removed { path });
         changed.extend(removed);
@@ -212,13 +243,18 @@ impl Seen {
         if key == self.image {
             return None;
         }
-        let lines = match key {
-            Some(_) => look(run, &Looking::Image(Nodes::one(machine.id()))),
-            None => Vec::new(),
-        };
+        let lines = machine
+            .node()
+            .map_or_else(Vec::new, |node| abridged_image(node, MAX_IMAGE_ENTRIES));
         self.image = key;
-        Some(Changed::Image(lines))
+        let lines = lines.iter().map(|line| run.roles().replace(&visible(line)));
+        Some(Changed::Image(lines.collect()))
     }
+}
+
+/// A combined node has a folder for each of its partitions, which no controller reads.
+fn is_topic_data(name: &str) -> bool {
+    !name.starts_with(METADATA_LOG_DIR_NAME) && name.contains('/')
 }
 
 fn size_of(parts: &[Bytes]) -> u64 {
@@ -229,7 +265,9 @@ fn size_of(parts: &[Bytes]) -> u64 {
 fn keep_common(parts: &mut Vec<Bytes>, content: &Bytes) -> u64 {
     let mut kept = 0;
     let is_same = |part: &Bytes| {
-        let same = content[kept..].starts_with(part);
+        // An unchanged file usually shares its memory with the recorded part.
+        let found = content.get(kept..kept + part.len());
+        let same = found.is_some_and(|found| std::ptr::eq(found, &**part) || found == part);
         kept += if same { part.len() } else { 0 };
         same
     };

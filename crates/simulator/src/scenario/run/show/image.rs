@@ -7,6 +7,11 @@ use crate::scenario::run::table::Table;
 
 /// The committed metadata according to the node's loader.
 pub fn image(node: &Node) -> Vec<String> {
+    abridged_image(node, usize::MAX)
+}
+
+/// The same with at most `max` configs and `max` SCRAM users.
+pub fn abridged_image(node: &Node, max: usize) -> Vec<String> {
     let image = node.image();
     let features = image.features();
     let mut table = Table::bare();
@@ -33,15 +38,22 @@ pub fn image(node: &Node) -> Vec<String> {
     table.row(["controllers".to_owned(), list(&controllers)]);
     let brokers: Vec<i32> = cluster.brokers().map(|one| one.broker_id).collect();
     table.row(["brokers".to_owned(), list(&brokers)]);
-    for (kind, resource, key, value) in image.configs().iter() {
+    let (mut configs, mut users) = (image.configs().iter(), image.scram().iter());
+    for (kind, resource, key, value) in configs.by_ref().take(max) {
         let value = describe::config_value(key, value);
         table.row([
             describe::config_of(kind, resource),
             format!("{key} = {value}"),
         ]);
     }
-    for user in image.scram().iter() {
+    for user in users.by_ref().take(max) {
         table.row(["SCRAM user".to_owned(), user.name.clone()]);
+    }
+    if configs.next().is_some() || users.next().is_some() {
+        table.row([
+            "…".to_owned(),
+            "more configs or users are left out".to_owned(),
+        ]);
     }
     table.lines()
 }

@@ -7,5 +7,5 @@ mod log;
 
 pub(super) use diff::diff;
 pub(super) use files::files;
-pub(super) use image::{image, registrations};
+pub(super) use image::{abridged_image, image, registrations};
 pub(super) use log::log;

@@ -1,0 +1,99 @@
+//! Bounds the size of a report on real directories, whose logs have millions of batches.
+
+use simulator::observer::{Happening, JournalEntry};
+
+/// The batches that are listed of one file, or of a log that a node opens: the newest ones.
+pub(crate) const MAX_LISTED_BATCHES: usize = 200;
+
+/// What one run may add to a report.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Budget {
+    pub(crate) events: usize,
+    /// Files are no longer split into batches when the run has this many.
+    pub(crate) batches: usize,
+    /// The size of the batches that are decoded. Their fields take about twenty times as much as JSON.
+    pub(crate) decoded_bytes: usize,
+    /// The size of the loaded files that are embedded, so that the page can run the scenario again.
+    pub(crate) file_bytes: usize,
+}
+
+impl Budget {
+    /// An equal share for each of the runs that load files.
+    pub(crate) fn shared_by(runs: usize) -> Self {
+        let runs = runs.max(1);
+        Budget {
+            events: 120_000 / runs,
+            batches: 20_000 / runs,
+            decoded_bytes: (512 << 10) / runs,
+            file_bytes: (2 << 20) / runs,
+        }
+    }
+
+    /// The indexes of the events that fit. Decisions, and the events in `required`, always stay.
+    pub(crate) fn select(self, journal: &[JournalEntry], required: &[usize]) -> Vec<usize> {
+        let is_append = |entry: &JournalEntry| matches!(entry.what, Happening::Appended(_));
+        let bursts = journal.chunk_by(|a, b| a.node == b.node && is_append(a) && is_append(b));
+        let (mut selected, mut end) = (Vec::new(), 0);
+        for burst in bursts {
+            end += burst.len();
+            selected.extend(end - burst.len().min(MAX_LISTED_BATCHES)..end);
+        }
+        for dropped in 0..DECISION {
+            if selected.len() > self.events {
+                selected.retain(|at| importance(&journal[*at].what) > dropped);
+            }
+        }
+        selected.extend(required);
+        selected.sort_unstable();
+        selected.dedup();
+        selected
+    }
+}
+
+const DECISION: u8 = 3;
+
+fn importance(what: &Happening) -> u8 {
+    match what {
+        Happening::Saw(_) => 0,
+        Happening::Callback(..) => 1,
+        Happening::Appended(_) | Happening::HighWatermark(_) => 2,
+        _ => DECISION,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use simulator::scenario::{parse, run::run};
+
+    use super::*;
+
+    #[test]
+    fn messages_go_first_and_decisions_stay() {
+        let scenario = parse("controllers 1 2 3\nformat all\nstart all\nrun 5s\n").expect("valid");
+        let outcome = run(&scenario, &crate::options(), &mut |_| Ok(Vec::new()));
+        let journal = outcome.expect("it runs").journal;
+        let select = |events, required: &[usize]| {
+            Budget {
+                events,
+                ..Budget::shared_by(1)
+            }
+            .select(&journal, required)
+        };
+        let find = |wanted: fn(&Happening) -> bool| {
+            journal
+                .iter()
+                .position(|entry| wanted(&entry.what))
+                .expect("it happens")
+        };
+        let events = [
+            find(|what| matches!(what, Happening::Saw(_))),
+            find(|what| matches!(what, Happening::Appended(_))),
+            find(|what| matches!(what, Happening::Active(..))),
+        ];
+        let kept = |selected: Vec<usize>| events.map(|at| selected.contains(&at));
+        assert_eq!(select(journal.len(), &[]).len(), journal.len());
+        assert_eq!(kept(select(journal.len() - 1, &[])), [false, true, true]);
+        assert_eq!(kept(select(0, &[])), [false, false, true]);
+        assert_eq!(kept(select(0, &events[..1])), [true, false, true]);
+    }
+}

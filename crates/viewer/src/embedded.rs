@@ -1,0 +1,78 @@
+//! The loaded files of a run, which the page needs to run the scenario again. Share links contain them too.
+
+use std::collections::BTreeMap;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use simulator::scenario::run::Files;
+
+use crate::redact;
+
+/// How a report embeds the files that its scenarios load.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Embedding {
+    /// Credentials are masked.
+    #[default]
+    Redacted,
+    /// Byte for byte, with all credentials.
+    Verbatim,
+}
+
+/// Something that a report leaves out of a run, and tells its reader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Omission {
+    Secrets,
+    LargeFiles,
+    UnreadableFiles,
+    Records,
+    UnreadableRecords,
+    Events(usize),
+}
+
+impl Omission {
+    pub(crate) fn text(self) -> String {
+        match self {
+            Omission::Secrets => "Credentials, and the content of files that no controller reads, are masked. A run on this page can therefore have another hash.".to_owned(),
+            Omission::LargeFiles => "The directories are too large to embed, so this page cannot run the scenario again.".to_owned(),
+            Omission::UnreadableFiles => "The directories hold bytes that cannot be checked for secrets. They are not embedded, so this page cannot run the scenario again.".to_owned(),
+            Omission::Records => "Large files, large batches and the older part of long logs are listed by size only; kraftsim inspect shows them.".to_owned(),
+            Omission::UnreadableRecords => "The content of damaged or unknown records and files is left out, because it may hold secrets.".to_owned(),
+            Omission::Events(count) => format!("{count} routine events (messages, disk operations, callbacks or appends) are left out."),
+        }
+    }
+}
+
+/// For each path of a `load` command: the names of its files, and their contents as base64.
+pub(crate) type Encoded<'a> = BTreeMap<&'a str, Vec<(&'a str, String)>>;
+
+impl Embedding {
+    /// All files or none: a run on a part of them would mislead.
+    pub(crate) fn encode(
+        self,
+        loaded: &BTreeMap<String, Files>,
+        max_bytes: usize,
+    ) -> Result<Encoded<'_>, Omission> {
+        let sizes = loaded
+            .values()
+            .flatten()
+            .map(|(name, content)| name.len() + content.len());
+        if sizes.sum::<usize>() > max_bytes {
+            return Err(Omission::LargeFiles);
+        }
+        let mut encoded = Encoded::new();
+        for (path, files) in loaded {
+            let list = encoded.entry(path).or_default();
+            for (name, content) in files {
+                let content = match self {
+                    Embedding::Verbatim => content.clone(),
+                    Embedding::Redacted => {
+                        redact::file(name, content).ok_or(Omission::UnreadableFiles)?
+                    }
+                };
+                list.push((name, BASE64_STANDARD.encode(content)));
+            }
+        }
+        Ok(encoded)
+    }
+}

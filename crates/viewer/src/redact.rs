@@ -1,0 +1,122 @@
+//! Removes secrets from the files of real nodes. Only content that is understood is kept: anything else may hold a secret.
+//!
+//! Sizes and positions stay the same, so a scenario runs on the redacted files as it did on the originals.
+
+use bytes::Bytes;
+use raft_log::batch::{
+    BATCH_OVERHEAD, Batch, BatchBuilder, Checksum, read_batches, read_batches_with,
+};
+use raft_log::partition_metadata::PartitionMetadata;
+use raft_log::quorum_state::QuorumStateFile;
+use raft_log::{FileKind, leader_epochs};
+use simulator::describe::record_fields;
+
+const MASK: u8 = b'*';
+/// The position of the CRC in the header of a batch.
+pub(crate) const CRC: std::ops::Range<usize> = 17..21;
+const META_PROPERTIES_KEYS: [&str; 5] = [
+    "version",
+    "cluster.id",
+    "node.id",
+    "broker.id",
+    "directory.id",
+];
+
+fn kind_of(path: &str) -> FileKind {
+    FileKind::of_name(path.rsplit('/').next().unwrap_or_default())
+}
+
+pub(crate) fn has_batches(path: &str) -> bool {
+    matches!(
+        kind_of(path),
+        FileKind::Segment | FileKind::Checkpoint | FileKind::Legacy
+    )
+}
+
+/// The batch with its secret fields masked. `None` if it is damaged or has an unknown record: then any byte may be a secret.
+pub(crate) fn batch(batch: &Batch) -> Option<Batch> {
+    if batch.stored_checksum() != batch.computed_checksum() {
+        return None;
+    }
+    if batch.is_control() {
+        return batch.control_records().is_ok().then(|| batch.clone());
+    }
+    batch.data_records().ok()?;
+    let mut bytes = batch.bytes().to_vec();
+    for field in record_fields(batch).iter().flatten() {
+        // The id of a delegation token is its login name, and the input of its HMAC.
+        if field.is_hidden() || field.name == "tokenId" {
+            let value = &mut bytes[field.bytes.clone()];
+            let last_of_length = value.iter().position(|byte| byte & 0x80 == 0)?;
+            value[last_of_length + 1..].fill(MASK);
+        }
+    }
+    // The original CRC would let a reader verify guesses of a password.
+    let mut masked = read_batches_with("", &bytes.clone().into(), 0, Checksum::Ignore);
+    bytes[CRC].copy_from_slice(&masked.next()?.ok()?.computed_checksum().to_be_bytes());
+    Batch::parse("", &bytes.into()).ok()
+}
+
+/// The file without secrets. `None` if they cannot be removed without changing what a controller makes of the file.
+pub(crate) fn file(path: &str, content: &Bytes) -> Option<Bytes> {
+    let kept_if =
+        |is_understood: bool| (is_understood || is_blank(content)).then(|| content.clone());
+    match kind_of(path) {
+        _ if has_batches(path) => batches(content),
+        FileKind::QuorumState => kept_if(QuorumStateFile::parse(path, content).is_ok()),
+        FileKind::LeaderEpochs => kept_if(leader_epochs::parse(path, content).is_ok()),
+        FileKind::PartitionMetadata => kept_if(PartitionMetadata::parse(path, content).is_ok()),
+        FileKind::MetaProperties => meta_properties(content),
+        FileKind::Unknown if path.bytes().all(|byte| byte.is_ascii_digit()) => records(content),
+        // These hold only numbers.
+        FileKind::Index | FileKind::Producers => kept_if(true),
+        _ => Some(vec![MASK; content.len()].into()),
+    }
+}
+
+fn is_blank(bytes: &[u8]) -> bool {
+    bytes.iter().all(|byte| *byte == 0)
+}
+
+fn batches(content: &Bytes) -> Option<Bytes> {
+    let mut redacted = Vec::with_capacity(content.len());
+    for found in read_batches("", content, 0).map_while(Result::ok) {
+        redacted.extend_from_slice(batch(&found)?.bytes());
+    }
+    let rest = &content[redacted.len()..];
+    let is_torn_header =
+        !redacted.is_empty() && rest.len() <= BATCH_OVERHEAD && rest.starts_with(&[0]);
+    redacted.extend_from_slice(rest);
+    (is_blank(rest) || is_torn_header).then(|| redacted.into())
+}
+
+/// The input of the command `write`, which is named by an offset: records, each after its length.
+fn records(mut content: &[u8]) -> Option<Bytes> {
+    let mut redacted = Vec::new();
+    while !content.is_empty() {
+        let (length, rest) = content.split_first_chunk()?;
+        let (record, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize)?;
+        let mut builder = BatchBuilder::data(0, 0, 0);
+        builder.append_value(record);
+        redacted.extend_from_slice(length);
+        redacted.extend(batch(&builder.finish())?.records().next()?.ok()?.value?);
+        content = rest;
+    }
+    Some(redacted.into())
+}
+
+/// People edit this file, so comments are masked, and any key that Kafka does not write rejects it.
+fn meta_properties(content: &Bytes) -> Option<Bytes> {
+    let mut redacted = content.to_vec();
+    for line in redacted.split_mut(|byte| matches!(byte, b'\n' | b'\r')) {
+        match line {
+            [] => {}
+            [b'#' | b'!', comment @ ..] => comment.fill(b' '),
+            _ => {
+                let (key, _) = str::from_utf8(line).ok()?.split_once('=')?;
+                META_PROPERTIES_KEYS.contains(&key.trim()).then_some(())?;
+            }
+        }
+    }
+    Some(redacted.into())
+}

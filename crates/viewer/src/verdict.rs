@@ -1,0 +1,96 @@
+//! The result of the command that wrote a report, rendered above its runs.
+
+use std::io::{self, Write};
+
+/// The overall result of a command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Status {
+    Passed,
+    Warning,
+    Failed,
+}
+
+/// What the command printed on its first screen. The lines are plain text, and must hold no secrets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Verdict {
+    pub(crate) status: Status,
+    headline: String,
+    details: Vec<String>,
+    not_checked: Vec<String>,
+}
+
+impl Verdict {
+    /// A verdict of one line.
+    pub fn new(status: Status, headline: impl Into<String>) -> Self {
+        Verdict {
+            status,
+            headline: headline.into(),
+            details: Vec::new(),
+            not_checked: Vec::new(),
+        }
+    }
+
+    /// Adds lines below the headline. Their indentation is kept.
+    #[must_use]
+    pub fn details(mut self, lines: impl IntoIterator<Item = String>) -> Self {
+        self.details.extend(lines);
+        self
+    }
+
+    /// Adds items to the list of what the verdict does not cover.
+    #[must_use]
+    pub fn not_checked(mut self, lines: impl IntoIterator<Item = String>) -> Self {
+        self.not_checked.extend(lines);
+        self
+    }
+
+    /// Writes static HTML, because CI systems and mail clients show reports with scripts disabled.
+    pub(crate) fn write_html(&self, out: &mut impl Write) -> io::Result<()> {
+        let (class, label) = match self.status {
+            Status::Passed => ("passed", "✓ Passed"),
+            Status::Warning => ("warning", "! Warning"),
+            Status::Failed => ("failed", "✗ Failed"),
+        };
+        write!(
+            out,
+            r#"<section id="result" class="{class}" aria-label="Result"><h1><strong>{label}</strong> {}</h1>"#,
+            escaped(&self.headline)
+        )?;
+        if !self.details.is_empty() {
+            write!(out, "<pre>{}</pre>", escaped(&self.details.join("\n")))?;
+        }
+        if !self.not_checked.is_empty() {
+            write!(out, "<h2>Not checked</h2><ul>")?;
+            for line in &self.not_checked {
+                write!(out, "<li>{}</li>", escaped(line))?;
+            }
+            write!(out, "</ul>")?;
+        }
+        write!(out, "</section>")
+    }
+}
+
+/// For the content of an element; not for attributes.
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_stays_text_and_only_a_pass_has_a_tick() {
+        for status in [Status::Passed, Status::Warning, Status::Failed] {
+            let name = || "<b>&".to_owned();
+            let verdict = Verdict::new(status, name());
+            let verdict = verdict.details([name()]).not_checked([name()]);
+            let mut html = Vec::new();
+            verdict.write_html(&mut html).expect("memory is writable");
+            let html = String::from_utf8_lossy(&html);
+            assert_eq!(html.matches("&lt;b>&amp;").count(), 3, "{html}");
+            assert_eq!(html.contains('✓'), status == Status::Passed);
+        }
+    }
+}

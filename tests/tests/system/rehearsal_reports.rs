@@ -1,0 +1,276 @@
+//! Reports on real directories: the verdict is the terminal's, secrets stay out, and the size is bounded.
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::repository::files;
+use raft_log::batch::BatchBuilder;
+use records::metadata::{
+    ConfigRecord, DelegationTokenRecord, FeatureLevelRecord, MetadataRecord, NoOpRecord,
+    UserScramCredentialRecord, VersionedRecord,
+};
+use regex::bytes::Regex;
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::pages::runs;
+
+const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
+const REHEARSE: &str = "rehearse -c @/server.properties --seeds 1 --on 4.3.1";
+const IN_FILES: [&str; 8] = [
+    "COMMENT", "CONFIG", "FORMAT", "SALT", "SERVER", "STORED", "STRAY", "TOKEN",
+];
+
+/// One controller. Each of its secrets is `DUMMY` and a name.
+struct Node(TempDir);
+
+impl Node {
+    fn with_no_ops(count: usize) -> Self {
+        let node = Node(tempfile::tempdir().unwrap());
+        let config = format!(
+            "process.roles=controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093\nlisteners=CONTROLLER://localhost:9093\n\
+             controller.listener.names=CONTROLLER\nssl.keystore.password=DUMMYKEYSTORE\nlog.dirs={}\n",
+            node.path("data").display()
+        );
+        node.append("server.properties", config);
+        let salt = BASE64_STANDARD.encode("DUMMYFORMAT");
+        let answer = node.ask(&format!(
+            "format -c @/server.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 -S SCRAM-SHA-256=[name=alice,password=x,salt=\"{salt}\"]"
+        ));
+        assert_eq!(answer.code, 0, "{answer:?}");
+        node.append("data/meta.properties", "# DUMMYCOMMENT\n");
+        node.append("data/jaas.conf", "password=DUMMYSTRAY\n");
+        let no_ops = std::iter::repeat_n(NoOpRecord::default().into(), count);
+        let batches =
+            (0..)
+                .zip(records().into_iter().chain(no_ops))
+                .flat_map(|(offset, record)| {
+                    let mut builder = BatchBuilder::data(offset, 1, 0);
+                    builder
+                        .append_data(&VersionedRecord::new(0, record))
+                        .unwrap();
+                    builder.finish().bytes().to_vec()
+                });
+        node.append(SEGMENT, batches.collect::<Vec<u8>>());
+        node.append(
+            "a.scenario",
+            "controllers 1\nset 1 ssl.key.password DUMMYSET\nload 1 from data\nstart 1\nrun 3s\n",
+        );
+        node
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    fn append(&self, name: &str, content: impl AsRef<[u8]>) {
+        let path = self.path(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        let before = fs::read(&path).unwrap_or_default();
+        fs::write(path, [&before, content.as_ref()].concat()).unwrap();
+    }
+
+    /// `@` stands for the folder of the node.
+    fn ask(&self, line: &str) -> Answer {
+        let words = line
+            .split(' ')
+            .map(|word| word.replace('@', self.0.path().to_str().unwrap()));
+        ask(&words.collect::<Vec<_>>())
+    }
+
+    fn report(&self, line: &str) -> (Answer, String) {
+        let _ = fs::remove_file(self.path("a.html"));
+        let answer = self.ask(&format!("{line} --report @/a.html"));
+        assert!(answer.code < 2, "{answer:?}");
+        (answer, fs::read_to_string(self.path("a.html")).unwrap())
+    }
+}
+
+fn records() -> [MetadataRecord; 4] {
+    [
+        FeatureLevelRecord {
+            name: "metadata.version".into(),
+            feature_level: 25,
+            ..Default::default()
+        }
+        .into(),
+        UserScramCredentialRecord {
+            name: "alice".into(),
+            mechanism: 1,
+            salt: "DUMMYSALT".into(),
+            stored_key: "DUMMYSTORED".into(),
+            server_key: "DUMMYSERVER".into(),
+            iterations: 4096,
+            ..Default::default()
+        }
+        .into(),
+        DelegationTokenRecord {
+            owner: "User:a".into(),
+            requester: "User:a".into(),
+            token_id: "DUMMYTOKEN".into(),
+            ..Default::default()
+        }
+        .into(),
+        ConfigRecord {
+            resource_type: 4,
+            resource_name: "1".into(),
+            name: "listener.name.a.ssl.key.password".into(),
+            // Its length needs two bytes.
+            value: Some("DUMMYCONFIG ".repeat(20)),
+            ..Default::default()
+        }
+        .into(),
+    ]
+}
+
+/// The names of the secrets in a page, whether they are text or base64.
+fn secrets_in(page: &str) -> Vec<String> {
+    let pattern = Regex::new("DUMMY([A-Z]+)").unwrap();
+    let (mut open, mut found) = (runs(page), BTreeSet::new());
+    assert!(!open.is_empty());
+    open.push(page.into());
+    while let Some(value) = open.pop() {
+        match value {
+            Value::Array(items) => open.extend(items),
+            Value::Object(entries) => open.extend(entries.into_values()),
+            Value::String(text) => {
+                for bytes in [
+                    BASE64_STANDARD.decode(&text).unwrap_or_default(),
+                    text.into(),
+                ] {
+                    found.extend(
+                        pattern
+                            .captures_iter(&bytes)
+                            .map(|name| String::from_utf8_lossy(&name[1]).into_owned()),
+                    );
+                }
+            }
+            _ => {}
+        }
+    }
+    found.into_iter().collect()
+}
+
+fn mode(path: PathBuf) -> u32 {
+    fs::metadata(path).unwrap().permissions().mode() & 0o777
+}
+
+#[test]
+fn a_report_begins_with_the_verdict_of_the_terminal() {
+    let node = Node::with_no_ops(0);
+    for (release, code) in [("4.4.0", 0), ("3.9.2", 1)] {
+        let (answer, page) = node.report(&format!(
+            "{REHEARSE} --then {release} --require active --write @/{release}"
+        ));
+        assert_eq!(answer.code, code, "{answer:?}");
+        let written = fs::read_to_string(node.path(release).join("report.html")).unwrap();
+        for page in [page, written] {
+            let (_, body) = page.split_once("<body>").unwrap();
+            let (top, _) = body.split_once("</h1>").unwrap();
+            let (_, headline) = top.split_once("</strong> ").unwrap();
+            assert!(
+                headline.len() > 5 && answer.out.lines().next().unwrap().contains(headline),
+                "{top}: {answer:?}"
+            );
+            assert_eq!(top.contains("✗ Failed"), code == 1, "{top}");
+            assert_eq!(runs(&page)[0]["held"], code == 0);
+            assert_eq!(secrets_in(&page), [""; 0]);
+        }
+    }
+}
+
+#[test]
+fn a_report_holds_secrets_only_on_request() {
+    let node = Node::with_no_ops(0);
+    for command in [REHEARSE, "run @/a.scenario"] {
+        let (answer, page) = node.report(command);
+        assert_eq!(secrets_in(&page), [""; 0]);
+        assert!(!answer.err.contains("secrets"), "{answer:?}");
+        let (answer, page) = node.report(&format!("{command} --show-secrets"));
+        let mut found = secrets_in(&page);
+        found.retain(|name| name != "SET");
+        assert_eq!(found, IN_FILES);
+        assert!(answer.err.contains("can hold secrets"), "{answer:?}");
+        assert_eq!(mode(node.path("a.html")), 0o600);
+    }
+}
+
+#[test]
+fn the_redacted_files_give_the_same_events() {
+    let node = Node::with_no_ops(0);
+    let first = runs(&node.report("run @/a.scenario").1).remove(0);
+    fs::remove_dir_all(node.path("data")).unwrap();
+    for file in first["files"]["data"].as_array().unwrap() {
+        let content = BASE64_STANDARD.decode(file[1].as_str().unwrap()).unwrap();
+        node.append(&format!("data/{}", file[0].as_str().unwrap()), content);
+    }
+    let second = runs(&node.report("run @/a.scenario").1).remove(0);
+    assert!(
+        first["names"]
+            .as_array()
+            .unwrap()
+            .contains(&"active".into())
+    );
+    assert_eq!(
+        (&first["events"], &first["batches"]),
+        (&second["events"], &second["batches"])
+    );
+}
+
+#[test]
+fn damage_reveals_no_secret() {
+    let node = Node::with_no_ops(0);
+    let log = fs::read(node.path(SEGMENT)).unwrap();
+    // With this length, the name of the user includes the salt.
+    let mut longer_name = log.clone();
+    longer_name[log.windows(5).position(|bytes| bytes == b"alice").unwrap() - 1] += 11;
+    let mut unknown = BatchBuilder::data(4, 1, 0);
+    unknown.append_value(b"\x01\x7f\x00DUMMYUNKNOWN");
+    let unknown = [&log[..], unknown.finish().bytes()].concat();
+    for damaged in [&longer_name, &unknown, &log[..log.len() - 9], &log[7..]] {
+        fs::write(node.path(SEGMENT), damaged).unwrap();
+        let (_, page) = node.report(REHEARSE);
+        assert_eq!(secrets_in(&page), [""; 0]);
+        assert!(
+            runs(&page)[0]["omissions"]
+                .to_string()
+                .contains("cannot be checked for secrets")
+        );
+    }
+}
+
+#[test]
+fn copies_with_secrets_are_private() {
+    let node = Node::with_no_ops(0);
+    for command in [
+        &format!("{REHEARSE} --keep"),
+        &format!("{REHEARSE} --write"),
+        "run @/a.scenario --keep",
+    ] {
+        let answer = node.ask(&format!("{command} @/out"));
+        assert!(answer.err.contains("can hold secrets"), "{answer:?}");
+        let modes: BTreeSet<u32> = files(&node.path("out"), &[""])
+            .into_iter()
+            .map(mode)
+            .collect();
+        assert_eq!(modes, [0o600].into(), "{command}");
+        fs::remove_dir_all(node.path("out")).unwrap();
+    }
+}
+
+#[test]
+fn a_report_does_not_grow_with_the_log() {
+    let (_, page) = Node::with_no_ops(40_000).report(REHEARSE);
+    let run = runs(&page).remove(0);
+    assert!(run.to_string().len() < 300_000, "{}", run.to_string().len());
+    for omission in ["too large to embed", "listed by size only"] {
+        assert!(run["omissions"].to_string().contains(omission));
+    }
+}
