@@ -10,7 +10,7 @@ use kraftsim_tests::repository::{files, root};
 use serde_json::Value;
 use simulator::upgrade::FINDINGS;
 
-/// Paths that a debug build tries; `.ci/run` tries 10,000 in release.
+/// Paths that a debug build tries; `.ci/long` tries 1,000 in release.
 const DRAWS: u64 = 8;
 
 fn page() -> String {
