@@ -188,9 +188,6 @@ impl ServerConfig {
 
     /// The reason why a process refuses to start, for settings that formatting does not check.
     pub fn start_problem(&self) -> Option<String> {
-        if let Some(cause) = crate::preflight::exit_causes(self).first() {
-            return Some(cause.to_string());
-        }
         let log = &self.metadata_log;
         if log.segment_bytes < log.segment_min_bytes {
             let (found, least) = (log.segment_bytes, log.segment_min_bytes);

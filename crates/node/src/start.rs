@@ -116,6 +116,9 @@ impl Node {
         let rng = chance.process;
         let config = read_by_release(config, &rules)?;
         let server = config.server();
+        if let Some(cause) = config::preflight::exit_causes(server).first() {
+            return Err(StartRefusal::Config(cause.to_string()).into());
+        }
         if let Some(problem) = server.start_problem() {
             return Err(StartRefusal::Config(problem).into());
         }

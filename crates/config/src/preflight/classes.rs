@@ -3,8 +3,8 @@
 use releases::definitions::ValueKind;
 use releases::{Definitions, of_listener};
 
+use super::lines::{is_unresolved, items, line};
 use super::security::{AUTHORIZER, Channel};
-use super::{is_unresolved, items, line};
 use crate::{ProcessRole, ServerConfig};
 
 /// Each loaded class with the key that names it.

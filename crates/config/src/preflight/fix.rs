@@ -5,10 +5,11 @@ use std::fmt;
 use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, replacement};
 
+use super::lines::{items, line};
 use super::security::{
     ANONYMOUS, AUTHORIZER, CONTROLLER_MECHANISM, Channel, EARLY_START, SUPER_USERS, super_users,
 };
-use super::{Cause, addresses, items, line};
+use super::{Cause, addresses};
 use crate::ServerConfig;
 
 /// The correction of a problem.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::is_unresolved;
+use super::lines::is_unresolved;
 
 /// A login module with its options. It holds passwords, so it does not implement `Debug`.
 pub(super) struct JaasEntry<'a> {

@@ -6,8 +6,9 @@ use std::fmt;
 use releases::classes::{STANDARD_AUTHORIZER, releases_with};
 use releases::of_listener;
 
+use super::classes;
+use super::lines::{is_unresolved, items};
 use super::security::{Channel, has_standard_authorizer, super_users};
-use super::{classes, is_unresolved, items};
 use crate::{ProcessRole, ServerConfig};
 
 /// Something that can make a real node fail, and that the simulation assumes to work.

@@ -1,7 +1,8 @@
 //! Whether a controller accepts the requests of another one.
 
+use super::lines::{is_unresolved, items, line};
 use super::security::{Channel, EARLY_START, SERVER_HANDLER, has_standard_authorizer, super_users};
-use super::{Cause, addresses, is_unresolved, items, line};
+use super::{Cause, addresses};
 use crate::ServerConfig;
 
 /// What a controller knows about its clients once it has caught up with a leader.

@@ -3,7 +3,7 @@
 use releases::classes::{DEFAULT_PRINCIPAL_BUILDER, STANDARD_AUTHORIZER};
 
 use super::jaas::JaasEntry;
-use super::{is_unresolved, items, line};
+use super::lines::{is_unresolved, items, line};
 use crate::{Listener, ServerConfig};
 
 pub(super) const AUTHORIZER: &str = "authorizer.class.name";

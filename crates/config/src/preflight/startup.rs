@@ -3,12 +3,13 @@
 use releases::Definitions;
 use releases::classes::{OAUTH_VALIDATOR, ZOOKEEPER_AUTHORIZER, releases_with};
 
+use super::lines::{items, line};
 use super::security::{AUTHORIZER, Channel, JAAS_CONFIG, SERVER_HANDLER, super_users};
-use super::{Cause, classes, items, line};
+use super::{Cause, classes};
 use crate::ServerConfig;
 
 /// Why the release that has read `config` exits with it.
-pub(crate) fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
+pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     let (mut causes, release) = (Vec::new(), config.release);
     for (key, class) in classes::loaded(config) {
         if releases_with(class).is_some_and(|releases| !releases.contains(&release)) {

@@ -1,0 +1,167 @@
+//! [`Cause`]: why a process exits or a request fails.
+
+use records::NodeId;
+use releases::{Release, classes};
+
+use crate::HostAndPort;
+
+/// How a problem shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Effect {
+    /// The process exits during startup.
+    Exits,
+    /// The process runs, but requests between controllers fail.
+    RequestsFail,
+}
+
+/// Why a process exits or a request fails. No variant holds a password.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Cause {
+    /// A property names a class of Kafka that this release does not contain.
+    #[error("{key} names the class {class}, which {}", absence(class, *release))]
+    MissingClass {
+        key: String,
+        class: String,
+        release: Release,
+    },
+    /// `AclAuthorizer` is configured without `ZooKeeper`.
+    #[error(
+        "authorizer.class.name is {}, which needs zookeeper.connect",
+        classes::ZOOKEEPER_AUTHORIZER
+    )]
+    AuthorizerNeedsZooKeeper,
+    /// An entry of `super.users` is not `TYPE:NAME`.
+    #[error("an entry of super.users has no principal type, as in User:NAME")]
+    MalformedSuperUser,
+    /// A JAAS entry lacks its final semicolon.
+    #[error("{key} does not end with a semicolon")]
+    UnterminatedJaasConfig { key: String },
+    /// The OAuth validator has no expected value for `claim`, which is `audience` or `issuer`.
+    #[error(
+        "the listener {listener} validates OAuth tokens without sasl.oauthbearer.expected.{claim}, which this release requires"
+    )]
+    OAuthClaimNotVerified {
+        listener: String,
+        claim: &'static str,
+    },
+    /// A static voter has the wildcard address.
+    #[error(
+        "controller.quorum.voters contains the host 0.0.0.0, which Kafka refuses as not routable"
+    )]
+    UnroutableVoter,
+    /// Several voters have one address.
+    #[error(
+        "the voters {} all have the address {address}, so requests for them reach one process at most",
+        ids(voters)
+    )]
+    VotersShareAnAddress {
+        voters: Vec<NodeId>,
+        address: HostAndPort,
+    },
+    /// The sender and the listener use different security protocols.
+    #[error("the listener {listener} expects {expected}, but a controller connects with {used}")]
+    SecurityProtocolMismatch {
+        listener: String,
+        expected: &'static str,
+        used: &'static str,
+    },
+    /// The listener does not offer the sender's mechanism.
+    #[error(
+        "controllers authenticate with {mechanism} (sasl.mechanism.controller.protocol), which is not in sasl.enabled.mechanisms of the listener {listener}"
+    )]
+    SaslMechanismNotEnabled { listener: String, mechanism: String },
+    /// The sender's PLAIN credentials are not among the users of the listener.
+    #[error(
+        "the PLAIN user name and password of a controller match no user_NAME option in sasl.jaas.config of the listener {listener}"
+    )]
+    PlainCredentialsRejected { listener: String },
+    /// SCRAM credentials are not available before the metadata is loaded.
+    #[error(
+        "controllers cannot authenticate each other with {mechanism} before a quorum exists: SCRAM credentials are loaded from the metadata log only after an election"
+    )]
+    ScramBetweenControllers { mechanism: String },
+    /// The loaded metadata has no credential for the sender.
+    #[error(
+        "the metadata has no {mechanism} credential for the user with which controllers authenticate"
+    )]
+    UnknownScramUser { mechanism: String },
+    /// The controller listener waits for the authorizer.
+    #[error(
+        "the listener {listener} is not in early.start.listeners, so it accepts no votes until the authorizer is ready, which needs an election"
+    )]
+    ListenerStartsLate { listener: String },
+    /// The sender is not a super user. Its principal is `None` if it is unknown and there are no super users at all.
+    #[error("{}, and the authorizer is not ready before an election, so votes fail whatever the ACLs and allow.everyone.if.no.acl.found say", not_super_user(principal.as_deref()))]
+    AuthorizerBlocksVotes { principal: Option<String> },
+    /// The loaded ACLs do not let the sender act as a node of the cluster.
+    #[error(
+        "{}, and the ACLs do not allow it ClusterAction, so the authorizer denies fetches and registrations",
+        not_super_user(Some(principal))
+    )]
+    ClusterActionDenied { principal: String },
+}
+
+impl Cause {
+    /// A stable name for programs.
+    pub fn name(&self) -> &'static str {
+        self.kind().0
+    }
+
+    /// How the cause shows.
+    pub fn effect(&self) -> Effect {
+        self.kind().1
+    }
+
+    fn kind(&self) -> (&'static str, Effect) {
+        use Effect::{Exits, RequestsFail};
+        match self {
+            Cause::MissingClass { .. } => ("missing-class", Exits),
+            Cause::AuthorizerNeedsZooKeeper => ("authorizer-needs-zookeeper", Exits),
+            Cause::MalformedSuperUser => ("malformed-super-user", Exits),
+            Cause::UnterminatedJaasConfig { .. } => ("unterminated-jaas-config", Exits),
+            Cause::OAuthClaimNotVerified { .. } => ("oauth-claim-not-verified", Exits),
+            Cause::UnroutableVoter => ("unroutable-voter", Exits),
+            Cause::VotersShareAnAddress { .. } => ("voters-share-an-address", RequestsFail),
+            Cause::SecurityProtocolMismatch { .. } => ("security-protocol-mismatch", RequestsFail),
+            Cause::SaslMechanismNotEnabled { .. } => ("sasl-mechanism-not-enabled", RequestsFail),
+            Cause::PlainCredentialsRejected { .. } => ("plain-credentials-rejected", RequestsFail),
+            Cause::ScramBetweenControllers { .. } => ("scram-between-controllers", RequestsFail),
+            Cause::UnknownScramUser { .. } => ("unknown-scram-user", RequestsFail),
+            Cause::ListenerStartsLate { .. } => ("listener-starts-late", RequestsFail),
+            Cause::AuthorizerBlocksVotes { .. } => ("authorizer-blocks-votes", RequestsFail),
+            Cause::ClusterActionDenied { .. } => ("cluster-action-denied", RequestsFail),
+        }
+    }
+
+    /// Whether only a node that has not caught up rejects requests. A quorum can then survive a rolling restart, but
+    /// elects no leader after all of its voters were down.
+    pub fn ends_when_metadata_is_loaded(&self) -> bool {
+        matches!(
+            self,
+            Cause::ScramBetweenControllers { .. }
+                | Cause::ListenerStartsLate { .. }
+                | Cause::AuthorizerBlocksVotes { .. }
+        )
+    }
+}
+
+pub(super) fn ids(nodes: &[NodeId]) -> String {
+    let ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+    ids.join(", ")
+}
+
+fn absence(class: &str, release: Release) -> String {
+    match classes::removed_in(class, release) {
+        Some(removed) => format!("was removed in Kafka {removed}"),
+        None => format!("Kafka {release} does not contain"),
+    }
+}
+
+fn not_super_user(principal: Option<&str>) -> String {
+    match principal {
+        Some(principal) => format!("controllers connect as {principal}, who is not in super.users"),
+        None => "super.users is empty".to_owned(),
+    }
+}

@@ -1,0 +1,20 @@
+//! The raw values of a configuration.
+
+use crate::ServerConfig;
+
+/// The value of a line without surrounding blanks.
+pub(super) fn line<'a>(config: &'a ServerConfig, key: &str) -> Option<&'a str> {
+    config.lines.get(key).map(|value| value.trim())
+}
+
+/// Whether a value still refers to a config provider or a variable, so that its real content is unknown.
+pub(super) fn is_unresolved(value: &str) -> bool {
+    value.contains("${")
+}
+
+/// The items of a list that are not empty.
+pub(super) fn items(list: &str, separator: char) -> impl Iterator<Item = &str> {
+    list.split(separator)
+        .map(str::trim)
+        .filter(|item| !item.is_empty())
+}
