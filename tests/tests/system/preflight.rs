@@ -1,0 +1,348 @@
+//! Failures that the configuration decides: the simulation against real controllers (`tests/fixtures/preflight.json`,
+//! recorded by `oracle/kafka-oracle preflight`), the fixes, and secure setups that must raise no alarm.
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::collections::BTreeMap;
+use std::fs;
+
+use config::ServerConfig;
+use config::preflight::{Fix, NotChecked, Problem, not_checked, removed_properties};
+use determinism::{Rng, Time};
+use kraftsim_tests::repository::root;
+use node::NodeConfig;
+use records::NodeId;
+use releases::Release;
+use serde::Deserialize;
+use simulator::World;
+use storage_tool::{FormatRequest, SeededDraws};
+
+type Lines = BTreeMap<String, String>;
+
+#[derive(Deserialize)]
+struct Case {
+    id: String,
+    release: String,
+    nodes: i32,
+    config: Lines,
+    #[serde(default)]
+    node_config: BTreeMap<i32, Lines>,
+    scram: Option<String>,
+    problems: Vec<String>,
+    kafka: Outcome,
+}
+
+#[derive(Deserialize)]
+struct Outcome {
+    states: Vec<String>,
+}
+
+fn cases() -> Vec<Case> {
+    let text = fs::read_to_string(root().join("tests/fixtures/preflight.json")).unwrap();
+    let text = (1..=3).fold(text, |text, id| {
+        text.replace(&format!("<port-{id}>"), &format!("910{id}"))
+    });
+    serde_json::from_str(&text).unwrap()
+}
+
+/// A recorded case with further lines.
+fn variant(id: &str, more: &str) -> Case {
+    let mut case = cases().into_iter().find(|case| case.id == id).unwrap();
+    case.config.extend(lines(more));
+    case
+}
+
+fn lines(text: &str) -> Lines {
+    let pairs = text
+        .lines()
+        .map(|line| line.trim().split_once('=').unwrap());
+    pairs
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .collect()
+}
+
+impl Case {
+    fn server(&self, id: i32) -> ServerConfig {
+        let voters: Vec<_> = (1..=self.nodes)
+            .map(|id| format!("{id}@127.0.0.1:910{id}"))
+            .collect();
+        let mut all = lines(&format!(
+            "process.roles=controller\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n\
+             listeners=CONTROLLER://127.0.0.1:910{id}\ncontroller.quorum.voters={}",
+            voters.join(",")
+        ));
+        all.extend(self.config.clone());
+        all.extend(self.node_config.get(&id).cloned().unwrap_or_default());
+        ServerConfig::parse(&self.release.parse::<Release>().unwrap().rules(), all).unwrap()
+    }
+
+    fn run(&self) -> World {
+        let mut world = World::new(1);
+        for id in 1..=self.nodes {
+            let server = self.server(id);
+            let rules = server.release.rules();
+            world.add(NodeConfig::new(server.clone()), rules.clone());
+            let request = FormatRequest {
+                scram: self.scram.iter().cloned().collect(),
+                ..FormatRequest::new("a3JhZnRzaW0tb3JhY2xlMQ")
+            };
+            let mut draws = SeededDraws::new(Rng::from_seed(id.unsigned_abs().into()), 0);
+            let disk = world.disk_mut(NodeId(id)).unwrap();
+            let plan = storage_tool::plan(&rules, &server, &request, disk, &mut draws).unwrap();
+            plan.write(disk, &mut draws).unwrap();
+            world.start(NodeId(id));
+        }
+        settle(&mut world);
+        world
+    }
+
+    fn restart(&self, world: &mut World, ids: &[i32]) {
+        for id in ids {
+            let server = self.server(*id);
+            let rules = server.release.rules();
+            world.crash(NodeId(*id));
+            world.add(NodeConfig::new(server), rules);
+            world.start(NodeId(*id));
+        }
+        settle(world);
+    }
+}
+
+fn settle(world: &mut World) {
+    let end = world.now() + Time::from_secs(30);
+    while world.step().is_some_and(|now| now < end) {}
+}
+
+fn states(world: &World) -> Vec<&'static str> {
+    let states = world.machines().map(|machine| match machine.node() {
+        None => "exited",
+        Some(node) if node.loader().unwrap().is_catching_up() => "waiting",
+        Some(_) => "caught-up",
+    });
+    states.collect()
+}
+
+fn names(world: &World) -> Vec<&'static str> {
+    let mut names: Vec<_> = world
+        .configuration_problems()
+        .iter()
+        .map(Problem::name)
+        .collect();
+    names.dedup();
+    names
+}
+
+fn assert_healthy(world: &World, what: &str) {
+    assert_eq!(world.configuration_problems(), [], "{what}");
+    assert!(
+        states(world).iter().all(|state| *state == "caught-up"),
+        "{what}"
+    );
+}
+
+#[test]
+fn every_node_ends_as_on_real_kafka() {
+    for case in cases() {
+        let world = case.run();
+        assert_eq!(states(&world), case.kafka.states, "{}", case.id);
+        assert_eq!(names(&world), case.problems, "{}", case.id);
+        for problem in world.configuration_problems() {
+            let shown = format!("{problem} {} {problem:?}", problem.fix);
+            assert!(!shown.contains("example"), "a password is in: {shown}");
+        }
+    }
+}
+
+#[test]
+fn derived_fixes_work() {
+    let mut fixed = 0;
+    let default_mechanism = variant(
+        "plain-super-user",
+        "sasl.mechanism.controller.protocol=GSSAPI",
+    );
+    for mut case in cases().into_iter().chain([default_mechanism]) {
+        if case
+            .config
+            .values()
+            .any(|value| value.ends_with("AclAuthorizer"))
+        {
+            case.config.extend(lines("super.users=User:ANONYMOUS"));
+        }
+        let before = case.node_config.clone();
+        for problem in case.run().configuration_problems() {
+            let Fix::Change(changes) = problem.fix else {
+                continue;
+            };
+            for change in changes {
+                let value = change.value.clone().unwrap();
+                assert_eq!(change.caution().is_some(), value.contains("ANONYMOUS"));
+                case.node_config
+                    .entry(change.node.0)
+                    .or_default()
+                    .insert(change.key, value);
+            }
+        }
+        if case.node_config != before {
+            assert_healthy(&case.run(), &case.id);
+            fixed += 1;
+        }
+    }
+    assert!(fixed >= 13, "{fixed}");
+}
+
+#[test]
+fn what_the_properties_do_not_decide_is_not_checked() {
+    let anonymous = "anonymous-not-super-user";
+    for (id, more, expected) in [
+        (
+            anonymous,
+            "listener.security.protocol.map=CONTROLLER:SSL\nlistener.name.controller.ssl.client.auth=required",
+            "tls controller-principal",
+        ),
+        (
+            anonymous,
+            "principal.builder.class=com.acme.Builder",
+            "controller-principal plugin-class",
+        ),
+        (
+            anonymous,
+            "authorizer.class.name=com.acme.Authorizer",
+            "plugin-class",
+        ),
+        (
+            anonymous,
+            "super.users=${vault:users}",
+            "controller-principal unresolved-value",
+        ),
+        (
+            anonymous,
+            "listener.security.protocol.map=CONTROLLER:SASL_SSL",
+            "tls sasl-credentials controller-principal",
+        ),
+        (
+            "scram",
+            "listener.name.controller.scram-sha-512.sasl.server.callback.handler.class=com.acme.Handler",
+            "sasl-credentials plugin-class",
+        ),
+        (
+            "plain-wrong-password",
+            "sasl.client.callback.handler.class=com.acme.Handler",
+            "sasl-credentials plugin-class",
+        ),
+        (
+            "plain-wrong-password",
+            "listener.name.controller.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule \
+             required username=a password=\"${vault:a}\" user_a='b;c';",
+            "sasl-credentials unresolved-value",
+        ),
+        (
+            "removed-properties",
+            "process.roles=broker,controller\nlisteners=CONTROLLER://:9101,PLAINTEXT://:9092",
+            "broker-half",
+        ),
+        (
+            "oauth-with-audience",
+            "",
+            "sasl-credentials plugin-class oauth-allowed-urls",
+        ),
+        ("anonymous-super-user", "", ""),
+    ] {
+        let case = variant(id, more);
+        assert_healthy(&case.run(), more);
+        let open: Vec<_> = not_checked(&case.server(1))
+            .iter()
+            .map(NotChecked::name)
+            .collect();
+        assert_eq!(open.join(" "), expected, "{more}");
+    }
+}
+
+#[test]
+fn variants_of_the_recorded_mistakes_are_found() {
+    for (id, more, expected) in [
+        (
+            "anonymous-not-super-user",
+            "listener.security.protocol.map=CONTROLLER:SSL",
+            "authorizer-blocks-votes",
+        ),
+        (
+            "allow-everyone",
+            "listener.security.protocol.map=CONTROLLER:SSL\nssl.client.auth=required",
+            "authorizer-blocks-votes",
+        ),
+        (
+            "anonymous-super-user",
+            "listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@localhost:9093,2@127.0.0.1:9093",
+            "voters-share-an-address",
+        ),
+        (
+            "anonymous-super-user",
+            "listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@kafka:9093,2@kafka:9093",
+            "voters-share-an-address",
+        ),
+        (
+            "class-before-removal",
+            "authorizer.class.name=kafka.security.auth.SimpleAclAuthorizer",
+            "missing-class",
+        ),
+    ] {
+        let world = variant(id, more).run();
+        assert_eq!(names(&world), [expected], "{more}");
+        assert!(!states(&world).contains(&"caught-up"), "{more}");
+    }
+}
+
+#[test]
+fn a_single_voter_needs_its_acl_or_credential_after_the_election() {
+    let denied = variant(
+        "allow-everyone-single-voter",
+        "allow.everyone.if.no.acl.found=false",
+    );
+    assert_eq!(names(&denied.run()), ["cluster-action-denied"]);
+    let without_user = Case {
+        scram: None,
+        ..variant("scram-single-voter", "")
+    };
+    assert_eq!(names(&without_user.run()), ["unknown-scram-user"]);
+}
+
+#[test]
+fn an_authorizer_can_survive_a_roll_and_block_the_next_full_restart() {
+    let three = |more| Case {
+        nodes: 3,
+        ..variant("allow-everyone", more)
+    };
+    let rolled = |case: &Case| {
+        let mut world = three("authorizer.class.name=").run();
+        for id in 1..=3 {
+            case.restart(&mut world, &[id]);
+        }
+        world
+    };
+    let mut world = rolled(&three(""));
+    assert_eq!(states(&world), ["caught-up"; 3]);
+    three("").restart(&mut world, &[1, 2, 3]);
+    assert_eq!(states(&world), ["waiting"; 3]);
+    let denied = rolled(&three("allow.everyone.if.no.acl.found=false"));
+    assert!(states(&denied).contains(&"exited"), "{:?}", states(&denied));
+}
+
+#[test]
+fn removed_properties_are_named_from_the_release_that_ignores_them() {
+    let server = variant("removed-properties", "acme.setting=1\ncordoned.log.dirs=").server(1);
+    let warnings: Vec<_> = removed_properties(&server)
+        .iter()
+        .map(ToString::to_string)
+        .collect();
+    assert_eq!(
+        warnings,
+        [
+            "delegation.token.master.key was removed: Kafka 4.0.0 and later ignore it; use delegation.token.secret.key",
+            "log.message.format.version was removed: Kafka 4.0.0 and later ignore it"
+        ]
+    );
+    assert_eq!(
+        removed_properties(&server.read_by(&Release::V3_9_2.rules()).unwrap()),
+        []
+    );
+}
