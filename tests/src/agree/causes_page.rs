@@ -32,8 +32,9 @@ pub fn causes_page(explained: &[Explained]) -> String {
          | cause | what is wrong | moments | with a way out |\n|---|---|--:|--:|\n"
     );
     page.push_str(&line);
-    let groups = Cause::ALL.map(|cause| (cause, of(explained, cause.name())));
-    let groups = groups.iter().filter(|(_, group)| !group.is_empty());
+    let groups = Cause::all().map(|cause| (cause, of(explained, cause.name())));
+    let groups: Vec<_> = groups.filter(|(_, group)| !group.is_empty()).collect();
+    let groups = groups.iter();
     for (cause, group) in groups.clone() {
         let helped = group
             .iter()

@@ -1,6 +1,6 @@
 //! What the leader of a quorum knows of it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use node::Node;
 use records::NodeId;
@@ -9,7 +9,9 @@ use records::feature::{
 };
 use releases::Rules;
 
-use super::diagnose::key_of;
+use super::diagnose::{is_led, key_of};
+use super::inventory::OldBroker;
+use super::plan::Step;
 use crate::run::{Run, version_name};
 use crate::world::Machine;
 
@@ -105,6 +107,35 @@ pub(super) fn replaced(run: &Run) -> Vec<NodeId> {
         |node: &&Node| voters.voter(node.id()).is_some() && !voters.is_voter(key_of(node));
     let nodes = run.world().machines().filter_map(Machine::node);
     nodes.filter(is_replaced).map(Node::id).collect()
+}
+
+/// Whether the quorum works now, and would have no majority without these nodes.
+pub(super) fn needs(run: &Run, ids: &[NodeId]) -> bool {
+    run.leading_node().is_some_and(|leader| {
+        let voters = leader.replica().voters();
+        let others = run.world().machines().filter_map(Machine::node);
+        let others = others.filter(|node| !ids.contains(&node.id()) && is_led(run.world(), node));
+        others.filter(|node| voters.is_voter(key_of(node))).count() <= voters.len() / 2
+    })
+}
+
+/// The brokers whose registrations do not allow a step. A combined node is upgraded with its controller.
+pub(super) fn old_brokers(run: &Run, step: Option<&Step>) -> BTreeSet<OldBroker> {
+    let (Some(Step::UpdateFeature { feature, level, .. }), Some(leader)) =
+        (step, run.leading_node())
+    else {
+        return BTreeSet::new();
+    };
+    let brokers = leader.image().cluster().brokers().map(|broker| {
+        let known = broker.features.iter().find(|known| known.name == *feature);
+        OldBroker {
+            id: NodeId(broker.broker_id),
+            max_level: known.map_or(0, |known| known.max_supported_version),
+        }
+    });
+    brokers
+        .filter(|broker| broker.max_level < *level && run.world().machine(broker.id).is_none())
+        .collect()
 }
 
 fn voters(node: &Node) -> Vec<NodeId> {

@@ -1,6 +1,6 @@
 //! A plan's way, phase by phase.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use node::NodeConfig;
@@ -10,8 +10,9 @@ use records::feature::UnstableFeatureVersions;
 use records::metadata::RegisterBrokerRecord;
 use releases::Release;
 
+use super::facts::needs;
 use super::loss::LogsHeld;
-use super::plan::{Beat, CrashPoint, Exchange, Plan, RollOrder, StartOrder, Step, Trouble};
+use super::plan::{Beat, CrashPoint, Edit, Exchange, Plan, RollOrder, StartOrder, Step, Trouble};
 use super::preamble;
 use super::quiet::Quiet;
 use crate::cluster::{Cluster, Faults, Supervision};
@@ -45,18 +46,21 @@ pub(super) struct Journey<'a> {
     pub(super) stopped_after: Option<NodeId>,
     /// Since when nothing of note has changed.
     pub(super) quiet_since: Time,
+    /// The nodes that this phase took down although the quorum needed them.
+    pub(super) no_quorum_without: BTreeSet<NodeId>,
 }
 
 impl<'a> Journey<'a> {
     /// The nodes as they were found, none of them started.
     pub(super) fn new(plan: &'a Plan) -> Self {
         let mut setting = Setting::default();
-        let declarations = preamble::declarations(plan);
+        let configured = plan.configured();
+        let declarations = preamble::declarations(&configured);
         for declaration in &declarations {
             setting.take(declaration, &(0..0));
         }
         let mut world = World::new(plan.seed);
-        for node in &plan.nodes {
+        for node in &configured.nodes {
             let id = node.config.node_id();
             world.add(node.config.clone(), setting.rules(node.release));
             world.set_wall_clock(id, plan.clock_ms);
@@ -65,7 +69,7 @@ impl<'a> Journey<'a> {
             }
         }
         let run = Run::over(world, setting);
-        let releases = plan.nodes.iter();
+        let releases = configured.nodes.iter();
         let releases = releases.map(|node| (node.config.node_id(), node.release));
         let preamble = declarations.into_iter().map(Command::Declaration).collect();
         let supervision = Supervision::OfTheKilled;
@@ -82,6 +86,7 @@ impl<'a> Journey<'a> {
             cluster,
             stopped_after: None,
             quiet_since: Time::ZERO,
+            no_quorum_without: BTreeSet::new(),
         };
         journey.plan_crash();
         journey
@@ -112,13 +117,30 @@ impl<'a> Journey<'a> {
     pub(super) fn go(&mut self, step: Option<&Step>) -> bool {
         self.stopped_after = None;
         match step {
-            None => {
-                self.prepare();
-                self.start(&self.cluster.ids(), &self.plan.order);
-            }
+            None => self.first_start(),
             Some(step) => self.take(step),
         }
         self.settle()
+    }
+
+    fn first_start(&mut self) {
+        self.prepare();
+        let is_last = |id: &NodeId| self.plan.edits.contains(&Edit::StartLast(*id));
+        let (last, first): (Vec<NodeId>, Vec<NodeId>) =
+            self.cluster.ids().into_iter().partition(is_last);
+        self.start(&first, &self.plan.order);
+        if !last.is_empty() {
+            self.settle();
+            if self.run().active().is_some() {
+                self.start(&last, &StartOrder::default());
+            }
+        }
+    }
+
+    fn note_outage(&mut self, ids: &[NodeId]) {
+        if needs(self.run(), ids) {
+            self.no_quorum_without.extend(ids);
+        }
     }
 
     /// Starts the nodes, and waits until a controller is active.
@@ -203,6 +225,7 @@ impl<'a> Journey<'a> {
 
     /// Stops nodes cleanly, and keeps them down.
     fn stop(&mut self, ids: &[NodeId]) {
+        self.note_outage(ids);
         for id in ids {
             self.cluster.director.hold(*id);
         }
@@ -227,7 +250,7 @@ impl<'a> Journey<'a> {
         }
     }
 
-    pub(super) fn configure(&mut self, id: NodeId, config: &NodeConfig) {
+    fn configure(&mut self, id: NodeId, config: &NodeConfig) {
         let before = self.run().setting().properties_of(id);
         for declaration in preamble::changed(id, &before, &config.server().lines) {
             self.cluster.note(declaration);
@@ -311,6 +334,7 @@ impl<'a> Journey<'a> {
     }
 
     fn kill(&mut self, id: NodeId) {
+        self.note_outage(&[id]);
         self.cluster.hold_down(id);
         let led = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.cluster.run_until(self.plan.phase_limit, led);

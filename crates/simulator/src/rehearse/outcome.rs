@@ -9,6 +9,7 @@ use releases::Release;
 
 use super::diagnose::Finding;
 use super::facts::QuorumFacts;
+use super::inventory::Audit;
 use super::loss::Loss;
 use super::plan::CrashPoint;
 use super::tools::ToolOutput;
@@ -53,6 +54,8 @@ pub struct PhaseOutcome {
     pub replaced: Vec<NodeId>,
     /// Records that some log held before the phase, and that the cluster does not have after it.
     pub losses: Vec<Loss>,
+    /// The lost topics, ACLs and other entities, and what else the phase costs.
+    pub audit: Audit,
     /// What was asked of the cluster in this phase, with the answer.
     pub answers: Vec<(String, String)>,
     /// The node after which a roll ended before its end, since no controller was active.
@@ -127,9 +130,24 @@ pub struct WayBack {
 }
 
 impl Rehearsal {
-    /// Whether any phase lost records.
+    /// Whether any phase lost records or entities.
     pub fn has_losses(&self) -> bool {
-        self.phases.iter().any(|phase| !phase.losses.is_empty())
+        self.phases.iter().any(PhaseOutcome::has_losses)
+    }
+}
+
+impl PhaseOutcome {
+    /// Whether records or entities were lost in it.
+    pub fn has_losses(&self) -> bool {
+        !self.losses.is_empty() || !self.audit.missing.is_empty()
+    }
+
+    /// The nodes that have exited, hang or know no leader at its end.
+    pub fn unhealthy(&self) -> impl Iterator<Item = NodeId> {
+        let unhealthy = self.nodes.iter().filter(|(_, node)| {
+            node.refusal.is_some() || node.hangs.is_some() || node.leader.is_none()
+        });
+        unhealthy.map(|(id, _)| *id)
     }
 }
 

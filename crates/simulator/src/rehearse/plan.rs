@@ -105,7 +105,7 @@ pub enum Edit {
     },
     /// The metadata log of one node, with its checkpoints, takes the place of another's. Each keeps its own votes.
     CopyLog { from: NodeId, to: NodeId },
-    /// A file is moved out of the directories.
+    /// A file or folder is moved out of the directories.
     Remove {
         node: NodeId,
         /// The whole path.
@@ -113,6 +113,16 @@ pub enum Edit {
     },
     /// `kafka-storage format`
     Format(Format),
+    /// A file or folder gets another path. What had that path is moved out of the directories.
+    Move {
+        node: NodeId,
+        from: String,
+        to: String,
+    },
+    /// The node starts only if, and when, the others have an active controller.
+    StartLast(NodeId),
+    /// The node does not start at all.
+    KeepStopped(NodeId),
 }
 
 /// Something that goes wrong while a phase goes on.

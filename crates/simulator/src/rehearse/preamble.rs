@@ -39,7 +39,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
 }
 
 /// What makes a node's `server.properties` of `before` the one with these lines. Secrets, and properties that no release has, stay
-/// out: no controller that is simulated reads them.
+/// out, so a written scenario does not repeat a failure that a wrong password causes.
 pub(super) fn changed(id: NodeId, before: &Lines, now: &Lines) -> Vec<Declaration> {
     let (node, made) = (Some(Spanned::made(id)), |key: &str| {
         Spanned::made(key.to_owned())

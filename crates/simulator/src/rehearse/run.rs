@@ -5,7 +5,8 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 
 use super::diagnose::{findings, is_led};
-use super::facts::{QuorumFacts, replaced};
+use super::facts::{QuorumFacts, old_brokers, replaced};
+use super::inventory::{Audit, Auditor, Inventory};
 use super::journey::Journey;
 use super::loss::{LogsHeld, losses};
 use super::outcome::{
@@ -21,17 +22,23 @@ use crate::world::{Down, Machine, World};
 
 /// Runs the plan under its seed: the first start, then each step; after each, waits until the cluster is quiet, and looks.
 pub fn rehearse(plan: &Plan) -> Rehearsal {
-    go(plan, Journey::new(plan))
+    rehearse_against(plan, &Inventory::of(plan))
+}
+
+/// Like [`rehearse`], for many runs over the same directories: their inventory is read once.
+pub fn rehearse_against(plan: &Plan, given: &Inventory) -> Rehearsal {
+    go(plan, Journey::new(plan), given)
 }
 
 /// The same in a cluster that was prepared otherwise: the plan's nodes do not count.
 pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
-    go(plan, Journey::over(plan, cluster))
+    go(plan, Journey::over(plan, cluster), &Inventory::default())
 }
 
-fn go(plan: &Plan, mut journey: Journey<'_>) -> Rehearsal {
+fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
+    let mut auditor = Auditor::new(given, plan);
     let mut went = Went::default();
-    let phases = (0..=plan.steps.len()).map(|at| phase(&mut journey, &mut went, at));
+    let phases = (0..=plan.steps.len()).map(|at| phase(&mut journey, &mut went, &mut auditor, at));
     let phases = phases.collect();
     let run = journey.run();
     let (violations, hash) = (
@@ -65,7 +72,12 @@ struct Before {
 }
 
 /// Phase 0 is the first start, phase 1 the first step.
-fn phase(journey: &mut Journey<'_>, went: &mut Went, at: usize) -> PhaseOutcome {
+fn phase(
+    journey: &mut Journey<'_>,
+    went: &mut Went,
+    auditor: &mut Auditor<'_>,
+    at: usize,
+) -> PhaseOutcome {
     let before = Before {
         at: journey.run().now(),
         logs: journey.logs(),
@@ -76,16 +88,26 @@ fn phase(journey: &mut Journey<'_>, went: &mut Went, at: usize) -> PhaseOutcome 
         journey.begin(trouble);
     }
     let faults = journey.cluster.director.faults_done();
-    let mut quiet = journey.go(at.checked_sub(1).map(|step| &journey.plan.steps[step]));
+    let step = at.checked_sub(1).map(|step| &journey.plan.steps[step]);
+    if let Some(step) = step {
+        auditor.took(step);
+    }
+    let old_brokers = old_brokers(journey.run(), step);
+    let mut quiet = journey.go(step);
     let troubled = trouble.is_some_and(|trouble| journey.end(trouble, faults));
     if troubled {
         quiet = journey.settle();
     }
     let mut outcome = looked_at(journey, &before, quiet);
     outcome.troubled = troubled;
+    outcome.audit = Audit {
+        no_quorum_without: std::mem::take(&mut journey.no_quorum_without),
+        old_brokers,
+        ..auditor.compare(journey.run(), &mut outcome.losses)
+    };
     went.through(journey.run());
     if journey.plan.way_back == LookBack::Tried {
-        outcome.way_back = ways_back(journey, went);
+        outcome.way_back = ways_back(journey, went, auditor);
         outcome.tools = tools::outputs(journey);
     }
     outcome
@@ -141,6 +163,7 @@ fn looked_at(journey: &Journey<'_>, before: &Before, quiet: bool) -> PhaseOutcom
         losses: losses(&before.logs, run, leader),
         answers: answers.collect(),
         stopped_after: journey.stopped_after,
+        audit: Audit::default(),
         way_back: Vec::new(),
         tools: Vec::new(),
         troubled: false,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 
 use super::facts::QuorumFacts;
+use super::inventory::Audit;
 use super::loss::Loss;
 use super::outcome::{PhaseVerdict, Rehearsal};
 use super::plan::CrashPoint;
@@ -115,6 +116,9 @@ struct PhaseLikeness {
     losses: Vec<(Vec<NodeId>, (i64, i64))>,
     /// Nodes whose process ended or hangs.
     down: Vec<NodeId>,
+    unhealthy: Vec<NodeId>,
+    replaced: Vec<NodeId>,
+    audit: Audit,
     answers: Vec<String>,
     facts: Option<QuorumFacts>,
     is_whole: bool,
@@ -131,6 +135,9 @@ impl Likeness {
                 .filter(|(_, node)| node.refusal.is_some() || node.hangs.is_some())
                 .map(|(id, _)| *id)
                 .collect(),
+            unhealthy: phase.unhealthy().collect(),
+            replaced: phase.replaced.clone(),
+            audit: phase.audit.clone(),
             answers: phase
                 .answers
                 .iter()

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use releases::Release;
 
 use super::facts::QuorumFacts;
+use super::inventory::{Auditor, entity_list};
 use super::journey::Journey;
 use super::loss::losses;
 use super::outcome::WayBack;
@@ -31,7 +32,7 @@ fn running(run: &Run) -> impl Iterator<Item = Release> {
 
 /// Tries each earlier release that is not what all nodes run, the newest first: in a copy of the cluster all nodes are stopped
 /// and started on it. Nothing is tried while nobody is active.
-pub(super) fn ways_back(journey: &Journey<'_>, went: &Went) -> Vec<WayBack> {
+pub(super) fn ways_back(journey: &Journey<'_>, went: &Went, auditor: &Auditor<'_>) -> Vec<WayBack> {
     let run = journey.run();
     let Some(facts) = run.active().and_then(|_| QuorumFacts::of(run)) else {
         return Vec::new();
@@ -43,13 +44,13 @@ pub(super) fn ways_back(journey: &Journey<'_>, went: &Went) -> Vec<WayBack> {
         release,
         barred_by: facts
             .unsupported_by(&run.setting().rules(release))
-            .or_else(|| barred_by(journey, release)),
+            .or_else(|| barred_by(journey, release, auditor.clone())),
     };
     earlier.map(way).collect()
 }
 
 /// Why a start of all nodes on `release` does not end well.
-fn barred_by(journey: &Journey<'_>, release: Release) -> Option<String> {
+fn barred_by(journey: &Journey<'_>, release: Release, mut auditor: Auditor<'_>) -> Option<String> {
     let mut trial = journey.clone();
     let before = trial.logs();
     let releases = trial.cluster.ids().into_iter().map(|id| (id, release));
@@ -69,6 +70,10 @@ fn barred_by(journey: &Journey<'_>, release: Release) -> Option<String> {
     let Some(active) = run.active() else {
         return Some("no controller becomes active".to_owned());
     };
+    let missing = auditor.compare(run, &mut Vec::new()).missing;
+    if !missing.is_empty() {
+        return Some(format!("it loses {}", entity_list(&missing)));
+    }
     let is_lost = !losses(&before, run, Some(active)).is_empty();
     is_lost.then(|| "records are lost".to_owned())
 }

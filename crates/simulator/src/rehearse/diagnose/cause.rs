@@ -13,9 +13,15 @@ pub enum Cause {
     LogsApart,
     /// What the process said is all that is known.
     OwnWords,
+    Configuration,
+    LogElsewhere,
+    OtherNodeId,
+    NotFormatted,
+    EmptyLog,
 }
 
 impl Cause {
+    /// The first eleven of [`Cause::all`]. The length is a part of the type, so it cannot grow.
     pub const ALL: [Cause; 11] = [
         Cause::NoVoterKnown,
         Cause::TooFewVoters,
@@ -29,6 +35,18 @@ impl Cause {
         Cause::LogsApart,
         Cause::OwnWords,
     ];
+
+    /// Every cause, in the order of the type.
+    pub fn all() -> impl Iterator<Item = Cause> {
+        use Cause::{Configuration, EmptyLog, LogElsewhere, NotFormatted, OtherNodeId};
+        Self::ALL.into_iter().chain([
+            Configuration,
+            LogElsewhere,
+            OtherNodeId,
+            NotFormatted,
+            EmptyLog,
+        ])
+    }
 
     /// Its name in `--json` and on the page of causes.
     pub fn name(self) -> &'static str {
@@ -81,6 +99,26 @@ impl Cause {
             Cause::LogsApart => (
                 "logs-apart",
                 "some logs hold records that others lack, and an election may lose them",
+            ),
+            Cause::Configuration => (
+                "configuration",
+                "the configuration alone prevents a start or an election",
+            ),
+            Cause::LogElsewhere => (
+                "log-elsewhere",
+                "the metadata log is not in metadata.log.dir",
+            ),
+            Cause::OtherNodeId => (
+                "other-node-id",
+                "node.id differs from the id in meta.properties",
+            ),
+            Cause::NotFormatted => (
+                "not-formatted",
+                "one of several directories has no meta.properties",
+            ),
+            Cause::EmptyLog => (
+                "empty-log",
+                "the cluster begins with the bootstrap records that its first leader reads",
             ),
             Cause::OwnWords => (
                 "own-words",

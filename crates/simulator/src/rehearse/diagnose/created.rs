@@ -27,17 +27,19 @@ impl CreatedNode {
         let server = like.config.server();
         let mut lines = server.lines.clone();
         lines.insert("node.id".to_owned(), self.node.to_string());
-        lines.insert("listeners".to_owned(), moved(server, &self.address)?);
+        lines.insert(
+            "listeners".to_owned(),
+            moved(server, "listeners", &self.address)?,
+        );
         lines.remove("advertised.listeners");
+        lines.remove("broker.id");
         let config = ServerConfig::parse(&like.release.rules(), lines).ok()?;
         let meta = MetaProperties::v1(&self.cluster_id, self.node, self.directory);
         let mut disk = SimDisk::default();
-        for dir in server.log_dirs.iter().chain([&server.metadata_log_dir]) {
-            disk.put(
-                &path::join(dir, meta_properties::FILE_NAME),
-                meta.to_bytes(""),
-            );
-        }
+        disk.put(
+            &path::join(&server.metadata_log_dir, meta_properties::FILE_NAME),
+            meta.to_bytes(""),
+        );
         disk.settle();
         Some(PlannedNode {
             config: NodeConfig::new(config).with_advertised(Advertised::AlsoMapped),
@@ -47,10 +49,10 @@ impl CreatedNode {
     }
 }
 
-/// `listeners` with the controller's at another address.
-pub(super) fn moved(server: &ServerConfig, address: &str) -> Option<String> {
+/// A list of listeners with the controller's at another address.
+pub(super) fn moved(server: &ServerConfig, key: &str, address: &str) -> Option<String> {
     let name = server.controller_listener_names.first()?;
-    let own = server.lines.get("listeners")?.split(',');
+    let own = server.lines.get(key)?.split(',');
     let moved = own.map(|listener| match listener.trim().split_once("://") {
         Some((of, _)) if of == name => format!("{name}://{address}"),
         _ => listener.to_owned(),

@@ -1,19 +1,20 @@
 //! Processes that ended by themselves, did not start, or hang.
 
+use config::ProcessRole;
 use disk::path;
+use node::{DirectoryRefusal, StartRefusal};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
 use raft_log::{FileKind, legacy};
-use records::Uuid;
 use records::feature::METADATA_VERSION;
 
 use super::cause::Cause;
+use super::directories::{
+    new_directory_id, other_node_id, reformat, restore_node_ids, resync, start_last, unformatted,
+};
 use super::facts::{NodeFacts, Place};
 use super::finding::{Finding, WayOut};
-use super::quorum::Quorum;
-use super::remedies::{
-    format_anew, format_later, meta_properties, move_away, newer_release, raise_before,
-    start_again, without_version,
-};
+use super::quorum::{Quorum, stored, stored_in};
+use super::remedies::{meta_properties, move_away, newer_release, raise_before, without_version};
 use crate::rehearse::facts::unsupported;
 use crate::world::{Down, Machine};
 
@@ -27,6 +28,28 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     let verb = if down.hangs() { "hangs" } else { "ends" };
     let because =
         |cause: Cause, why: &str| Finding::of(cause, id, &format!("{verb} on {release}: {why}"));
+    if let Down::Refused(StartRefusal::Directories(refusal)) = down {
+        let said = down.to_string();
+        match refusal {
+            // `before_start` has the procedures: it also finds logs that Kafka does not notice.
+            DirectoryRefusal::MetadataLogElsewhere { .. } => {
+                return Some(because(Cause::LogElsewhere, &said));
+            }
+            DirectoryRefusal::OtherNode { dir, found, .. } => {
+                let why = format!(
+                    "its configuration has node.id={id}, but {dir} belongs to node {found}"
+                );
+                let finding = because(Cause::OtherNodeId, &why).ways(restore_node_ids(quorum));
+                return Some(finding.ways(identity(quorum, machine)));
+            }
+            DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
+                return Some(
+                    because(Cause::NotFormatted, &said).ways(unformatted(quorum, machine)),
+                );
+            }
+            _ => {}
+        }
+    }
     let finding = match reason(quorum, machine, facts, down) {
         Reason::Damage(place, why) => {
             let file = path::file_name(&place.file);
@@ -105,11 +128,10 @@ fn ways_out(quorum: &Quorum<'_>, machine: &Machine, facts: &NodeFacts, down: &Do
     for (place, _) in &facts.damage {
         ways.extend(without(facts, place));
     }
-    let own = facts.voters.iter().flat_map(|(_, voters)| voters);
-    let own = own.filter(|voter| voter.voter_id == id.0);
-    let directory = own.map(|voter| voter.voter_directory_id).next();
-    let directory = directory.or(facts.directory_id).unwrap_or(NEW_DIRECTORY);
-    ways.push(meta_properties(quorum, facts, directory));
+    if matches!(down, Down::Refused(StartRefusal::Directories(_))) {
+        ways.extend(unformatted(quorum, machine));
+        ways.extend(identity(quorum, machine));
+    }
     let file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     if machine.disk().look(&file).is_some() {
         let why = if facts.finalized().is_some() {
@@ -123,15 +145,40 @@ fn ways_out(quorum: &Quorum<'_>, machine: &Machine, facts: &NodeFacts, down: &Do
         ways.extend(without_version(quorum, release));
     }
     if quorum.facts.len() > 1 {
-        ways.insert(0, start_again(id));
-        ways.push(format_later(id));
+        ways.insert(0, start_last(id));
+        ways.push(resync(machine));
     }
-    ways.push(format_anew(quorum, &quorum.ids()));
+    ways.extend(reformat(quorum));
     ways
 }
 
-/// A directory id for a node that no voters record names.
-const NEW_DIRECTORY: Uuid = Uuid::from_bytes(*b"new-directory-id");
+/// A new `meta.properties` for the metadata directory, with the ids that are still known.
+fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<WayOut> {
+    let (id, dir) = (machine.id(), machine.metadata_dir());
+    // Under another id, a broker's partitions become stray, and the controller refuses its registration.
+    let is_broker = machine.config().server().has_role(ProcessRole::Broker);
+    // An empty directory is formatted: with its old ids, it would vote as if it still had its log.
+    let is_empty = machine
+        .disk()
+        .files_in(dir)
+        .all(|file| file.name.starts_with('.'));
+    if is_empty || (is_broker && other_node_id(machine).is_some()) {
+        return None;
+    }
+    let own = stored_in(machine, dir, "directory.id").and_then(|text| text.parse().ok());
+    let own = own.filter(|own: &records::Uuid| !own.is_reserved());
+    let directory = quorum
+        .voter_directory(id)
+        .or(own)
+        .unwrap_or_else(|| new_directory_id(id));
+    let cluster = stored(machine, "cluster.id");
+    Some(meta_properties(
+        id,
+        dir,
+        cluster.as_deref().or(quorum.cluster_id()),
+        directory,
+    ))
+}
 
 /// What stands in the way moved out of it, where the node can do without.
 fn without(facts: &NodeFacts, place: &Place) -> Option<WayOut> {

@@ -159,7 +159,10 @@ impl WayOut {
     pub fn and(&self, other: &WayOut) -> WayOut {
         WayOut {
             words: format!("{}; {}", self.words, other.words),
-            only_if: self.only_if.clone().or_else(|| other.only_if.clone()),
+            only_if: match (&self.only_if, &other.only_if) {
+                (Some(one), Some(two)) if one != two => Some(format!("{one}, and {two}")),
+                (one, two) => one.clone().or_else(|| two.clone()),
+            },
             created: [self.created.as_slice(), &other.created].concat(),
             edits: [self.edits.as_slice(), &other.edits].concat(),
             first: self.first.or(other.first),

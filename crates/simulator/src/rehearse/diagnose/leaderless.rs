@@ -11,18 +11,18 @@ use releases::raft::KRaftVersionUpgrade;
 
 use super::cause::Cause;
 use super::created::moved;
-use super::facts::NodeFacts;
+use super::directories::{reformat, replace_voter, resync, set, start_last};
 use super::finding::{Finding, WayOut, restart_with};
 use super::logs::copied;
 use super::lost_voters::made_anew;
-use super::quorum::{Quorum, is_led, key_of};
-use super::remedies::{format_anew, format_later, meta_properties, published, start_again};
+use super::quorum::{Quorum, is_led, key_of, stored_in};
+use super::remedies::{meta_properties, published};
 use crate::describe::nodes;
 use crate::rehearse::plan::{Edit, Exchange, Step};
 use crate::run::action::Change;
-use crate::world::Machine;
+use crate::world::{Machine, World};
 
-const VOTERS: &str = "controller.quorum.voters";
+pub(super) const VOTERS: &str = "controller.quorum.voters";
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
     let lost = quorum
@@ -30,6 +30,23 @@ pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
         .iter()
         .filter(|node| !is_led(quorum.world, node));
     lost.flat_map(|node| of_node(quorum, node)).collect()
+}
+
+/// Nodes that follow the leader, but only as observers: the voter with their id has another directory id.
+pub(super) fn replaced(world: &World) -> Vec<Finding> {
+    let nodes = || world.machines().filter_map(Machine::node);
+    let voters = nodes()
+        .filter(|node| node.is_active())
+        .flat_map(|leader| leader.replica().voters().iter());
+    let is_replaced = |voter: &&VoterNode| {
+        nodes().any(|node| node.id() == voter.voter_key.id && !voter.is_voter(key_of(node)))
+    };
+    let findings = voters.filter(is_replaced).map(|voter| {
+        let id = voter.voter_key.id;
+        let fact = "is no voter any more: the voters contain its old directory id. Remove that voter (kafka-metadata-quorum remove-controller), and add the node (add-controller)";
+        Finding::of(Cause::OtherDirectoryId, id, fact).ways([replace_voter(id)])
+    });
+    findings.collect()
 }
 
 fn of_node(quorum: &Quorum<'_>, node: &Node) -> Vec<Finding> {
@@ -68,17 +85,25 @@ fn other_cluster(quorum: &Quorum<'_>, node: &Node) -> Option<Finding> {
     let finding = Finding::new(Cause::OtherClusterId, sentence);
     let finding = finding.seen_at(Some(facts.meta_properties()));
     let is_the_odd_one = quorum.cluster_id() != Some(own);
-    let ways = is_the_odd_one.then(|| [joining(quorum, facts), format_later(id)]);
+    let machine = quorum.world.machine(id)?;
+    let join = joining(quorum, machine).filter(|_| is_the_odd_one);
+    let ways = join.map(|join| [join.clone(), join.and(&resync(machine))]);
     Some(finding.ways(ways.into_iter().flatten()))
 }
 
-/// The directory becomes one of the cluster that most nodes are in.
-fn joining(quorum: &Quorum<'_>, facts: &NodeFacts) -> WayOut {
-    let facts = NodeFacts {
-        cluster_id: None,
-        ..facts.clone()
-    };
-    meta_properties(quorum, &facts, facts.directory_id.unwrap_or(Uuid::ZERO))
+/// The directories become those of the cluster that most nodes are in.
+fn joining(quorum: &Quorum<'_>, machine: &Machine) -> Option<WayOut> {
+    let dirs = machine.config().server().all_directories();
+    let each = dirs.iter().filter_map(|dir| {
+        let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
+        Some(meta_properties(
+            machine.id(),
+            dir,
+            quorum.cluster_id(),
+            directory,
+        ))
+    });
+    each.reduce(|all, one| all.and(&one))
 }
 
 fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
@@ -87,12 +112,9 @@ fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
     if node.replica().log_end_offset() == 0 {
         let fact =
             "knows no voter: its log is empty, and no controller that it can reach told it of one";
-        let mut ways = vec![format_anew(quorum, &quorum.ids())];
-        if quorum.facts.len() > 1 {
-            ways.splice(0..0, [start_again(id), format_later(id)]);
-        }
+        let ways = (quorum.facts.len() > 1).then(|| start_last(id));
         let finding = Finding::of(Cause::NoVoterKnown, id, fact);
-        return finding.seen_at(Some(log)).ways(ways);
+        return finding.seen_at(Some(log)).ways(ways).ways(reformat(quorum));
     }
     let fact = format!(
         "knows no voter: kraft.version is {}, and {VOTERS} is not set",
@@ -105,7 +127,7 @@ fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
     finding.ways(ways.into_iter().flatten())
 }
 
-/// `controller.quorum.voters` on all nodes, with the addresses at which the given nodes are reached; `None` if one of the
+/// `controller.quorum.voters` on these voters, with the addresses at which the given nodes are reached; `None` if one of the
 /// voters has no known address.
 fn list(quorum: &Quorum<'_>, node: &Node, voters: &[NodeId]) -> Option<WayOut> {
     let known = node.replica().voters();
@@ -125,14 +147,22 @@ fn list(quorum: &Quorum<'_>, node: &Node, voters: &[NodeId]) -> Option<WayOut> {
     };
     let each: Option<Vec<String>> = voters.iter().map(address).collect();
     let value = each.filter(|each| !each.is_empty())?.join(",");
-    let ids = quorum.ids();
-    let words = format!("set {VOTERS}={value} on {}", nodes(&ids));
-    let set = |node| Edit::Set {
-        node,
-        key: VOTERS.to_owned(),
-        value: Some(value.clone()),
-    };
-    Some(WayOut::new(words, ids.into_iter().map(set).collect()))
+    // A controller that is not in its own list exits, and with its old list it could join a second quorum.
+    let (listed, others): (Vec<NodeId>, Vec<NodeId>) =
+        quorum.ids().into_iter().partition(|id| voters.contains(id));
+    let edits = listed
+        .iter()
+        .map(|id| set(*id, VOTERS, Some(value.clone())));
+    let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
+    let rest = others
+        .first()
+        .map(|_| format!(" only, and keep {} stopped", nodes(&others)));
+    let words = format!(
+        "set {VOTERS}={value} on {}{}",
+        nodes(&listed),
+        rest.unwrap_or_default()
+    );
+    Some(WayOut::new(words, edits.collect()))
 }
 
 /// The list for as long as it takes to put the voters into the log.
@@ -222,18 +252,10 @@ fn listen_there(quorum: &Quorum<'_>, node: &Node) -> Option<WayOut> {
         };
         let id = machine.id();
         if machine.config().reached_at(address) == Reach::No {
-            let listeners = moved(machine.config().server(), &address.to_string())?;
+            let (server, at) = (machine.config().server(), address.to_string());
             words.push(format!("node {id} at {address}"));
-            for (key, value) in [
-                ("listeners", Some(listeners)),
-                ("advertised.listeners", None),
-            ] {
-                let key = key.to_owned();
-                edits.push(Edit::Set {
-                    node: id,
-                    key,
-                    value,
-                });
+            for key in ["listeners", "advertised.listeners"] {
+                edits.extend(moved(server, key, &at).map(|value| set(id, key, Some(value))));
             }
         }
     }
@@ -259,7 +281,12 @@ fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherDirectoryId, sentence);
     let finding = finding.seen_at(Some(facts.meta_properties()));
-    let way = meta_properties(quorum, facts, voter.voter_key.directory_id?);
+    let way = meta_properties(
+        id,
+        &facts.metadata_dir,
+        facts.cluster_id.as_deref(),
+        voter.voter_key.directory_id?,
+    );
     let way = if facts.log.1 == 0 && voter_count(quorum) > 1 {
         // Two empty logs could elect one of them.
         let source = quorum.longest().filter(|source| source.log.1 > 0);
@@ -287,11 +314,24 @@ fn too_few(
     let missing = node.replica().voters().iter();
     let missing = missing.filter(|voter| !quorum.is_there(voter));
     let missing: Vec<NodeId> = missing.map(|voter| voter.voter_key.id).collect();
+    let state = |id: &NodeId| match quorum.world.machine(*id) {
+        None => "missing",
+        Some(machine) if machine.node().is_none() => "given, but not running",
+        Some(_) => "running under another directory id",
+    };
+    let states: BTreeSet<&str> = missing.iter().map(state).collect();
+    let states = states.into_iter().map(|one| {
+        let ids: Vec<NodeId> = missing
+            .iter()
+            .copied()
+            .filter(|id| state(id) == one)
+            .collect();
+        format!("{} {} {one}", nodes(&ids), is(ids.len()))
+    });
     let sentence = format!(
-        "{there} of {all} voters {} given and running, and {needed} are needed: {} {} missing",
+        "{there} of {all} voters {} given and running, and {needed} are needed: {}",
         is(there),
-        nodes(&missing),
-        is(missing.len())
+        states.collect::<Vec<_>>().join("; ")
     );
     let finding = Finding::new(Cause::TooFewVoters, sentence);
     if !quorum.is_static(node.id()) {
@@ -301,7 +341,11 @@ fn too_few(
     let there = voters.iter().filter(|voter| quorum.is_there(voter));
     let there: Vec<NodeId> = there.map(|voter| voter.voter_key.id).collect();
     let way = list(quorum, node, &there);
-    let way = way.map(|way| way.only_if("the other voters are gone for good"));
+    let way = way.map(|way| {
+        way.only_if(
+            "the other voters never start with their present directories and configurations again",
+        )
+    });
     finding.ways(way)
 }
 

@@ -5,10 +5,12 @@ use raft_log::quorum_state;
 use records::NodeId;
 
 use super::created::CreatedNode;
+use super::directories::format_of;
 use super::finding::WayOut;
 use super::quorum::Quorum;
 use crate::describe::nodes;
 use crate::rehearse::plan::Edit;
+use crate::run::action::{Format, Nodes};
 
 /// The voters that are not given, with new disks under their old ids, and with the longest log that is there.
 pub(super) fn made_anew(quorum: &Quorum<'_>, node: &Node, missing: &[NodeId]) -> Option<WayOut> {
@@ -41,7 +43,7 @@ pub(super) fn made_anew(quorum: &Quorum<'_>, node: &Node, missing: &[NodeId]) ->
     });
     let words = format!(
         "make {} anew under the old ids, each with a meta.properties of version=1 and cluster.id={} ({}), and with a copy of \
-         {METADATA_LOG_DIR_NAME} of node {}; before any of them starts, delete {} of all nodes",
+         {METADATA_LOG_DIR_NAME} of node {}; before any of them starts, move {} of all nodes aside",
         nodes(&strangers),
         first.cluster_id,
         ids.collect::<Vec<_>>().join("; "),
@@ -58,6 +60,12 @@ pub(super) fn made_anew(quorum: &Quorum<'_>, node: &Node, missing: &[NodeId]) ->
         file: path::join(&facts.log_place().file, quorum_state::FILE_NAME),
     });
     let mut way = WayOut::new(words, strangers.iter().map(copy).chain(forget).collect());
+    if node.config().server().all_directories().len() > 1 {
+        way.edits.push(Edit::Format(Format {
+            nodes: Nodes::some(strangers.iter().copied()),
+            ..format_of(quorum, quorum.world.machine(node.id())?)
+        }));
+    }
     way.created = created;
     Some(way.only_if(format!(
         "the disks of {} are gone for good",

@@ -1,8 +1,14 @@
 use std::collections::BTreeMap;
 
+use config::meta_properties;
+use config::properties::Properties;
+use disk::path;
 use node::{Node, Reach};
 use raft::{Address, Role, VoterNode};
-use records::{NodeId, ReplicaKey};
+use raft_log::legacy::{self, LegacyFile};
+use records::feature::METADATA_VERSION;
+use records::metadata::MetadataRecord;
+use records::{NodeId, ReplicaKey, Uuid};
 use releases::Release;
 
 use super::facts::NodeFacts;
@@ -78,6 +84,10 @@ impl<'a> Quorum<'a> {
         most.map(|(id, _)| id)
     }
 
+    pub(super) fn voter_directory(&self, id: NodeId) -> Option<Uuid> {
+        voter_directory(self.facts.values(), id)
+    }
+
     /// The running node that a voter is, if it is one of them.
     pub(super) fn is_there(&self, voter: &VoterNode) -> bool {
         self.live.iter().any(|one| voter.is_voter(key_of(one)))
@@ -93,4 +103,46 @@ pub(in crate::rehearse) fn is_led(world: &World, node: &Node) -> bool {
 
 pub(in crate::rehearse) fn key_of(node: &Node) -> ReplicaKey {
     ReplicaKey::new(node.id(), node.replica().config().directory_id)
+}
+
+/// A property of the `meta.properties` in a directory, even if Kafka refuses the file.
+pub(super) fn stored_in(machine: &Machine, dir: &str, key: &str) -> Option<String> {
+    let file = path::join(dir, meta_properties::FILE_NAME);
+    let properties = Properties::parse(&file, &machine.disk().look(&file)?).ok()?;
+    properties.get(key).map(str::to_owned)
+}
+
+/// The same in the metadata directory, or else in any other.
+pub(super) fn stored(machine: &Machine, key: &str) -> Option<String> {
+    let server = machine.config().server();
+    let mut dirs = std::iter::once(&server.metadata_log_dir).chain(&server.log_dirs);
+    dirs.find_map(|dir| stored_in(machine, dir, key))
+}
+
+/// The metadata.version in the `bootstrap.checkpoint` of any data directory.
+pub(super) fn formatted_level(machine: &Machine) -> Option<i16> {
+    machine.config().server().log_dirs.iter().find_map(|dir| {
+        let file = path::join(dir, legacy::FILE_NAME);
+        let content = LegacyFile::parse(&file, &machine.disk().look(&file)?).ok()?;
+        content.records().find_map(|one| match &one.record {
+            MetadataRecord::FeatureLevel(level) if level.name == METADATA_VERSION => {
+                Some(level.feature_level)
+            }
+            _ => None,
+        })
+    })
+}
+
+/// The directory id under which the longest log with a voters record knows a voter.
+pub fn voter_directory<'a>(
+    nodes: impl IntoIterator<Item = &'a NodeFacts>,
+    id: NodeId,
+) -> Option<Uuid> {
+    let knowing = nodes.into_iter().filter(|facts| facts.voters.is_some());
+    let (_, voters) = knowing
+        .max_by_key(|facts| (facts.last_epoch, facts.log.1))?
+        .voters
+        .as_ref()?;
+    let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
+    Some(voter.voter_directory_id)
 }

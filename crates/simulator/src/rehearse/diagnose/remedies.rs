@@ -11,10 +11,10 @@ use releases::Release;
 use super::facts::{NodeFacts, is_legacy};
 use super::finding::{WayOut, restart_with};
 use super::quorum::Quorum;
-use crate::describe::nodes;
+
 use crate::rehearse::facts::{level_name, supported};
-use crate::rehearse::plan::{Edit, Exchange, RollOrder, Step};
-use crate::run::action::{Change, Format, FormatVoters, Formatted};
+use crate::rehearse::plan::{Edit, Exchange, Step};
+use crate::run::action::Change;
 
 /// A file out of the way; `why` says what the nodes then do.
 pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> WayOut {
@@ -28,58 +28,18 @@ pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> WayOut {
     )
 }
 
-/// Empty directories, formatted by the release that runs. Nodes that are not named keep what they have.
-pub(super) fn format_anew(quorum: &Quorum<'_>, ids: &[NodeId]) -> WayOut {
-    let is_static = ids.iter().all(|id| quorum.is_static(*id));
-    let (voters, option) = match ids {
-        _ if is_static => (None, ""),
-        [_] if quorum.facts.len() == 1 => (Some(FormatVoters::Standalone), " --standalone"),
-        _ if ids.len() == quorum.facts.len() => (
-            Some(FormatVoters::InitialControllers),
-            " --initial-controllers",
-        ),
-        _ => (
-            Some(FormatVoters::NoInitialControllers),
-            " --no-initial-controllers",
-        ),
-    };
-    let format = Format {
-        formatted: Some(Formatted::Again),
-        ..Format::plain(ids.iter().copied(), None, voters)
-    };
-    let words = format!(
-        "empty the directories of {}, and format them with kafka-storage format{option}",
-        nodes(ids)
-    );
-    let release = ids
-        .first()
-        .and_then(|id| quorum.releases().get(id).copied());
-    WayOut::new(words, vec![Edit::Format(Format { release, ..format })])
-}
-
-/// A node that starts once more when the others have a leader.
-pub(super) fn start_again(id: NodeId) -> WayOut {
-    let words = format!("start node {id} once the other nodes have a leader");
-    let roll = Step::Roll(Exchange::default(), RollOrder::Given(vec![id]));
-    WayOut::new(words, Vec::new()).then(roll)
-}
-
-/// A node that is formatted once the others have a leader: before that, its empty log could win an election.
-pub(super) fn format_later(id: NodeId) -> WayOut {
-    let words = format!(
-        "start the other nodes first; once they have a leader, empty the directories of node {id}, format them and start it"
-    );
-    WayOut::new(words, Vec::new()).then(Step::Reformat(id))
-}
-
-/// `meta.properties` as it should be.
-pub(super) fn meta_properties(quorum: &Quorum<'_>, facts: &NodeFacts, directory: Uuid) -> WayOut {
-    let node = facts.node;
-    let file = path::join(&facts.metadata_dir, meta_properties::FILE_NAME);
-    let (cluster, whence) = match facts.cluster_id.as_deref().or(quorum.cluster_id()) {
+/// The `meta.properties` of a directory as it should be.
+pub(super) fn meta_properties(
+    node: NodeId,
+    dir: &str,
+    cluster: Option<&str>,
+    directory: Uuid,
+) -> WayOut {
+    let file = path::join(dir, meta_properties::FILE_NAME);
+    let (cluster, whence) = match cluster {
         Some(id) => (id, ""),
         None => (
-            UNKNOWN_CLUSTER,
+            UNKNOWN_CLUSTER_ID,
             " (take the real cluster.id from a broker's meta.properties)",
         ),
     };
@@ -98,7 +58,7 @@ pub(super) fn meta_properties(quorum: &Quorum<'_>, facts: &NodeFacts, directory:
 }
 
 /// Stands for a cluster id that no file tells.
-const UNKNOWN_CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
+pub const UNKNOWN_CLUSTER_ID: &str = "CLUSTER_ID";
 
 /// The oldest release after `on` that supports a level of metadata.version.
 pub(super) fn newer_release(on: Release, level: i16) -> Option<WayOut> {
@@ -136,7 +96,7 @@ fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<WayOut> {
     }));
     let words = format!(
         "{away}start all nodes on {older} with {CHECKPOINT_AFTER}=1, raise metadata.version with `kafka-features upgrade --metadata \
-         {}`, wait for a new checkpoint in __cluster_metadata-0, then start them on {}",
+         {}`, wait for a new checkpoint in __cluster_metadata-0, then start them on {} without that setting",
         level_name(METADATA_VERSION, to),
         releases.values().next()?
     );
@@ -146,10 +106,11 @@ fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<WayOut> {
         change: Change::Upgrade,
     };
     let way = WayOut::new(words, edits).on(older).then(raise);
-    Some(way.then(restart_with(Exchange {
-        releases,
-        ..Exchange::default()
-    })))
+    let configs = quorum.world.machines();
+    let configs = configs
+        .map(|machine| (machine.id(), machine.config().clone()))
+        .collect();
+    Some(way.then(restart_with(Exchange { releases, configs })))
 }
 
 const CHECKPOINT_AFTER: &str = "metadata.log.max.record.bytes.between.snapshots";
@@ -174,12 +135,12 @@ pub(super) fn without_version(quorum: &Quorum<'_>, on: Release) -> impl Iterator
 }
 
 /// The newest release that can be downloaded.
-fn newest_release(on: Release) -> Option<WayOut> {
+pub(super) fn newest_release(on: Release) -> Option<WayOut> {
     let newest = published().last().filter(|newest| *newest != on)?;
     Some(WayOut::new(format!("start all nodes on {newest}"), Vec::new()).on(newest))
 }
 
-fn supports(release: Release, level: i16) -> bool {
+pub(super) fn supports(release: Release, level: i16) -> bool {
     let range = supported(METADATA_VERSION, &release.rules());
     range.is_some_and(|range| range.contains(level))
 }

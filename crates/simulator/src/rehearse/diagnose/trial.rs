@@ -2,6 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
+use crate::rehearse::inventory::Entity;
 use crate::rehearse::loss::Loss;
 use crate::rehearse::outcome::PhaseOutcome;
 use crate::rehearse::timings::Timings;
@@ -19,20 +20,18 @@ pub struct Trial {
     pub without_version: usize,
     /// Records that are lost in some run.
     pub losses: Vec<Loss>,
+    /// Entities that are lost in some run.
+    pub missing: BTreeSet<Entity>,
 }
 
 impl Trial {
     /// Sums runs of one plan up.
     pub fn of(timings: &Timings) -> Self {
-        let (mut left_out, mut losses) = (BTreeSet::new(), Vec::new());
-        for run in timings.endings.iter().map(|ending| &ending.example) {
-            left_out.extend(run.phases.last().into_iter().flat_map(lost_nodes));
-            for loss in run.phases.iter().flat_map(|phase| &phase.losses) {
-                if !losses.contains(loss) {
-                    losses.push(loss.clone());
-                }
-            }
-        }
+        let runs = || timings.endings.iter().map(|ending| &ending.example.phases);
+        let left_out = runs()
+            .filter_map(|phases| phases.last())
+            .flat_map(PhaseOutcome::unhealthy);
+        let missing = runs().flatten().flat_map(|phase| &phase.audit.missing);
         let without_version = timings.count_where(|run| {
             let facts = run.phases.last().and_then(|phase| phase.facts.as_ref());
             facts.is_some_and(|facts| facts.metadata_version.is_none())
@@ -43,9 +42,10 @@ impl Trial {
             led_by: last
                 .filter_map(|(node, count)| Some(((*node)?, *count)))
                 .collect(),
-            left_out,
+            left_out: left_out.collect(),
             without_version,
-            losses,
+            losses: timings.losses.clone(),
+            missing: missing.cloned().collect(),
         }
     }
 
@@ -59,7 +59,7 @@ impl Trial {
         self.always_leads()
             && self.without_version == 0
             && self.left_out.is_empty()
-            && self.losses.is_empty()
+            && !self.has_losses()
     }
 
     /// Whether it is worth an operator's work: always a leader, and more than before.
@@ -67,18 +67,12 @@ impl Trial {
         let more = !before.always_leads()
             || before.without_version > 0
             || self.left_out.len() < before.left_out.len()
+            || self.missing.len() < before.missing.len()
             || (before.has_losses() && !self.has_losses());
         self.always_leads() && self.without_version == 0 && more
     }
 
     pub fn has_losses(&self) -> bool {
-        !self.losses.is_empty()
+        !self.losses.is_empty() || !self.missing.is_empty()
     }
-}
-
-fn lost_nodes(phase: &PhaseOutcome) -> impl Iterator<Item = NodeId> {
-    let lost = phase.nodes.iter().filter(|(_, node)| {
-        node.refusal.is_some() || node.hangs.is_some() || node.leader.is_none()
-    });
-    lost.map(|(id, _)| *id)
 }

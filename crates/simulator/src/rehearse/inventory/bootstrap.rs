@@ -1,0 +1,56 @@
+//! The records that `kafka-storage format` wrote, and that the first active controller should append.
+
+use std::collections::BTreeMap;
+
+use records::feature::METADATA_VERSION;
+
+use super::contents::{Contents, Expected};
+use super::entity::Entity;
+use super::history::History;
+use super::source::{Snapshot, Source};
+
+/// What the bootstrap files add to the expectations of the logs, whose `contents` are given.
+pub(super) fn expected(
+    sources: &[Source],
+    histories: &[History],
+    contents: &[Contents],
+) -> Vec<(Entity, Expected)> {
+    let in_a_log = |entity: &Entity| {
+        contents
+            .iter()
+            .any(|held| held.entities.contains_key(entity))
+    };
+    let is_bootstrapped = in_a_log(&Entity::Feature(METADATA_VERSION.to_owned()));
+    let mut formatted: BTreeMap<Entity, Vec<i64>> = BTreeMap::new();
+    let mut has_whole_copy = false;
+    let files = || sources.iter().flat_map(|source| &source.bootstrap);
+    for file in files() {
+        let mut held = Contents::default();
+        held.replay(0, &file.batches);
+        has_whole_copy |= file.is_whole && !held.entities.is_empty();
+        for (entity, (_, expected)) in held.entities {
+            if let Expected::Exactly(value) = expected {
+                formatted.entry(entity).or_default().push(value);
+            }
+        }
+    }
+    formatted.retain(|entity, _| !in_a_log(entity));
+    if is_bootstrapped {
+        // A checkpoint hides whether a user was deleted, and a node that joined later was formatted with later feature levels.
+        let shows_deletions = histories.iter().all(|history| history.base == 0);
+        formatted.retain(|entity, _| shows_deletions && matches!(entity, Entity::ScramUser { .. }));
+    }
+    let records =
+        formatted
+            .into_iter()
+            .map(|(entity, values)| match (&entity, values.iter().max()) {
+                (Entity::Feature(_), Some(highest)) => (entity, Expected::Exactly(*highest)),
+                // Each node salts the same password differently, so any node's value counts.
+                _ => (entity, Expected::OneOf(values)),
+            });
+    let is_needed = |file: &&Snapshot| !file.is_whole && !is_bootstrapped && !has_whole_copy;
+    let unreadable = files().filter(is_needed);
+    let unreadable =
+        unreadable.map(|file| (Entity::UnreadableFile(file.file.clone()), Expected::Present));
+    records.chain(unreadable).collect()
+}

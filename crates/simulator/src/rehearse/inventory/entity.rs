@@ -1,0 +1,156 @@
+//! Metadata in an operator's terms.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use records::{NodeId, Uuid};
+
+/// Something that a cluster can lose. It holds names, never values, which may be secrets.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Entity {
+    Topic {
+        name: String,
+        id: Uuid,
+    },
+    /// The partitions that were added to a topic that still exists.
+    Partitions {
+        topic: String,
+        id: Uuid,
+    },
+    /// A folder with messages that the metadata does not assign to its node. A broker sets it aside as stray, or deletes it.
+    PartitionFolder {
+        name: String,
+        node: NodeId,
+    },
+    Acl(Uuid),
+    ScramUser {
+        name: String,
+        mechanism: i8,
+    },
+    Config {
+        resource_type: i8,
+        resource: String,
+        key: String,
+    },
+    /// `entity` has the form `client-id=app,user=alice`.
+    Quota {
+        entity: String,
+        key: String,
+    },
+    /// The id of a token is one half of a credential, so only its digest is kept.
+    DelegationToken {
+        owner: String,
+        digest: u64,
+    },
+    Feature(String),
+    Broker(NodeId),
+    /// Without the record, producer ids are handed out twice.
+    ProducerIds,
+    /// Something that was deleted, and exists again.
+    Deletion(Box<Entity>),
+    /// A bootstrap file that cannot be read whole, and that no other file replaces.
+    UnreadableFile(String),
+}
+
+impl Entity {
+    /// The name of its kind in JSON.
+    pub fn kind(&self) -> &'static str {
+        self.nouns().0
+    }
+
+    fn nouns(&self) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Entity::Topic { .. } => ("topic", "topic", "topics"),
+            Entity::Partitions { .. } => (
+                "partitions",
+                "partitions of topic",
+                "topics' added partitions",
+            ),
+            Entity::PartitionFolder { .. } => (
+                "partition-folder",
+                "the messages in partition folder",
+                "partition folders with their messages",
+            ),
+            Entity::Acl(_) => ("acl", "ACL", "ACLs"),
+            Entity::ScramUser { .. } => ("scram-user", "the SCRAM user", "SCRAM users"),
+            Entity::Config { .. } => ("config", "config", "configs"),
+            Entity::Quota { .. } => ("quota", "quota", "quotas"),
+            Entity::DelegationToken { .. } => (
+                "delegation-token",
+                "delegation tokens of",
+                "owners' delegation tokens",
+            ),
+            Entity::Feature(_) => ("feature", "the level of feature", "feature levels"),
+            Entity::Broker(_) => (
+                "broker",
+                "the registration of broker",
+                "broker registrations",
+            ),
+            Entity::ProducerIds => ("producer-ids", "the allocation of", "allocations"),
+            Entity::Deletion(_) => ("deletion", "the deletion of", "deletions"),
+            Entity::UnreadableFile(_) => (
+                "unreadable-file",
+                "the unreadable records of",
+                "files' unreadable records",
+            ),
+        }
+    }
+
+    /// What tells it from others of its kind.
+    pub fn name(&self) -> String {
+        match self {
+            Entity::Topic { name, .. }
+            | Entity::Partitions { topic: name, .. }
+            | Entity::ScramUser { name, .. }
+            | Entity::DelegationToken { owner: name, .. }
+            | Entity::Feature(name)
+            | Entity::UnreadableFile(name) => name.clone(),
+            Entity::PartitionFolder { name, node } => format!("{name} of node {node}"),
+            Entity::Acl(id) => id.to_string(),
+            Entity::Config {
+                resource_type,
+                resource,
+                key,
+            } => match (resource_type, resource.as_str()) {
+                (2, _) => format!("{key} of topic {resource}"),
+                (4, "") => format!("{key} of all brokers"),
+                (4, _) => format!("{key} of broker {resource}"),
+                (16, _) => format!("{key} of client metrics {resource}"),
+                (32, _) => format!("{key} of group {resource}"),
+                _ => format!("{key} of {resource}"),
+            },
+            Entity::Quota { entity, key } => format!("{key} of {entity}"),
+            Entity::Broker(id) => id.to_string(),
+            Entity::ProducerIds => "producer ids".to_owned(),
+            Entity::Deletion(entity) => entity.to_string(),
+        }
+    }
+}
+
+impl fmt::Display for Entity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.nouns().1, self.name())
+    }
+}
+
+/// Of each kind, so many entities are named in a sentence.
+const MAX_NAMED: usize = 6;
+
+/// `topic orders; 3 ACLs; the SCRAM user alice`
+pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
+    let all: Vec<&Entity> = entities.iter().collect();
+    let kinds = all.chunk_by(|a, b| a.kind() == b.kind()).map(|kind| {
+        let (_, singular, plural) = kind[0].nouns();
+        let mut names: Vec<String> = kind.iter().map(|one| one.name()).collect();
+        names.dedup();
+        match (kind[0], names.len()) {
+            (Entity::Acl(_), 1) => format!("1 {singular}"),
+            (Entity::Acl(_), count) => format!("{count} {plural}"),
+            (only, 1) => only.to_string(),
+            (_, count @ ..=MAX_NAMED) => format!("{count} {plural} ({})", names.join(", ")),
+            (_, count) => format!("{count} {plural} ({}, …)", names[..MAX_NAMED].join(", ")),
+        }
+    });
+    kinds.collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,89 @@
+//! The partition folders in a node's log directories.
+
+use config::ProcessRole;
+use disk::{Disk, EntryKind, path};
+use image::MetadataImage;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::partition_metadata::{self, PartitionMetadata};
+use records::{NodeId, Uuid};
+
+use super::contents::Contents;
+use super::entity::Entity;
+use crate::rehearse::plan::PlannedNode;
+use crate::world::Machine;
+
+/// A folder such as `orders-0`.
+#[derive(Clone, Debug)]
+pub(super) struct Folder {
+    pub(super) node: NodeId,
+    dir: String,
+    topic: String,
+    partition: i32,
+    topic_id: Option<Uuid>,
+}
+
+/// Folders that end in `-delete`, `-stray` or `-future` are left out: the broker has given them up, or has the original.
+pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
+    let mut disk = node.disk.clone();
+    let mut folders = Vec::new();
+    for dir in dirs {
+        let entries = disk.list(dir).unwrap_or_default().into_iter();
+        let entries = entries.filter(|entry| {
+            entry.kind == EntryKind::Directory && entry.name != METADATA_LOG_DIR_NAME
+        });
+        folders.extend(entries.filter_map(|entry| {
+            let (topic, partition) = entry.name.rsplit_once('-')?;
+            let folder =
+                Some(path::join(dir, &entry.name)).filter(|folder| !dirs.contains(folder))?;
+            let file = path::join(&folder, partition_metadata::FILE_NAME);
+            let metadata = disk
+                .look(&file)
+                .and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
+            Some(Folder {
+                node: node.config.node_id(),
+                dir: dir.clone(),
+                topic: topic.to_owned(),
+                partition: partition.parse().ok()?,
+                topic_id: metadata.map(|metadata| metadata.topic_id),
+            })
+        }));
+    }
+    folders
+}
+
+impl Folder {
+    /// Whether the topic was deleted on purpose while the broker was down.
+    pub(super) fn is_deleted_in(&self, contents: &Contents) -> bool {
+        self.topic_id
+            .is_some_and(|id| contents.deleted_topics.contains(&id))
+    }
+
+    /// Whether the messages stay available with this metadata. `machine` has the folder, unless its disk was replaced.
+    ///
+    /// Source: `isStrayReplica` in `4.4:storage/…/internals/log/LogManager.java`.
+    pub(super) fn is_kept(&self, image: &MetadataImage, machine: Option<&Machine>) -> bool {
+        let topic = match self.topic_id {
+            Some(id) => image.topics().with_id(id),
+            None => image.topics().named(&self.topic),
+        };
+        let Some(partition) = topic.and_then(|topic| topic.partition(self.partition)) else {
+            return false;
+        };
+        let Some(server) = machine.map(|machine| machine.config().server()) else {
+            return partition.isr.iter().any(|id| *id != self.node.0);
+        };
+        let is_read = |dir: &String| *dir == self.dir || path::clean(dir) == self.dir;
+        if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_read) {
+            partition.replicas.contains(&server.node_id.0)
+        } else {
+            partition.replicas != [server.node_id.0]
+        }
+    }
+
+    pub(super) fn entity(&self) -> Entity {
+        Entity::PartitionFolder {
+            name: format!("{}-{}", self.topic, self.partition),
+            node: self.node,
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Everything that the given directories hold, whether or not Kafka's recovery would keep it.
+//!
+//! Reading order: `salvage` (the valid batches of a file, also behind damage), `source` (one metadata log directory), `history`
+//! (logs that continue each other), `contents` (records folded into entities), `bootstrap` (formatted records), `folders` (topic
+//! data), `audit` (the comparison with a leader), `live` (copies of running nodes).
+//!
+//! The inventory does not use the code with which a node opens its log or builds its image, because it judges that code's result.
+
+mod audit;
+mod bootstrap;
+mod contents;
+mod entity;
+mod folders;
+mod history;
+mod live;
+mod salvage;
+mod source;
+
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+
+pub(super) use self::audit::Auditor;
+pub use self::audit::{Audit, OldBroker};
+use self::contents::Expected;
+pub use self::entity::{Entity, entity_list};
+use self::folders::Folder;
+use self::history::History;
+pub use self::live::{Skew, catch_up};
+pub use self::salvage::{DamageKind, FileDamage};
+pub(super) use self::source::Source;
+use super::plan::Plan;
+
+/// What the nodes of a plan hold before the first start. It is read once, and serves all seeds and recovery procedures.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Inventory {
+    sources: Vec<Source>,
+    histories: Vec<History>,
+    expected: Vec<(Entity, Expected)>,
+    folders: Vec<Folder>,
+    damage: Vec<FileDamage>,
+}
+
+impl Inventory {
+    /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes.
+    pub fn of(plan: &Plan) -> Self {
+        let mut sources = Vec::new();
+        let mut folders = Vec::new();
+        for node in &plan.nodes {
+            let mut dirs = node.config.server().all_directories();
+            for dir in &mut dirs {
+                *dir = disk::path::clean(dir);
+            }
+            for file in node.disk.files_in("") {
+                let folder = disk::path::parent(file.name);
+                let dir = disk::path::parent(folder);
+                if disk::path::file_name(folder) == METADATA_LOG_DIR_NAME {
+                    dirs.push(dir.to_owned());
+                }
+            }
+            dirs.sort();
+            dirs.dedup();
+            sources.extend(dirs.iter().filter_map(|dir| Source::read(node, dir)));
+            folders.extend(folders::of(node, &dirs));
+        }
+        let histories = History::all(&sources);
+        let contents: Vec<_> = histories.iter().map(|one| one.contents(&sources)).collect();
+        folders.retain(|folder| !contents.iter().any(|held| folder.is_deleted_in(held)));
+        let mut expected = bootstrap::expected(&sources, &histories, &contents);
+        for (history, contents) in histories.iter().zip(contents) {
+            expected.extend(contents.expected(history.forked_at, plan.clock_ms));
+        }
+        Inventory {
+            damage: sources.iter().flat_map(|one| one.damage.clone()).collect(),
+            sources,
+            histories,
+            expected,
+            folders,
+        }
+    }
+
+    /// The segments, checkpoints and bootstrap files that cannot be read whole.
+    pub fn damage(&self) -> &[FileDamage] {
+        &self.damage
+    }
+
+    /// Whether no directory holds a record that a controller wrote.
+    pub fn is_new_cluster(&self) -> bool {
+        self.histories.is_empty()
+    }
+
+    /// The brokers that the metadata has registered.
+    pub fn brokers(&self) -> Vec<NodeId> {
+        let brokers = self.expected.iter().filter_map(|entry| match entry {
+            (Entity::Broker(id), Expected::Present) => Some(*id),
+            _ => None,
+        });
+        let brokers: std::collections::BTreeSet<NodeId> = brokers.collect();
+        brokers.into_iter().collect()
+    }
+
+    pub(super) fn sources(&self) -> &[Source] {
+        &self.sources
+    }
+
+    /// The logs that the nodes would open.
+    pub(super) fn configured(&self) -> impl Iterator<Item = &Source> {
+        self.sources.iter().filter(|source| source.is_configured)
+    }
+}

@@ -1,0 +1,105 @@
+//! The valid batches of a file, including those behind damage.
+
+use std::fmt;
+
+use bytes::Bytes;
+use raft_log::batch::{BATCH_OVERHEAD, Batch, LOG_OVERHEAD, MAX_BATCH_SIZE_BYTES, read_batches};
+use raft_log::{Corrupt, Damage};
+use records::NodeId;
+
+/// A file that cannot be read whole.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct FileDamage {
+    pub node: NodeId,
+    /// The path on the node.
+    pub file: String,
+    pub kind: DamageKind,
+    /// What is wrong, and at which byte or offset.
+    pub reason: String,
+}
+
+/// Whether a crash explains the state of a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum DamageKind {
+    /// The log ends inside its last batch, as after a crash or in a copy of a running node.
+    TornTail,
+    /// Bytes were changed or removed after they were written.
+    Corrupt,
+}
+
+impl fmt::Display for FileDamage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state = match self.kind {
+            DamageKind::TornTail => "ends in an incomplete batch, which a start removes",
+            DamageKind::Corrupt => "is damaged",
+        };
+        write!(
+            f,
+            "{} of node {} {state}: {}",
+            self.file, self.node, self.reason
+        )
+    }
+}
+
+/// Bytes that belong to no valid batch.
+pub(super) struct Gap {
+    pub(super) reason: String,
+    /// An interrupted append explains the bytes, and the file ends with them.
+    pub(super) is_torn_tail: bool,
+}
+
+/// The batches and gaps of a file, in order.
+pub(super) fn pieces<'a>(
+    file: &'a str,
+    bytes: &'a Bytes,
+) -> impl Iterator<Item = Result<Batch, Gap>> + 'a {
+    let mut reader = read_batches(file, bytes, 0);
+    std::iter::from_fn(move || {
+        let corrupt = match reader.next()? {
+            Ok(batch) => return Some(Ok(batch)),
+            Err(corrupt) => corrupt,
+        };
+        let from = reader.position() as usize;
+        let next = (from + 1..bytes.len()).find(|at| begins_batch(bytes, *at));
+        if let Some(next) = next {
+            reader = read_batches(file, bytes, next as u64);
+        }
+        let behind = next.map_or("", |_| "; valid batches follow");
+        Some(Err(Gap {
+            is_torn_tail: next.is_none() && is_torn(&corrupt, &bytes[from..]),
+            reason: format!(
+                "byte {}: expected {}, found {}{behind}",
+                corrupt.position, corrupt.expected, corrupt.found
+            ),
+        }))
+    })
+}
+
+/// The header's length field. The CRC does not cover it.
+const LENGTH: std::ops::Range<usize> = 8..LOG_OVERHEAD;
+const MAGIC_AT: usize = 16;
+/// Producer id, producer epoch and base sequence, which are all -1 in a metadata log.
+const PRODUCER: std::ops::Range<usize> = 43..57;
+
+/// The fixed fields are compared first, so that random bytes do not cost a checksum at each position.
+fn begins_batch(bytes: &Bytes, at: usize) -> bool {
+    bytes.get(at..at + BATCH_OVERHEAD).is_some_and(|header| {
+        header[MAGIC_AT] == 2
+            && header[PRODUCER].iter().all(|byte| *byte == 0xff)
+            && matches!(read_batches("", bytes, at as u64).next(), Some(Ok(_)))
+    })
+}
+
+/// A complete batch whose length field has grown also reaches beyond the file, but its checksum holds for the bytes that are there.
+fn is_torn(corrupt: &Corrupt, tail: &[u8]) -> bool {
+    let is_complete = || {
+        let mut batch = tail.to_vec();
+        batch[LENGTH].copy_from_slice(&((tail.len() - LOG_OVERHEAD) as i32).to_be_bytes());
+        matches!(read_batches("", &batch.into(), 0).next(), Some(Ok(_)))
+    };
+    corrupt.damage == Damage::Torn
+        && tail.len() <= MAX_BATCH_SIZE_BYTES
+        && (tail.len() < BATCH_OVERHEAD || !is_complete())
+}
