@@ -24,13 +24,18 @@ fn without_a_terminal_it_says_what_to_use_instead() {
     assert!(said.contains("kraftsim run"), "{said}");
 }
 
-/// Runs the program in a terminal, sends a key when the picture is there, and returns the exit status and the output.
 #[cfg(target_os = "linux")]
 fn in_a_terminal(key: &[u8]) -> (Option<i32>, String) {
+    let arguments = "step ../../simulations/tours/01-first-activation.scenario";
+    typed_into(arguments, |seen| seen.contains("? keys"), key)
+}
+
+/// Runs the program in a terminal, sends a key when the picture is there, and returns the exit status and the output.
+#[cfg(target_os = "linux")]
+fn typed_into(arguments: &str, is_ready: fn(&str) -> bool, key: &[u8]) -> (Option<i32>, String) {
     use std::io::{Read as _, Write as _};
     let program = env!("CARGO_BIN_EXE_kraftsim");
-    let file = "../../simulations/tours/01-first-activation.scenario";
-    let line = format!("stty rows 24 cols 80; {program} step {file}");
+    let line = format!("stty rows 24 cols 80; exec {program} {arguments}");
     let mut script = Command::new("script")
         .args(["--quiet", "--return", "--command", &line, "/dev/null"])
         .env("TERM", "xterm")
@@ -44,7 +49,7 @@ fn in_a_terminal(key: &[u8]) -> (Option<i32>, String) {
     let mut is_sent = false;
     while let Ok(length @ 1..) = screen.read(&mut part) {
         seen.push_str(&String::from_utf8_lossy(&part[..length]));
-        if !is_sent && seen.contains("? keys") {
+        if !is_sent && is_ready(&seen) {
             keys.write_all(key).expect("it reads keys");
             is_sent = true;
         }
@@ -180,4 +185,23 @@ fn ctrl_c_ends_runs_in_the_middle() {
         assert_eq!(status.code(), Some(130), "{command}");
         assert!(began.elapsed().as_secs() < 20, "{command}");
     }
+}
+
+/// The bar shows finished runs. After Ctrl-C they are reported, but never as a pass.
+#[test]
+#[cfg(target_os = "linux")]
+fn an_interrupted_rehearsal_prints_a_partial_result() {
+    let arguments =
+        "rehearse --path ../../simulations/upgrades/restart.path --seeds 10000 --jobs 1";
+    let has_finished_runs = |seen: &str| {
+        seen.matches(" of 10000 runs").count()
+            > seen.matches(" 0 of 10000 runs").count() + seen.matches(" 1 of 10000 runs").count()
+    };
+    let (status, seen) = typed_into(arguments, has_finished_runs, b"\x03");
+    assert_eq!(status, Some(130), "{seen}");
+    assert!(
+        seen.contains("interrupted after") && seen.contains("start on 3.9.2"),
+        "{seen}"
+    );
+    assert!(!seen.contains("nothing is lost"), "{seen}");
 }

@@ -4,22 +4,24 @@ mod document;
 mod page;
 mod remedy;
 mod report;
+mod script;
 
 use clap::Args;
 use simulator::rehearse::diagnose::{self, NodeFacts, Trial};
 
-use self::remedy::remedies;
+use self::remedy::{Search, findings_of};
 use self::report::Report;
-use super::rehearse::timings;
-use super::rehearse::{CopiesArgs, prepare};
+use super::rehearse::timings::Runner;
+use super::rehearse::verdict::{Kind, Status, Verdict};
+use super::rehearse::{CopiesArgs, no_result, prepare};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::{CommandError, Console, Exit, json};
 
 const AFTER_HELP: &str = "\
-The copies run as they are, and as they would be after each way out; a way out that does not lead to a leader in every \
-run is not shown. The directories are only read: nothing of what is proposed is done to them.\n\n\
-Exit status: 0 every node runs, has a leader and loses nothing; 1 something is wrong; 2 bad usage or input, such as a \
+The copies run as they are, and as they would be after each recovery procedure. A procedure is shown only if every run has a leader and \
+every node that it touches is healthy; one that loses data is left out if another does not. The directories are only read: nothing of what is proposed is done to them.\n\n\
+Exit status: 0 every node runs, has a leader and loses nothing; 1 something is wrong; 130 interrupted; 2 bad usage or input, such as a \
 directory that does not exist.";
 
 /// Arguments of `kraftsim diagnose`.
@@ -29,7 +31,7 @@ pub struct DiagnoseArgs {
     /// The nodes that are there, and what they run.
     #[command(flatten)]
     pub copies: CopiesArgs,
-    /// Show every way out that helps, where each fact stands, and what Kafka's tools would print
+    /// Show every recovery procedure, where each fact stands, and what Kafka's tools would print
     #[arg(short, long)]
     pub verbose: bool,
     /// What the crates of the model say.
@@ -42,32 +44,47 @@ pub struct DiagnoseArgs {
 
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let (_, plans) = prepare(&args.copies, &[], console)?;
+    let given = prepare(&args.copies, &[], console)?;
     let _log = args.log.begin();
-    let plan = plans.first().expect("without a roll, there is one plan");
-    let runs = timings::seeds(&plans, args.copies.seeds, None);
-    let timings = runs.timings.first().expect("there is one plan");
+    let (plan, seeds) = (&given.plans[0], args.copies.seeds);
+    let runner = Runner::new(&given.inventory, args.copies.jobs)?;
+    let Some(runs) = runner.seeds(&given.plans, seeds, None) else {
+        runner.finish();
+        return no_result(console);
+    };
+    let timings = &runs.timings[0];
     let now = Trial::of(timings);
-    let apart = now.has_losses().then(|| diagnose::apart(plan));
-    let endings = timings.endings.iter().map(|ending| &ending.example);
-    let last = endings.filter_map(|run| run.phases.last());
-    let found = last.flat_map(|phase| &phase.findings);
-    let findings = diagnose::gathered(apart.iter().flatten().chain(found));
-    let last_phase = runs.first.phases.last();
+    let mut found = diagnose::before_start(plan, &given.inventory);
+    if now.has_losses() {
+        found.extend(diagnose::causes_of_loss(plan, &given.inventory));
+    }
+    found.splice(0..0, findings_of(timings).cloned());
+    let remedies = Search {
+        runner: &runner,
+        plan,
+        now: &now,
+        seeds,
+    }
+    .remedies(&found);
+    let mut verdict = Verdict::of(&given, plan, timings);
+    verdict.fails_from = Status::Unhealthy;
+    verdict.add(runner.finish().then_some(Kind::Interrupted.into()));
+    let facts: Vec<NodeFacts> = plan.nodes.iter().map(NodeFacts::of_planned).collect();
+    let script =
+        |remedy: Option<&_>| script::instructions(&given, &facts, remedy, runs.first.hash as u32);
+    let scripts: Vec<_> = remedies.iter().map(|remedy| script(Some(remedy))).collect();
     let report = Report {
-        facts: plan.nodes.iter().map(NodeFacts::of_planned).collect(),
-        remedies: remedies(plan, &findings, &now, args.copies.seeds),
+        remedies: remedies.into_iter().zip(scripts).collect(),
+        backup: script(None),
+        findings: diagnose::gathered(&found),
+        tools: runs.first.phases[0].tools.clone(),
+        verdict,
+        facts,
         now,
-        findings,
-        tools: last_phase.map_or_else(Vec::new, |phase| phase.tools.clone()),
     };
     match args.output.form() {
         OutputForm::Json => json::print(console, &document::document(&report))?,
         OutputForm::Text => page::print(console, &report, args.verbose)?,
     }
-    Ok(if report.now.is_well() {
-        Exit::Held
-    } else {
-        Exit::Failed
-    })
+    Ok(report.verdict.exit())
 }

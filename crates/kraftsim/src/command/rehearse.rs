@@ -11,21 +11,23 @@ mod page;
 pub(crate) mod path_file;
 mod plan;
 mod steps;
-mod summary;
-mod text;
+pub(super) mod summary;
+pub(super) mod text;
 pub(super) mod timings;
 pub(super) mod tool_outputs;
+pub(super) mod verdict;
 pub(super) mod words;
 
 use records::NodeId;
 use releases::Rules;
-use simulator::rehearse::{PhaseVerdict, Plan, Rehearsal};
+use simulator::rehearse::{Inventory, catch_up};
 use simulator::run::moment;
 
-use self::args::{ReportForm, Requirement};
+use self::args::ReportForm;
 use self::steps::TypedStep;
 use self::summary::Summary;
-use self::timings::Runs;
+use self::timings::{Runner, Runs};
+use self::verdict::{COUNTS_NOTE, Given, Kind, Verdict};
 use crate::console::Tone;
 use crate::given::{Subject, no_such_node};
 use crate::json::Secrets;
@@ -36,128 +38,140 @@ pub use self::args::{CopiesArgs, RehearseArgs};
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let (subjects, plans) = prepare(&args.copies, &args.path.steps, console)?;
-    let leader = args.leader.map(NodeId);
-    let nodes: Vec<NodeId> = subjects.iter().map(Subject::node).collect();
-    if let Some(stranger) = leader.filter(|id| !nodes.contains(id)) {
-        return Err(no_such_node(&nodes, stranger).into());
+    let given = prepare(&args.copies, &args.path.steps, console)?;
+    check_options(args, &given)?;
+    let _log = args.log.begin();
+    let runner = Runner::new(&given.inventory, args.copies.jobs)?;
+    let runs = if args.crash_each {
+        runner.crashes(&given.plans[0])
+    } else {
+        runner.seeds(&given.plans, args.copies.seeds, args.leader.map(NodeId))
+    };
+    let is_interrupted = runner.finish();
+    let Some(runs) = runs else {
+        return no_result(console);
+    };
+    let verdicts = given
+        .plans
+        .iter()
+        .zip(&runs.timings)
+        .map(|(plan, timings)| {
+            let mut verdict = Verdict::of(&given, plan, timings);
+            verdict.add(is_interrupted.then_some(Kind::Interrupted.into()));
+            args.require.iter().for_each(|one| verdict.require(*one));
+            verdict
+        });
+    let mut verdicts: Vec<Verdict> = verdicts.collect();
+    // Of several orders of a roll, the worst is the verdict of the command.
+    verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
+    let summaries: Vec<Summary> = verdicts
+        .iter()
+        .map(|one| Summary::of(&given, one, &runs))
+        .collect();
+    // If something cannot be written, the results are printed first.
+    let written = write(args, console, &given, &runs, &summaries[0]);
+    if args.output.form() == ReportForm::Json {
+        let secrets = Secrets::shown_if(args.show_secrets);
+        let mut document = document::document(&given.subjects, &given.plans, &runs, secrets);
+        document["verdict"] = verdicts[0].json(&verdicts[0].headline());
+        json::print(console, &document)?;
+    } else {
+        print(args, console, &given, &runs, &summaries)?;
+    }
+    written?;
+    Ok(verdicts[0].exit())
+}
+
+/// Refuses options that would fail only after all runs.
+fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
+    let nodes: Vec<NodeId> = given.subjects.iter().map(Subject::node).collect();
+    if let Some(stranger) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
+        return Err(no_such_node(&nodes, stranger));
     }
     let folders = [("--write", &args.write), ("--keep", &args.keep)];
     check_different(&[folders[0], folders[1], ("--report", &args.report)])?;
     for (option, target) in folders {
         if let Some(target) = target {
-            kept::is_outside_of_data(option, target, &args.copies.nodes.data, &plans)?;
+            kept::is_outside_of_data(option, target, &args.copies.nodes.data, &given.plans)?;
             check_new_folder(target, option)?;
         }
     }
     if let Some(file) = &args.report {
-        kept::is_outside_of_data("--report", file, &args.copies.nodes.data, &plans)?;
+        kept::is_outside_of_data("--report", file, &args.copies.nodes.data, &given.plans)?;
         check_new_file(file, "--report")?;
     }
-    let _log = args.log.begin();
-    let runs = if args.crash_each {
-        timings::crashes(&plans[0])
-    } else {
-        timings::seeds(&plans, args.copies.seeds, leader)
-    };
-    // If something cannot be written, the results are printed first.
+    Ok(())
+}
+
+fn write(
+    args: &RehearseArgs,
+    console: &mut Console,
+    given: &Given,
+    runs: &Runs,
+    summary: &Summary,
+) -> Result<(), CommandError> {
+    let plans = &given.plans;
     let mut typed = console.typed.clone();
     if args.copies.nodes.now.is_none() {
         typed.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
     }
-    let harmed = |run: &Rehearsal| run.has_losses() || !run.violations.is_empty();
-    let unmet = args.require.iter().filter(|one| !is_met(**one, &runs));
-    let exit = Exit::failed_if((runs.count_where(harmed) + unmet.count()) as u64);
     let page = kept::Page {
-        verdict: &page_verdict(&subjects, &plans, &runs, exit)?,
+        verdict: &summary.for_page(),
         secrets: Secrets::shown_if(args.show_secrets),
         typed: &typed,
     };
-    let write = |dir| kept::write(&plans, &runs, dir, &page, console);
-    let written = args.write.as_deref().map_or(Ok(()), write);
-    let report = |file| kept::report(&plans, &runs, file, &page, console);
-    let reported = args.report.as_deref().map_or(Ok(()), report);
-    let keep = |dir| kept::keep(&plans, &runs, dir, console);
-    let kept = args.keep.as_deref().map_or(Ok(()), keep);
-    print(args, console, &subjects, &plans, &runs)?;
-    written.and(reported).and(kept)?;
-    Ok(exit)
-}
-
-/// The first screen, for the top of a page.
-fn page_verdict(
-    subjects: &[Subject],
-    plans: &[Plan],
-    runs: &Runs,
-    exit: Exit,
-) -> std::io::Result<viewer::Verdict> {
-    let (mut out, mut err, mut is_good) = (Vec::new(), Vec::new(), true);
-    for (plan, timings) in plans.iter().zip(&runs.timings) {
-        let summary = Summary::of(subjects, plan, timings, runs);
-        is_good &= summary.headline.tone == Tone::Good;
-        text::print(
-            &mut Console::new(&mut out, &mut err, crate::Style::Plain),
-            &summary,
-        )?;
-    }
-    let status = match exit {
-        Exit::Held if is_good => viewer::Status::Passed,
-        Exit::Held => viewer::Status::Warning,
-        _ => viewer::Status::Failed,
-    };
-    let text = String::from_utf8_lossy(&out);
-    let mut lines = text.lines().map(str::to_owned);
-    Ok(viewer::Verdict::new(status, lines.next().unwrap_or_default()).details(lines))
+    let written = args
+        .write
+        .as_deref()
+        .map_or(Ok(()), |dir| kept::write(plans, runs, dir, &page, console));
+    let reported = args.report.as_deref().map_or(Ok(()), |file| {
+        kept::report(plans, runs, file, &page, console)
+    });
+    let kept = args
+        .keep
+        .as_deref()
+        .map_or(Ok(()), |dir| kept::keep(plans, runs, dir, console));
+    Ok(written.and(reported).and(kept)?)
 }
 
 fn print(
     args: &RehearseArgs,
     console: &mut Console,
-    subjects: &[Subject],
-    plans: &[Plan],
+    given: &Given,
     runs: &Runs,
-) -> Result<(), CommandError> {
-    let form = args.output.form();
-    if form == ReportForm::Json {
-        let secrets = Secrets::shown_if(args.show_secrets);
-        return json::print(console, &document::document(subjects, plans, runs, secrets));
-    }
-    for (plan, timings) in plans.iter().zip(&runs.timings) {
-        let summary = Summary::of(subjects, plan, timings, runs);
-        match form {
-            ReportForm::JUnit => junit::print(console, &summary)?,
-            ReportForm::Markdown => markdown::print(console, &summary)?,
-            ReportForm::Text | ReportForm::Json => text::print(console, &summary)?,
+    summaries: &[Summary],
+) -> std::io::Result<()> {
+    let note = (runs.timings[0].count() > 1).then_some(COUNTS_NOTE);
+    match args.output.form() {
+        ReportForm::JUnit => junit::print(console, summaries),
+        ReportForm::Markdown => {
+            summaries
+                .iter()
+                .try_for_each(|one| markdown::print(console, one))?;
+            note.map_or(Ok(()), |note| writeln!(console.out, "* {note}"))
+        }
+        ReportForm::Text | ReportForm::Json => {
+            summaries
+                .iter()
+                .try_for_each(|one| text::print(console, one))?;
+            if args.verbose {
+                page::print(console, &given.subjects, &runs.first)?;
+            }
+            let clock = format!("clock {}", moment::shown(given.plans[0].clock_ms));
+            let hash = format!("hash {:016x}", runs.first.hash);
+            let mut lines = note.into_iter().chain([clock.as_str(), &hash]);
+            lines.try_for_each(|line| writeln!(console.out, "{}", console.paint(Tone::Faint, line)))
         }
     }
-    if form == ReportForm::Text {
-        if args.verbose {
-            page::print(console, subjects, &runs.first)?;
-        }
-        if let Some(plan) = plans.first() {
-            let clock = format!("clock {}", moment::shown(plan.clock_ms));
-            writeln!(console.out, "{}", console.paint(Tone::Faint, &clock))?;
-        }
-        let hash = format!("hash {:016x}", runs.first.hash);
-        writeln!(console.out, "{}", console.paint(Tone::Faint, &hash))?;
-    }
-    Ok(())
 }
 
-/// Whether something holds in every run.
-fn is_met(what: Requirement, runs: &Runs) -> bool {
-    let active = |run: &Rehearsal| {
-        let mut phases = run.phases.iter();
-        phases.all(|phase| phase.verdict == PhaseVerdict::Active && phase.stopped_after.is_none())
-    };
-    match what {
-        Requirement::Active => runs.count_where(|run| !active(run)) == 0,
-        Requirement::NoLoss => runs.count_where(Rehearsal::has_losses) == 0,
-        Requirement::WayBack => {
-            let mut ways = runs.first.phases.iter().flat_map(|phase| &phase.way_back);
-            ways.all(|way| way.barred_by.is_none())
-        }
-    }
+/// For Ctrl-C during the first run.
+pub(super) fn no_result(console: &mut Console) -> Result<Exit, CommandError> {
+    writeln!(
+        console.err,
+        "interrupted before the first run ended: there is no result"
+    )?;
+    Ok(Exit::Interrupted)
 }
 
 /// Reads the nodes, and makes the plans of their first start and these steps.
@@ -165,11 +179,23 @@ pub(super) fn prepare(
     copies: &CopiesArgs,
     steps: &[TypedStep],
     console: &mut Console,
-) -> Result<(Vec<Subject>, Vec<Plan>), CommandError> {
+) -> Result<Given, CommandError> {
     let releases = rules_named(copies, steps)?;
     let subjects = copies.nodes.read(&releases, console)?;
-    let plans = plan::plans(copies, steps, &subjects, &releases)?;
-    Ok((subjects, plans))
+    let mut plans = plan::plans(copies, steps, &subjects, &releases)?;
+    let inventory = Inventory::of(&plans[0]);
+    if let (true, [first, others @ ..]) = (copies.live_copies, plans.as_mut_slice()) {
+        catch_up(first, &inventory);
+        for plan in others {
+            plan.nodes.clone_from(&first.nodes);
+        }
+    }
+    Ok(Given {
+        subjects,
+        plans,
+        inventory,
+        is_live: copies.live_copies,
+    })
 }
 
 /// The rules of every release that is named, in that order.

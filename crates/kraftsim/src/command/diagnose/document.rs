@@ -3,6 +3,8 @@ use simulator::rehearse::Loss;
 use simulator::rehearse::diagnose::{NodeFacts, Trial, majority_end};
 
 use super::report::Report;
+use super::script::Instruction;
+use crate::command::rehearse::verdict::entity;
 
 /// The report as one JSON document.
 pub(super) fn document(report: &Report) -> Value {
@@ -14,22 +16,36 @@ pub(super) fn document(report: &Report) -> Value {
         })
     });
     let remedies = report.remedies.iter();
-    let remedies = remedies.map(|remedy| {
+    let remedies = remedies.map(|(remedy, script)| {
         json!({
             "do": remedy.way.words,
             "only_if": remedy.way.only_if,
             "then": trial(&remedy.trial),
+            "kind": remedy.way.kind().name(),
+            "lossless": !remedy.trial.has_losses(),
+            "commands": script.iter().map(instruction).collect::<Vec<_>>(),
         })
     });
     let tools = report.tools.iter();
     let tools = tools.map(|tool| (tool.command.to_owned(), json!(tool.lines)));
     json!({
+        "verdict": report.verdict.json(&report.headline()),
         "now": trial(&report.now),
         "findings": findings.collect::<Vec<_>>(),
         "ways_out": remedies.collect::<Vec<_>>(),
         "nodes": report.facts.iter().map(node).collect::<Vec<_>>(),
         "majority_holds_up_to": majority_end(&report.facts),
         "tools": tools.collect::<serde_json::Map<_, _>>(),
+    })
+}
+
+fn instruction(one: &Instruction) -> Value {
+    json!({
+        "node": one.node.map(|id| id.0),
+        "action": one.action.name(),
+        "text": one.text,
+        "shell": one.shell,
+        "release": one.release.map(releases::Release::name),
     })
 }
 
@@ -43,6 +59,7 @@ fn trial(trial: &Trial) -> Value {
         "led_by": led.collect::<serde_json::Map<_, _>>(),
         "left_out": trial.left_out.iter().map(|id| id.0).collect::<Vec<_>>(),
         "without_metadata_version": trial.without_version,
+        "missing": trial.missing.iter().map(entity).collect::<Vec<_>>(),
         "losses": trial.losses.iter().map(loss).collect::<Vec<_>>(),
     })
 }

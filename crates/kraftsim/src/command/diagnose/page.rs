@@ -2,37 +2,51 @@
 
 use std::io;
 
+use records::NodeId;
 use simulator::describe::visible;
-use simulator::rehearse::diagnose::{NodeFacts, Trial, majority_end};
-use simulator::rehearse::level_name;
+use simulator::rehearse::diagnose::{Cause, Finding, NodeFacts, Trial, majority_end};
+use simulator::rehearse::{entity_list, level_name};
 
 use super::remedy::Remedy;
 use super::report::Report;
+use super::script::Instruction;
 use crate::Console;
-use crate::command::rehearse::tool_outputs;
+use crate::command::rehearse::verdict::{COUNTS_NOTE, Kind, Status};
 use crate::command::rehearse::words::{self, LostRange};
+use crate::command::rehearse::{summary, text, tool_outputs};
 use crate::console::Tone;
 
-/// So many causes and ways out are shown unless all are asked for: the page has to fit a terminal of 30 rows.
+/// So many causes and ways out are shown unless all are asked for.
 const MOST_FINDINGS: usize = 6;
-const MOST_REMEDIES: usize = 4;
+const MOST_REMEDIES: usize = 3;
 
 pub(super) fn print(console: &mut Console, report: &Report, verbose: bool) -> io::Result<()> {
-    headline(console, &report.now)?;
+    let verdict = &report.verdict;
+    headline(console, report)?;
+    let details = summary::details(verdict);
+    for line in &details {
+        text::painted(console, "  ", line)?;
+    }
+    // Damage is both a problem of the verdict and a cause.
+    let is_new = |finding: &&Finding| {
+        details
+            .iter()
+            .all(|line| line.text != visible(&finding.sentence))
+    };
+    let findings: Vec<&Finding> = report.findings.iter().filter(is_new).collect();
     let most = |few: usize| if verbose { usize::MAX } else { few };
-    for finding in report.findings.iter().take(most(MOST_FINDINGS)) {
+    for finding in findings.iter().take(most(MOST_FINDINGS)) {
         writeln!(console.out, "  why: {}", visible(&finding.sentence))?;
         if let Some(place) = finding.evidence.as_ref().filter(|_| verbose) {
             writeln!(console.out, "       see {}", visible(&place.to_string()))?;
         }
     }
-    hidden(
-        console,
-        report.findings.len(),
-        most(MOST_FINDINGS),
-        "causes",
-    )?;
-    if !report.now.is_well() {
+    hidden(console, findings.len(), most(MOST_FINDINGS), "causes")?;
+    for line in summary::notes(verdict) {
+        text::painted(console, "  ", &line)?;
+    }
+    text::not_checked(console, &summary::not_checked(verdict))?;
+    if verdict.status() >= Status::Unhealthy {
         ways_out(console, report, verbose)?;
     }
     writeln!(console.out)?;
@@ -40,7 +54,7 @@ pub(super) fn print(console: &mut Console, report: &Report, verbose: bool) -> io
     clusters.dedup();
     let ids = verbose || clusters.len() > 1;
     for facts in &report.facts {
-        node(console, facts, ids)?;
+        node(console, facts, ids, verbose)?;
     }
     if report.facts.len() > 1 && report.facts.iter().any(|facts| facts.log.1 > 0) {
         let held = match majority_end(&report.facts) {
@@ -56,35 +70,25 @@ pub(super) fn print(console: &mut Console, report: &Report, verbose: bool) -> io
     if verbose {
         tool_outputs::print(console, &report.tools)?;
     }
+    if report.now.runs > 1 {
+        writeln!(console.out, "{}", console.paint(Tone::Faint, COUNTS_NOTE))?;
+    }
     Ok(())
 }
 
-fn headline(console: &mut Console, now: &Trial) -> io::Result<()> {
-    let (tone, text) = if now.is_well() {
-        (Tone::Good, "nothing is wrong")
-    } else if now.has_losses() {
-        (Tone::Bad, "records are lost")
-    } else if now.always_leads() && now.without_version > 0 {
-        (
-            Tone::Bad,
-            "there is a leader that knows no metadata.version",
-        )
-    } else if now.always_leads() {
-        (
-            Tone::Warning,
-            "there is a leader, but not every node follows it",
-        )
-    } else if now.led_by.is_empty() {
-        (Tone::Bad, "there is no leader")
-    } else {
-        (Tone::Bad, "there is not always a leader")
-    };
-    let title = console.paint(tone, text);
-    writeln!(console.out, "{title}: {}", outcome(now))
+fn headline(console: &mut Console, report: &Report) -> io::Result<()> {
+    let verdict = &report.verdict;
+    let title = console.paint(verdict.status().tone(), &visible(&report.headline()));
+    if verdict.has(|kind| matches!(kind, Kind::EntryPoint(..))) {
+        return writeln!(console.out, "{title}");
+    }
+    let is_safe = verdict.is_lossless() && verdict.status() < Status::Failed;
+    let loss = if is_safe { "; nothing is lost" } else { "" };
+    writeln!(console.out, "{title}: {}{loss}", leaders(&report.now))
 }
 
-/// `node 2 leads in 32 of 32 timings, and nothing is lost`
-fn outcome(trial: &Trial) -> String {
+/// `node 2 leads in 32 of 32 timings`
+fn leaders(trial: &Trial) -> String {
     let all = trial.runs;
     let led: usize = trial.led_by.values().sum();
     let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
@@ -101,48 +105,118 @@ fn outcome(trial: &Trial) -> String {
         let verb = if out.len() == 1 { "stays" } else { "stay" };
         parts.push(format!("{} {verb} without a leader", words::nodes(&out)));
     }
-    if trial.always_leads() && trial.losses.is_empty() {
-        parts.push("nothing is lost".to_owned());
-    }
-    let mut lost = Vec::new();
-    for loss in &trial.losses {
-        LostRange::add(&mut lost, loss);
-    }
-    parts.extend(lost.iter().map(|range| format!("LOST: {range}")));
     parts.join("; ")
 }
 
+/// What a procedure costs.
+fn cost(Remedy { way, trial }: &Remedy) -> (Tone, String) {
+    let mut ranges = Vec::new();
+    for loss in &trial.losses {
+        LostRange::add(&mut ranges, loss);
+    }
+    let entities = trial.missing.first().map(|_| entity_list(&trial.missing));
+    let lost: Vec<String> = entities
+        .into_iter()
+        .chain(ranges.iter().map(ToString::to_string))
+        .collect();
+    match (lost.as_slice(), &way.only_if) {
+        ([], None) => (Tone::Good, "nothing is lost".to_owned()),
+        ([], Some(_)) => (
+            Tone::Warning,
+            "everything in the given directories is kept".to_owned(),
+        ),
+        _ => (Tone::Bad, format!("LOST: {}", lost.join("; "))),
+    }
+}
+
+const WHERE_TO_RUN: &str = "Run commands as Kafka's user, in a folder on persistent storage outside the log directories, and stop at the first error.";
+
 fn ways_out(console: &mut Console, report: &Report, verbose: bool) -> io::Result<()> {
     if report.remedies.is_empty() {
-        let none = "no way out was found that leads to a leader in every run";
-        return writeln!(console.out, "\n{none}");
-    }
-    writeln!(console.out, "\nwhat helps, as tried on copies:")?;
-    let most = if verbose { usize::MAX } else { MOST_REMEDIES };
-    let lossless = report.remedies.iter();
-    let lossless = lossless.filter(|remedy| !remedy.trial.has_losses()).count();
-    let most = if lossless > 0 {
-        most.min(lossless)
-    } else {
-        most
-    };
-    for Remedy { way, trial } in report.remedies.iter().take(most) {
-        let tone = if trial.has_losses() {
-            Tone::Bad
+        let is_given = |id: &NodeId| report.facts.iter().any(|facts| facts.node == *id);
+        let why = if report.verdict.has(|kind| matches!(kind, Kind::Interrupted)) {
+            "the search for a recovery procedure was interrupted"
+        } else if report
+            .findings
+            .iter()
+            .any(|one| one.cause == Cause::Configuration)
+            || report
+                .verdict
+                .has(|kind| matches!(kind, Kind::EntryPoint(..)))
+        {
+            "what helps: change the configuration as said above, and diagnose again; that change was not tried on copies"
+        } else if report
+            .facts
+            .iter()
+            .all(|facts| facts.voter_ids().iter().all(is_given))
+        {
+            "no recovery procedure was found in the given directories"
         } else {
-            Tone::Good
+            "no recovery procedure was found: give the other voters too"
         };
-        let outcome = console.paint(tone, &visible(&outcome(trial)));
-        let condition = way.only_if.as_ref();
+        writeln!(console.out, "\n{why}")?;
+        if report
+            .verdict
+            .has(|kind| matches!(kind, Kind::Loss { .. } | Kind::Damage(_)))
+        {
+            writeln!(
+                console.out,
+                "Copy them before any start. Then look for a whole __cluster_metadata-0 in a backup or on a broker.\n{WHERE_TO_RUN}"
+            )?;
+            script(console, &report.backup)?;
+        }
+        return Ok(());
+    }
+    writeln!(
+        console.out,
+        "\nwhat helps, as tried on copies; take one, the least destructive is first.\n{WHERE_TO_RUN}"
+    )?;
+    let most = if verbose { usize::MAX } else { MOST_REMEDIES };
+    for (remedy, instructions) in report.remedies.iter().take(most) {
+        let (tone, cost) = cost(remedy);
+        let outcome = console.paint(
+            tone,
+            &visible(&format!("{}; {cost}", leaders(&remedy.trial))),
+        );
+        let condition = remedy.way.only_if.as_ref();
         let condition = condition.map_or_else(String::new, |what| format!("only if {what}: "));
         writeln!(
             console.out,
             "  * {}{}\n    {outcome}",
             visible(&condition),
-            visible(&way.words)
+            visible(&remedy.way.words)
         )?;
+        script(console, instructions)?;
     }
-    hidden(console, report.remedies.len(), most, "ways out")
+    hidden(console, report.remedies.len(), most, "recovery procedures")
+}
+
+/// Everything but the commands is a comment of the shell.
+fn script(console: &mut Console, instructions: &[Instruction]) -> io::Result<()> {
+    let is_same = |a: &Instruction, b: &Instruction| {
+        a.text == b.text && (a.node == b.node || a.shell.is_none())
+    };
+    for group in instructions.chunk_by(is_same) {
+        let mut nodes: Vec<_> = group.iter().filter_map(|one| one.node).collect();
+        nodes.dedup();
+        let place = nodes
+            .first()
+            .map(|_| format!("on {}: ", words::nodes(&nodes)));
+        writeln!(
+            console.out,
+            "      # {}{}",
+            place.unwrap_or_default(),
+            visible(&group[0].text)
+        )?;
+        for shell in group.iter().filter_map(|one| one.shell.as_ref()) {
+            writeln!(
+                console.out,
+                "      {}",
+                console.paint(Tone::Strong, &visible(shell))
+            )?;
+        }
+    }
+    Ok(())
 }
 
 fn hidden(console: &mut Console, all: usize, shown: usize, what: &str) -> io::Result<()> {
@@ -153,7 +227,7 @@ fn hidden(console: &mut Console, all: usize, shown: usize, what: &str) -> io::Re
 }
 
 /// A node in a line, with its ids where they tell something.
-fn node(console: &mut Console, facts: &NodeFacts, ids: bool) -> io::Result<()> {
+fn node(console: &mut Console, facts: &NodeFacts, ids: bool, verbose: bool) -> io::Result<()> {
     let mut parts = vec![match (facts.log, facts.last_epoch) {
         ((_, 0), _) | (_, None) => "log empty".to_owned(),
         ((start, end), Some(epoch)) => {
@@ -183,7 +257,7 @@ fn node(console: &mut Console, facts: &NodeFacts, ids: bool) -> io::Result<()> {
     }
     let name = console.paint(Tone::Strong, &format!("node {}", facts.node));
     writeln!(console.out, "{name}: {}", parts.join("; "))?;
-    for (place, why) in &facts.damage {
+    for (place, why) in facts.damage.iter().filter(|_| verbose) {
         writeln!(
             console.out,
             "  {}: {}",

@@ -7,6 +7,7 @@ use clap::{Args, ValueEnum};
 use super::arguments::Assignment;
 use super::steps::PathArgs;
 use crate::given::NodesArgs;
+use crate::jobs::MOST_JOBS;
 use crate::log_args::LogArgs;
 use crate::release_args::QuirkArgs;
 
@@ -16,8 +17,8 @@ const MOST_SEEDS: u64 = 10_000;
 const AFTER_HELP: &str = "\
 A phase ends when the controllers that run are active, registered and quiet, or after 12 s of simulated time. The \
 rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
-has status 0: this is a result, not an error.\n\n\
-Exit status: 0 the rehearsal was made; 1 an invariant did not hold; 2 bad usage or input, such as a directory that does \
+has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
+Exit status: 0 the rehearsal was made; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage or input, such as a directory that does \
 not exist, or files that cannot be read whole: nothing can be concluded from a part. docs/limits.md says how much is read \
 at most.";
 
@@ -39,6 +40,12 @@ pub struct CopiesArgs {
     /// How many seeds are tried, one after the other
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MOST_SEEDS))]
     pub seeds: u64,
+    /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
+    #[arg(long)]
+    pub live_copies: bool,
+    /// How many runs happen at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    pub jobs: Option<u16>,
 }
 
 /// Arguments of `kraftsim rehearse`.
@@ -64,7 +71,7 @@ pub struct RehearseArgs {
     #[arg(long, value_name = "DIR")]
     pub write: Option<PathBuf>,
     /// Write one run of each way to end as an interactive page: one HTML file that needs no network. It contains the metadata
-    /// of the nodes, with their secrets
+    /// of the nodes, but no secrets without --show-secrets
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// Write the directories that one run of each way to end leaves into a new folder
@@ -80,7 +87,7 @@ pub struct RehearseArgs {
     /// What the crates of the model say.
     #[command(flatten)]
     pub log: LogArgs,
-    /// Show SCRAM keys, passwords and other secrets in the records of --json
+    /// Show SCRAM keys, passwords and other secrets in the records of --json, and keep them in pages, which then get mode 0600
     #[arg(long)]
     pub show_secrets: bool,
     /// How it is printed.
@@ -133,8 +140,10 @@ impl ReportArgs {
 pub enum Requirement {
     /// A controller is active at the end of every phase, and no rolling restart stopped halfway
     Active,
-    /// No record is lost
+    /// A controller is active at the end, and has everything that the given directories hold
     NoLoss,
     /// After every phase the cluster can go back to the releases before
     WayBack,
+    /// After every phase all nodes run and follow an active controller, and no request is refused
+    Healthy,
 }

@@ -12,11 +12,18 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
     for detail in &summary.details {
         writeln!(out, "* {}", escaped(&detail.text))?;
     }
+    for what in &summary.not_checked {
+        writeln!(out, "* not checked: {}", escaped(what))?;
+    }
     writeln!(out, "\n| | step | controller | |\n|--:|---|---|---|")?;
     for (at, phase) in summary.phases.iter().enumerate() {
         let lines = phase.lines.iter().map(|line| escaped(&line.text));
         let lines = lines.collect::<Vec<_>>().join("<br>");
-        let mark = if phase.failed { "**failed**: " } else { "" };
+        let mark = if phase.failure.is_some() {
+            "**failed**: "
+        } else {
+            ""
+        };
         writeln!(
             out,
             "| {} | {} | {mark}{} | {lines} |",
@@ -38,7 +45,7 @@ fn escaped(text: &str) -> String {
     for c in text.chars() {
         if matches!(
             c,
-            '|' | '*' | '_' | '`' | '<' | '>' | '[' | ']' | '\\' | '#'
+            '|' | '*' | '_' | '`' | '<' | '>' | '[' | ']' | '\\' | '#' | '&' | '~'
         ) {
             out.push('\\');
         }

@@ -4,35 +4,36 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 use simulator::describe::visible;
-use simulator::invariants::Violation;
+
 use simulator::rehearse::diagnose::gathered;
-use simulator::rehearse::{
-    Ending, PhaseOutcome, PhaseVerdict, Plan, Rehearsal, Timings, differences,
-};
+use simulator::rehearse::{Ending, PhaseOutcome, PhaseVerdict, Rehearsal, Timings};
 
 use super::timings::Runs;
-use super::words;
+use super::verdict::{Given, Kind, Problem, Status, Verdict};
+use super::words::{self, GRANTED};
 use crate::console::Tone;
 use crate::given::standing::StandingFile;
 use crate::given::subject::Subject;
 
-/// Kafka's name of the error code that says that there was no error.
-const DONE: &str = "NONE";
+/// So many damaged files are listed on the first screen.
+const MAX_DAMAGED_FILES: usize = 8;
 
 /// How the registrations begin that a rehearsal asks for by itself: it asks until each is done.
 const BROKERS: &str = "register broker ";
 
 /// A line and how it is meant.
-pub(super) struct SummaryLine {
-    pub(super) tone: Tone,
-    pub(super) text: String,
+pub(in crate::command) struct SummaryLine {
+    pub(in crate::command) tone: Tone,
+    pub(in crate::command) text: String,
 }
 
 /// What a rehearsal comes to.
 pub(super) struct Summary {
+    pub(super) status: Status,
     pub(super) headline: SummaryLine,
     /// What belongs to the headline, and what was to be seen before the start.
     pub(super) details: Vec<SummaryLine>,
+    pub(super) not_checked: Vec<String>,
     pub(super) phases: Vec<PhaseSummary>,
     /// How the runs end, where they do not all end alike.
     pub(super) endings: Vec<String>,
@@ -46,8 +47,8 @@ pub(super) struct PhaseSummary {
     /// Who is active at its end, and how often.
     pub(super) active: String,
     pub(super) lines: Vec<SummaryLine>,
-    /// Whether something went wrong in any run.
-    pub(super) failed: bool,
+    /// The worst problem of the verdict that fails this phase.
+    pub(super) failure: Option<String>,
 }
 
 fn line(tone: Tone, text: impl Into<String>) -> SummaryLine {
@@ -58,113 +59,111 @@ fn line(tone: Tone, text: impl Into<String>) -> SummaryLine {
 }
 
 impl Summary {
-    /// Of the runs of a plan.
-    pub(super) fn of(subjects: &[Subject], plan: &Plan, timings: &Timings, runs: &Runs) -> Self {
-        let phases = (0..timings.active.len()).map(|at| PhaseSummary::of(plan, timings, runs, at));
-        let mut details: Vec<SummaryLine> = losses(timings);
-        details.extend(violations(timings, !details.is_empty()));
-        let found = differences(plan).into_iter();
+    /// Renders the verdict of a plan.
+    pub(super) fn of(given: &Given, verdict: &Verdict, runs: &Runs) -> Self {
+        let timings = verdict.timings;
+        let phases = (0..timings.active.len()).map(|at| PhaseSummary::of(verdict, runs, at));
+        let mut details = details(verdict);
+        let found = given.inventory.differences().into_iter();
+        let found = found.filter(|_| !given.is_live || !verdict.is_lossless());
         details.extend(found.map(|text| line(Tone::Warning, format!("before the start, {text}"))));
-        details.extend(unused_bootstrap_files(subjects, timings));
-        let notes = subjects.iter().flat_map(|subject| &subject.loaded.notes);
-        details.extend(notes.map(|note| line(Tone::Faint, format!("note: {}", visible(note)))));
+        if verdict.is_lossless() {
+            details.extend(unused_bootstrap_files(&given.subjects, timings));
+        }
+        details.extend(notes(verdict));
         Summary {
-            headline: headline(timings),
+            status: verdict.status(),
+            headline: line(verdict.status().tone(), visible(&verdict.headline())),
             details,
+            not_checked: not_checked(verdict),
             phases: phases.collect(),
             endings: endings(timings),
-            advice: advice(timings, runs),
+            advice: advice(verdict),
         }
     }
-}
 
-fn headline(timings: &Timings) -> SummaryLine {
-    let all = timings.count();
-    let lost = timings.count_where(Rehearsal::has_losses);
-    if lost > 0 {
-        return line(Tone::Bad, format!("LOSS{}", words::times(lost, timings)));
-    }
-    let violated = timings.count_where(|run| !run.violations.is_empty());
-    if violated > 0 {
-        return line(
-            Tone::Bad,
-            format!(
-                "an invariant does not hold{}",
-                words::times(violated, timings)
-            ),
-        );
-    }
-    let well = timings.count_where(ends_well);
-    if well == all {
-        let times = words::times(well, timings);
-        let text = format!("a controller is active at the end{times}, and nothing is lost");
-        let stops = |run: &Rehearsal| run.phases.iter().any(|phase| phase.stopped_after.is_some());
-        let stopped = timings.count_where(stops);
-        if stopped > 0 {
-            let times = words::times(stopped, timings);
-            let text = format!("{text}; but a rolling restart stops halfway{times}");
-            return line(Tone::Bad, text);
-        }
-        return match timings.count_where(is_refused) {
-            0 => line(Tone::Good, text),
-            refused => {
-                let times = words::times(refused, timings);
-                line(
-                    Tone::Warning,
-                    format!("{text}; what was asked for is refused{times}"),
-                )
-            }
+    /// The same for the top of an HTML report.
+    pub(super) fn for_page(&self) -> viewer::Verdict {
+        let status = match self.status {
+            Status::Passed => viewer::Status::Passed,
+            Status::Warning | Status::Incomplete => viewer::Status::Warning,
+            Status::Unhealthy | Status::Failed => viewer::Status::Failed,
         };
+        let phases = (1..).zip(&self.phases).flat_map(|(number, phase)| {
+            let lines = phase.lines.iter().map(|line| format!("   {}", line.text));
+            std::iter::once(format!("{number}. {}: {}", phase.title, phase.active)).chain(lines)
+        });
+        let details = self.details.iter().map(|line| line.text.clone());
+        let advice = self
+            .advice
+            .iter()
+            .map(|advice| format!("what to do: {advice}"));
+        viewer::Verdict::new(status, self.headline.text.clone())
+            .details(
+                details
+                    .chain(phases)
+                    .chain(advice)
+                    .chain([super::verdict::COUNTS_NOTE.to_owned()]),
+            )
+            .not_checked(self.not_checked.clone())
     }
-    line(
-        Tone::Bad,
-        format!(
-            "no controller is active at the end{}",
-            words::times(all - well, timings)
-        ),
-    )
 }
 
-/// Whether a leader refused what an administrator asked for, and it was not done later.
-fn is_refused(run: &Rehearsal) -> bool {
-    let mut answers = run.phases.iter().filter_map(|phase| phase.answers.last());
-    answers.any(|(_, answer)| answer != DONE)
+fn lines_of(problem: &Problem) -> impl Iterator<Item = SummaryLine> {
+    let tone = match problem.kind.status() {
+        Status::Passed => Tone::Faint,
+        status => status.tone(),
+    };
+    problem
+        .kind
+        .details()
+        .into_iter()
+        .map(move |text| line(tone, visible(&text)))
+}
+
+/// The lines below the headline. Where records are lost, that is why invariants do not hold, and their names are enough.
+pub(in crate::command) fn details(verdict: &Verdict) -> Vec<SummaryLine> {
+    let has_loss = verdict.has(|kind| matches!(kind, Kind::Loss { .. }));
+    let (mut lines, mut violated, mut damaged) = (Vec::new(), Vec::new(), 0);
+    for problem in verdict.problems.iter().filter(|one| one.kind.is_on_top()) {
+        damaged += usize::from(matches!(problem.kind, Kind::Damage(_)));
+        match &problem.kind {
+            Kind::Violation(violation) if has_loss => violated.push(violation.id),
+            Kind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
+            _ => lines.extend(lines_of(problem)),
+        }
+    }
+    if damaged > MAX_DAMAGED_FILES {
+        lines.push(line(
+            Tone::Bad,
+            format!("{damaged} files are damaged in all; --json lists them"),
+        ));
+    }
+    if !violated.is_empty() {
+        lines.push(line(
+            Tone::Faint,
+            format!("so these invariants do not hold: {}", violated.join(", ")),
+        ));
+    }
+    lines
+}
+
+pub(in crate::command) fn notes(verdict: &Verdict) -> Vec<SummaryLine> {
+    let notes = verdict.notes.iter();
+    notes
+        .map(|note| line(Tone::Faint, format!("note: {}", visible(note))))
+        .collect()
+}
+
+pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
+    let all = verdict.not_checked.iter();
+    all.map(|one| visible(&one.to_string()).into_owned())
+        .collect()
 }
 
 fn ends_well(run: &Rehearsal) -> bool {
     let last = run.phases.last();
     last.is_some_and(|phase| phase.verdict == PhaseVerdict::Active)
-}
-
-/// Each range that is gone in some run, once, with who leads without it.
-fn losses(timings: &Timings) -> Vec<SummaryLine> {
-    let mut ranges: Vec<words::LostRange> = Vec::new();
-    for loss in &timings.losses {
-        words::LostRange::add(&mut ranges, loss);
-    }
-    let shown = ranges
-        .iter()
-        .map(|range| line(Tone::Bad, range.to_string()));
-    shown.collect()
-}
-
-/// The invariants that do not hold. Where records are lost, that is why, and their names are enough.
-fn violations(timings: &Timings, is_loss: bool) -> Vec<SummaryLine> {
-    let mut seen: BTreeMap<&str, &Violation> = BTreeMap::new();
-    for ending in &timings.endings {
-        for violation in &ending.example.violations {
-            seen.entry(violation.id).or_insert(violation);
-        }
-    }
-    if is_loss && !seen.is_empty() {
-        let ids: Vec<&str> = seen.into_keys().collect();
-        let text = format!("so these invariants do not hold: {}", ids.join(", "));
-        return vec![line(Tone::Faint, text)];
-    }
-    let shown = seen.into_values();
-    shown
-        .map(|violation| line(Tone::Bad, visible(&violation.to_string())))
-        .collect()
 }
 
 /// Bootstrap files that stand beside a log with content: no activation reads them any more.
@@ -192,7 +191,8 @@ fn unused_bootstrap_files(subjects: &[Subject], timings: &Timings) -> Option<Sum
 }
 
 impl PhaseSummary {
-    fn of(plan: &Plan, timings: &Timings, runs: &Runs, at: usize) -> Self {
+    fn of(verdict: &Verdict, runs: &Runs, at: usize) -> Self {
+        let (plan, timings) = (verdict.plan, verdict.timings);
         let step = at.checked_sub(1).map(|step| &plan.steps[step]);
         let usual = timings.endings.first().map(|ending| &ending.example.phases);
         let mut lines = Vec::new();
@@ -203,16 +203,28 @@ impl PhaseSummary {
             lines.extend(facts.map(|text| line(Tone::Faint, text)));
         }
         lines.extend(troubles(timings, at));
+        // A problem without a step counts for the first one.
+        let problems = || {
+            verdict
+                .problems
+                .iter()
+                .filter(|one| one.step.unwrap_or(0) == at)
+        };
+        lines.extend(
+            problems()
+                .filter(|one| !one.kind.is_on_top())
+                .flat_map(lines_of),
+        );
+        if at > 0 && problems().any(|one| matches!(one.kind, Kind::Loss { .. })) {
+            lines.push(line(Tone::Bad, "this step loses metadata: see above"));
+        }
         lines.extend(ways_back(&runs.first.phases[at]));
-        let failed = timings.count_where(|run| {
-            let phase = &run.phases[at];
-            phase.verdict != PhaseVerdict::Active || !phase.losses.is_empty()
-        });
+        let failure = problems().find(|one| one.kind.status() >= Status::Incomplete);
         PhaseSummary {
             title: words::phase(plan, step),
             active: who(&timings.active[at], timings),
             lines,
-            failed: failed > 0,
+            failure: failure.map(|one| visible(&one.headline(timings)).into_owned()),
         }
     }
 }
@@ -246,7 +258,7 @@ fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         .answers
         .iter()
         .filter(|(command, _)| !command.starts_with(BROKERS));
-    for (command, answer) in asked.filter(|(_, answer)| answer != DONE) {
+    for (command, answer) in asked.filter(|(_, answer)| answer != GRANTED) {
         let text = if answer.starts_with("no answer") {
             format!("`{command}` got {}; it may be done or not", visible(answer))
         } else {
@@ -259,13 +271,7 @@ fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
             format!("the roll ends after node {id}: it does not run, or no controller is active");
         lines.push(line(Tone::Bad, text));
     }
-    for id in &phase.replaced {
-        let text = format!(
-            "node {id} is no voter any more: the voters contain its old directory id. Remove that voter \
-             (kafka-metadata-quorum remove-controller), and add node {id} (add-controller)"
-        );
-        lines.push(line(Tone::Warning, text));
-    }
+
     for finding in gathered(&phase.findings) {
         let text = format!("why: {}", visible(&finding.sentence));
         lines.push(line(Tone::Warning, text));
@@ -351,19 +357,24 @@ fn how(run: &Rehearsal) -> &'static str {
 }
 
 /// What to do, as far as the runs tell.
-fn advice(timings: &Timings, runs: &Runs) -> Vec<String> {
+fn advice(verdict: &Verdict) -> Vec<String> {
     let mut advice = Vec::new();
-    if timings.count_where(Rehearsal::has_losses) > 0 {
-        advice.push(
-            "copy the directories of the nodes that hold those records, and start no other node before they lead"
-                .to_owned(),
-        );
+    let is_harm = |one: &&Problem| {
+        matches!(one.kind, Kind::Loss { .. } | Kind::Damage(_))
+            && one.kind.status() == Status::Failed
+    };
+    let is_sick = |one: &Problem| one.step == Some(0) && one.kind.status() == Status::Unhealthy;
+    match verdict.problems.iter().filter(is_harm).map(|one| one.step.unwrap_or(0)).min() {
+        Some(0) => advice.push("copy every node's directories before any start; `kraftsim diagnose` looks for a recovery procedure".to_owned()),
+        Some(at) => advice.push(format!("do not take step {} unless you can do without what it loses; copy every node's directories before it", at + 1)),
+        None if verdict.problems.iter().any(is_sick) => advice.push("`kraftsim diagnose` looks for a recovery procedure".to_owned()),
+        None => {}
     }
-    let phases = runs.first.phases.iter();
-    let barred = phases
-        .enumerate()
-        .find(|(_, phase)| phase.way_back.iter().any(|way| way.barred_by.is_some()));
-    if let Some((at, _)) = barred {
+    let barred = verdict
+        .problems
+        .iter()
+        .find(|one| matches!(one.kind, Kind::NoRollback(_)));
+    if let Some(at) = barred.and_then(|one| one.step) {
         advice.push(format!(
             "copy every node's directories before step {}: there is no other way back from it",
             at + 1

@@ -12,9 +12,10 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
     for detail in &summary.details {
         painted(console, "  ", detail)?;
     }
+    not_checked(console, &summary.not_checked)?;
     for (at, phase) in summary.phases.iter().enumerate() {
         let title = console.paint(Tone::Strong, &phase.title);
-        let active = if phase.failed {
+        let active = if phase.failure.is_some() {
             console.paint(Tone::Bad, &phase.active)
         } else {
             phase.active.clone()
@@ -36,7 +37,17 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
     Ok(())
 }
 
-fn painted(console: &mut Console, indent: &str, line: &SummaryLine) -> io::Result<()> {
+pub(in crate::command) fn not_checked(console: &mut Console, all: &[String]) -> io::Result<()> {
+    let mark = console.paint(Tone::Warning, "not checked");
+    all.iter()
+        .try_for_each(|what| writeln!(console.out, "  {mark}: {what}"))
+}
+
+pub(in crate::command) fn painted(
+    console: &mut Console,
+    indent: &str,
+    line: &SummaryLine,
+) -> io::Result<()> {
     let text = console.paint(line.tone, &line.text);
     writeln!(console.out, "{indent}{text}")
 }

@@ -8,6 +8,9 @@ use simulator::rehearse::{
     sequence,
 };
 
+/// Kafka's name of the error code that says that there was no error.
+pub(in crate::command) const GRANTED: &str = "NONE";
+
 /// A phase by what happens in it: `None` is the first start.
 pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
     let Some(step) = step else {
@@ -43,6 +46,7 @@ pub(in crate::command) fn unit(timings: &Timings) -> &'static str {
 }
 
 /// Records that are gone in some run, with all who lead without them.
+#[derive(PartialEq)]
 pub(in crate::command) struct LostRange {
     offsets: (i64, i64),
     epoch: i32,
