@@ -50,5 +50,6 @@ mod tool_tables;
 mod unsupported_configs;
 mod upgrade_paths;
 mod upgrades;
+mod verdicts;
 mod watched_rehearsals;
 mod written_scenarios;

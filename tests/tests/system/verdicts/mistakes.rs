@@ -1,0 +1,254 @@
+//! A property: after any mistake of an operator, a claim that nothing is lost is true, and so is every lossless procedure.
+//!
+//! The oracle knows nothing of the inventory. It lists a healthy directory before the mistake, and the leader's directory after
+//! the printed commands were typed and the nodes have run.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use determinism::Rng;
+use image::{Delta, Dialect, MetadataImage, metadata_records};
+use raft_log::batch::read_batches;
+use rayon::prelude::*;
+use releases::Release;
+use serde_json::Value;
+
+use super::site::{LOG, Site, change, files, get, list, metadata_dir, set};
+
+/// The topics, partitions, configs, ACLs, users and quotas after the newest checkpoint and the log.
+fn entities(log: &Path) -> BTreeSet<String> {
+    let offset = |file: &Path| {
+        file.file_name().unwrap().to_str().unwrap()[..20]
+            .parse::<i64>()
+            .unwrap()
+    };
+    let batches =
+        |file: &Path| read_batches("", &fs::read(file).unwrap().into(), 0).map_while(Result::ok);
+    let checkpoint = files(log, ".checkpoint")
+        .pop()
+        .filter(|file| offset(file) > 0);
+    let from = checkpoint.as_deref().map_or(0, offset);
+    let segments = files(log, ".log");
+    let later = segments
+        .iter()
+        .flat_map(|file| batches(file))
+        .filter(|batch| batch.base_offset() >= from);
+    let (mut image, dialect) = (
+        MetadataImage::empty(),
+        Dialect::of(&Release::V4_1_2.rules()),
+    );
+    for batch in checkpoint
+        .iter()
+        .flat_map(|file| batches(file))
+        .chain(later)
+    {
+        for record in metadata_records(&batch).unwrap() {
+            // Transaction markers and newer feature levels are refused, and are not listed anyway.
+            let _ = image.apply(&record, &dialect, &mut Delta::default());
+        }
+    }
+    let topics = image.topics().iter();
+    let mut all: BTreeSet<String> = topics
+        .map(|one| format!("{} {} {}", one.name(), one.id(), one.partitions().count()))
+        .collect();
+    all.extend(image.configs().iter().map(|one| format!("{one:?}")));
+    all.extend(image.acls().iter().map(|one| format!("{one:?}")));
+    all.extend(
+        image
+            .scram()
+            .iter()
+            .map(|one| format!("{} {}", one.name, one.mechanism)),
+    );
+    all.extend(image.client_quotas().iter().map(|one| format!("{one:?}")));
+    all
+}
+
+const MISTAKES: u64 = 12;
+
+/// Makes a mistake on one node. `may_wipe` says whether a trace of the metadata would be left anywhere.
+fn mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Option<()> {
+    let dir = metadata_dir(config);
+    let (log, meta) = (
+        dir.join(LOG),
+        Some(dir.join("meta.properties")).filter(|file| file.exists())?,
+    );
+    let new = format!("{}-new", dir.display());
+    let mut any = |suffix: &str| rng.pick(&files(&log, suffix)).cloned();
+    match kind {
+        0 | 1 => {
+            let file = any([".log", ".checkpoint"][kind as usize])?;
+            let size = Some(fs::metadata(&file).unwrap().len()).filter(|size| *size > 0)?;
+            change(&file, |bytes| bytes[rng.below(size) as usize] ^= 0x55);
+        }
+        2 => fs::remove_file(any(".log")?).unwrap(),
+        3 => files(&log, ".checkpoint")
+            .iter()
+            .for_each(|file| fs::remove_file(file).unwrap()),
+        4 => fs::remove_file(meta).unwrap(),
+        5 => fs::write(log.join("quorum-state"), "garbage").ok()?,
+        6 => {
+            fs::create_dir(&new).ok()?;
+            set(config, "metadata.log.dir", &new);
+        }
+        7 => {
+            fs::create_dir(&new).ok()?;
+            set(config, "log.dirs", &format!("{new},{}", dir.display()));
+        }
+        8 => set(meta, "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ"),
+        9 => {
+            let id = get(config, "node.id").unwrap();
+            set(config, "node.id", &format!("7{id}"));
+            let voters = get(config, "controller.quorum.voters")?;
+            set(
+                config,
+                "controller.quorum.voters",
+                &voters.replace(&format!("{id}@"), &format!("7{id}@")),
+            );
+        }
+        10 if may_wipe => fs::remove_dir_all(log).ok()?,
+        11 if may_wipe && !dir.join("orders-0").exists() => fs::remove_dir_all(&dir)
+            .and_then(|()| fs::create_dir(&dir))
+            .unwrap(),
+        _ => {}
+    }
+    Some(())
+}
+
+/// Runs the nodes. Returns the verdict, and whether every run that has a leader leaves it with all of `truth`.
+fn start(
+    site: &Site,
+    configs: &[String],
+    options: &str,
+    truth: &BTreeSet<String>,
+) -> (Value, bool) {
+    let folder = tempfile::tempdir().unwrap();
+    let kept = folder.path().join("kept");
+    let line = format!("rehearse --json --seeds 2 {options}");
+    let answer = site.run_with(&line, configs, &["--keep", kept.to_str().unwrap()]);
+    let document: Value =
+        serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}"));
+    let is_whole = (1..)
+        .zip(list(&document["outcomes"]))
+        .all(|(number, outcome)| {
+            outcome["phases"][0]["leader"]
+                .as_i64()
+                .is_none_or(|leader| {
+                    let config =
+                        kept.join(format!("ending-{number}/node-{leader}/server.properties"));
+                    entities(&metadata_dir(config).join(LOG)).is_superset(truth)
+                })
+        });
+    (document["verdict"].clone(), is_whole)
+}
+
+/// Starts the nodes as the procedure says. `ids` are those of the configurations before it.
+fn start_after(
+    site: &Site,
+    ids: &[String],
+    procedure: &Value,
+    truth: &BTreeSet<String>,
+) -> (Value, bool) {
+    let (mut configs, mut order, mut release) = (Vec::new(), Vec::new(), "");
+    let commands = list(&procedure["commands"])
+        .iter()
+        .skip_while(|one| one["action"] != "start");
+    for command in commands.take_while(|one| one["action"] != "admin") {
+        match ids
+            .iter()
+            .position(|id| id.parse().ok() == command["node"].as_i64())
+        {
+            Some(at) => {
+                configs.push(site.configs[at].clone());
+                order.push(get(&site.configs[at], "node.id").unwrap());
+                release = command["release"].as_str().unwrap();
+            }
+            None => order.push("+10s".to_owned()),
+        }
+    }
+    order.pop();
+    start(
+        site,
+        &configs,
+        &format!("--on {release} --start-order {}", order.join(",")),
+        truth,
+    )
+}
+
+/// What the seed has exercised.
+fn check(seed: u64) -> Vec<String> {
+    let (site, release) = match seed % 5 {
+        0 => (Site::combined(), "3.9.2"),
+        1 => (Site::lived("l1-rich-4.4.0", "final"), "4.4.0"),
+        2 => (Site::lived("l2-snapshots-4.1.2", "final"), "4.1.2"),
+        3 => (Site::lived("l2-snapshots-static-4.0.2", "final"), "4.0.2"),
+        _ => (Site::lived("l4-upgrade-static", "final"), "4.4.0"),
+    };
+    let (truth, mut rng) = (entities(&site.log(0)), Rng::from_seed(seed));
+    assert!(!truth.is_empty());
+    let second = rng.chance(1, 3).then(|| rng.below(MISTAKES));
+    for kind in std::iter::once(seed % MISTAKES).chain(second) {
+        let first = rng.below(site.configs.len() as u64) as usize;
+        for (at, config) in site.configs.iter().enumerate().skip(first) {
+            mistake(kind, config, at > 0 || seed.is_multiple_of(5), &mut rng);
+        }
+    }
+    let (verdict, is_whole) = start(&site, &site.configs, &format!("--on {release}"), &truth);
+    assert!(
+        is_whole || (verdict["lossless"] == false && verdict["exit_status"] == 1),
+        "seed {seed}: {verdict:#}"
+    );
+    let mut seen = vec![format!("whole {is_whole}, claimed {}", verdict["lossless"])];
+    let diagnosis = site.json(&format!("diagnose --on {release} --seeds 2"));
+    assert!(
+        is_whole || diagnosis["verdict"]["lossless"] == false,
+        "seed {seed}"
+    );
+    let ids: Vec<String> = site
+        .configs
+        .iter()
+        .map(|config| get(config, "node.id").unwrap())
+        .collect();
+    let messages = || site.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
+    let (before, procedures) = (messages(), list(&diagnosis["ways_out"]));
+    site.shell("mkdir .broken && cp -R ./* .broken");
+    for procedure in procedures {
+        assert_eq!(
+            procedure["lossless"], procedures[0]["lossless"],
+            "seed {seed}"
+        );
+        site.shell("rm -rf ./* && cp -R .broken/* .");
+        site.follow(procedure);
+        assert_eq!(messages(), before, "seed {seed}: {procedure:#}");
+        if procedure["lossless"] == true {
+            let (verdict, is_whole) = start_after(&site, &ids, procedure, &truth);
+            assert!(
+                is_whole && verdict["lossless"] == true,
+                "seed {seed}: {procedure:#}\n{verdict:#}"
+            );
+            seen.push(procedure["kind"].as_str().unwrap().to_owned());
+        }
+    }
+    seen
+}
+
+/// 60 seeds give each cluster each mistake. `KRAFTSIM_MISTAKES` sets another number.
+#[test]
+fn a_claim_of_no_loss_is_true() {
+    let count = std::env::var("KRAFTSIM_MISTAKES").map_or(60, |count| count.parse().unwrap());
+    let seen: BTreeSet<String> = (0..count).into_par_iter().flat_map(check).collect();
+    // The oracle has seen real losses, and the property is not met by claiming nothing.
+    for needed in [
+        "whole false, claimed false",
+        "whole true, claimed true",
+        "change-config",
+        "move-directory",
+        "format-missing",
+        "rewrite-meta-properties",
+        "move-aside",
+        "copy-log",
+        "resync",
+    ] {
+        assert!(seen.contains(needed), "{needed}: {seen:?}");
+    }
+}

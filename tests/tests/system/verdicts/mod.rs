@@ -1,0 +1,9 @@
+//! Verdicts and recovery procedures that an operator can act on.
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod cases;
+mod forms;
+mod loss;
+mod mistakes;
+mod site;

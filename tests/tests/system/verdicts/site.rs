@@ -1,0 +1,199 @@
+//! A cluster's files in a temporary folder, and an operator who works on them.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use kraftsim_tests::cli::{Answer, ask, lived_work};
+use kraftsim_tests::repository::root;
+use serde_json::Value;
+use tempfile::TempDir;
+
+pub const LOG: &str = "__cluster_metadata-0";
+
+pub struct Site {
+    folder: TempDir,
+    pub configs: Vec<String>,
+}
+
+/// The files of a folder with this suffix, sorted.
+pub fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
+    let all = fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .map(|entry| entry.unwrap().path());
+    let mut files: Vec<PathBuf> = all
+        .filter(|path| path.to_str().unwrap().ends_with(suffix))
+        .collect();
+    files.sort();
+    files
+}
+
+pub fn get(file: impl AsRef<Path>, key: &str) -> Option<String> {
+    let text = fs::read_to_string(file).ok()?;
+    text.lines()
+        .find_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned()))
+}
+
+pub fn set(file: impl AsRef<Path>, key: &str, value: &str) {
+    let text = fs::read_to_string(&file).unwrap();
+    let others: Vec<&str> = text
+        .lines()
+        .filter(|line| !line.starts_with(&format!("{key}=")))
+        .collect();
+    fs::write(file, format!("{}\n{key}={value}\n", others.join("\n"))).unwrap();
+}
+
+pub fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
+    let dirs = get(&config, "metadata.log.dir").or_else(|| get(&config, "log.dirs"));
+    dirs.unwrap().split(',').next().unwrap().into()
+}
+
+pub fn change(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
+    let mut bytes = fs::read(file).unwrap();
+    edit(&mut bytes);
+    fs::write(file, bytes).unwrap();
+}
+
+pub fn list(value: &Value) -> &[Value] {
+    value.as_array().unwrap()
+}
+
+/// One key of each object in a list.
+pub fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
+    list(value)
+        .iter()
+        .filter_map(|one| one[key].as_str())
+        .collect()
+}
+
+#[track_caller]
+pub fn assert_says(answer: &Answer, code: u8, parts: &[&str]) {
+    assert_eq!(answer.code, code, "{}{}", answer.out, answer.err);
+    let mut rest = answer.out.as_str();
+    for part in parts {
+        let found = rest.split_once(part);
+        rest = found
+            .unwrap_or_else(|| panic!("no `{part}` at its place in:\n{}", answer.out))
+            .1;
+    }
+}
+
+impl Site {
+    /// A folder of `tests/operators`. The name of the copy needs quotes in a shell.
+    pub fn case(name: &str) -> Site {
+        let folder = tempfile::Builder::new()
+            .prefix("it's $x ")
+            .tempdir()
+            .unwrap();
+        let from = root().join("tests/operators").join(name).join(".");
+        assert!(
+            Command::new("cp")
+                .arg("-R")
+                .arg(from)
+                .arg(folder.path())
+                .status()
+                .unwrap()
+                .success()
+        );
+        let mut site = Site {
+            folder,
+            configs: Vec::new(),
+        };
+        site.adopt("");
+        site
+    }
+
+    /// Adds the configurations in a folder, with their relative paths made absolute.
+    pub fn adopt(&mut self, folder: &str) {
+        for config in files(&self.path(folder), ".properties") {
+            for key in ["log.dirs", "metadata.log.dir"] {
+                if let Some(dir) = get(&config, key) {
+                    set(&config, key, self.path(&dir).to_str().unwrap());
+                }
+            }
+            self.configs.push(config.display().to_string());
+        }
+    }
+
+    /// A healthy combined node of 3.9.2 with the topic `orders` and its messages.
+    pub fn combined() -> Site {
+        let site = Site::case("changed-node-id");
+        set(&site.configs[0], "node.id", "1");
+        set(
+            &site.configs[0],
+            "controller.quorum.voters",
+            "1@127.0.0.1:17101",
+        );
+        site
+    }
+
+    pub fn lived(cell: &str, label: &str) -> Site {
+        let (folder, configs) = lived_work(cell, label);
+        Site { folder, configs }
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    /// The folder of the metadata log of the configuration at this index.
+    pub fn log(&self, at: usize) -> PathBuf {
+        metadata_dir(&self.configs[at]).join(LOG)
+    }
+
+    pub fn run(&self, line: &str) -> Answer {
+        self.run_with(line, &self.configs, &[])
+    }
+
+    pub fn run_with(&self, line: &str, configs: &[String], more: &[&str]) -> Answer {
+        assert!(configs.iter().all(|config| self.configs.contains(config)));
+        let mut words: Vec<&str> = line.split(' ').chain(more.iter().copied()).collect();
+        words.extend(configs.iter().flat_map(|config| ["-c", config]));
+        if words[0] != "format" {
+            words.extend(["--now", "2026-12-17"]);
+            words.extend((!line.contains("--seeds")).then_some("--seeds=4"));
+        }
+        ask(&words)
+    }
+
+    pub fn json(&self, line: &str) -> Value {
+        let answer = self.run(&format!("{line} --json"));
+        serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}"))
+    }
+
+    pub fn shell(&self, command: &str) -> String {
+        let mut shell = Command::new("sh");
+        shell.args(["-c", command]).current_dir(self.folder.path());
+        let output = shell
+            .env("CLUSTER_ID", "a3JhZnRzaW0tb3JhY2xlMQ")
+            .output()
+            .unwrap();
+        assert!(
+            output.status.success(),
+            "{command}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Types the commands of a procedure, up to its first start. `kraftsim format` stands in for the storage tool.
+    pub fn follow(&self, procedure: &Value) {
+        for command in list(&procedure["commands"])
+            .iter()
+            .take_while(|one| one["action"] != "start")
+        {
+            let shell = command["shell"].as_str().unwrap_or(":");
+            let Some(arguments) = shell.strip_prefix("kafka-storage.sh ") else {
+                self.shell(shell);
+                continue;
+            };
+            let words = self.shell(&format!(
+                "printf '%s\\n' {arguments} --kafka {}",
+                command["release"]
+            ));
+            let answer = ask(&words.lines().collect::<Vec<_>>());
+            assert_eq!(answer.code, 0, "{shell}: {answer:?}");
+        }
+    }
+}
