@@ -3,7 +3,7 @@
 use std::ffi::OsStr;
 
 use clap::Args;
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use releases::{QUIRKS, Release, Rules};
 use simulator::run::Quirks;
@@ -58,10 +58,33 @@ impl QuirkArgs {
 
 /// Reads the name of a release. Shells can complete it, and an error suggests the most similar name.
 pub fn release_parser() -> impl TypedValueParser<Value = Release> {
-    PossibleValuesParser::new(Release::ALL.map(Release::name)).map(|name| {
-        name.parse::<Release>()
-            .expect("the possible values are releases")
-    })
+    ReleaseParser
+}
+
+#[derive(Clone, Copy, Debug)]
+struct ReleaseParser;
+
+impl TypedValueParser for ReleaseParser {
+    type Value = Release;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        arg: Option<&clap::Arg>,
+        value: &OsStr,
+    ) -> Result<Release, clap::Error> {
+        StringValueParser::new()
+            .try_map(|name| name.parse::<Release>())
+            .parse_ref(command, arg, value)
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(
+            Release::ALL
+                .into_iter()
+                .map(|release| PossibleValue::new(release.name())),
+        ))
+    }
 }
 
 /// Reads the name of a quirk, with or without `KAFKA-`. Shells can complete it, and an error suggests the most

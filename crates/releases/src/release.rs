@@ -179,10 +179,6 @@ impl fmt::Display for Release {
 
 /// There is no release with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error(
-    "unknown release `{given}`: did you mean {nearest}? Known are {}",
-    known()
-)]
 pub struct UnknownRelease {
     /// The given name.
     pub given: String,
@@ -190,8 +186,50 @@ pub struct UnknownRelease {
     pub nearest: Release,
 }
 
-fn known() -> String {
-    Release::ALL.map(Release::name).join(", ")
+impl fmt::Display for UnknownRelease {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.not_modelled() {
+            Some(why) => write!(f, "{why}.")?,
+            None => write!(
+                f,
+                "unknown release `{}`: did you mean {}?",
+                self.given, self.nearest
+            )?,
+        }
+        write!(
+            f,
+            " Known are {}",
+            Release::ALL.map(Release::name).join(", ")
+        )
+    }
+}
+
+impl UnknownRelease {
+    /// The explanation, if the name is another version and not a misspelling. No release is suggested then, because
+    /// even patch releases differ in what they accept (KAFKA-18281).
+    pub fn not_modelled(&self) -> Option<String> {
+        let given = &self.given;
+        let version = given
+            .trim_start_matches(['v', 'V'])
+            .trim_start_matches("cp-");
+        let mut numbers = version.split(['.', '-']).map(str::parse::<u32>);
+        let (major, minor) = (numbers.next()?.ok()?, numbers.next()?.ok()?);
+        let is_meant =
+            |release: Release| release.name() == version || release.rule_set().name() == version;
+        if Release::ALL.into_iter().any(is_meant) {
+            return None;
+        }
+        let confluent = match major {
+            7 | 8 => format!(
+                " (Confluent Platform {major}.{minor} is based on Kafka {}.{minor})",
+                major - 4
+            ),
+            _ => String::new(),
+        };
+        Some(format!(
+            "release `{given}` is not modelled{confluent}, and a neighbouring release may behave differently"
+        ))
+    }
 }
 
 impl FromStr for Release {

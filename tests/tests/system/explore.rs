@@ -227,7 +227,7 @@ fn mistakes_are_told() {
         (&["--seeds", "9..3"], "the range is empty"),
         (&["--seeds", "3..3"], "the range is empty"),
         (&["--seeds", "x"], "expected A..B or one number"),
-        (&["--kafka", "4.9"], "did you mean 4.4.0?"),
+        (&["--kafka", "4.9"], "is not modelled"),
         (&["--with", "KAFKA-1"], "invalid value 'KAFKA-1'"),
         (&["--situation", "leader-kiled"], "'leader-killed'"),
         (

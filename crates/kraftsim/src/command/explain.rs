@@ -56,8 +56,12 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     let Some(name) = subject else {
         return Ok(Subject::Everything);
     };
-    if let Ok(release) = name.parse() {
-        return Ok(Subject::Release(release));
+    match name.parse::<Release>() {
+        Ok(release) => return Ok(Subject::Release(release)),
+        Err(unknown) if unknown.not_modelled().is_some() => {
+            return Err(Diagnosis::new(unknown.to_string()));
+        }
+        Err(_) => {}
     }
     if let Ok(quirk) = Quirk::named(name) {
         return Ok(Subject::Quirk(quirk));

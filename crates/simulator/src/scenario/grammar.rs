@@ -422,16 +422,20 @@ pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
     else {
         return fail(input, Hope::Kind("a release such as 4.4.0"));
     };
-    if let Ok(release) = word.parse::<Release>() {
-        input.next_token();
-        return Ok(release);
-    }
+    let unknown = match word.parse::<Release>() {
+        Ok(release) => {
+            input.next_token();
+            return Ok(release);
+        }
+        Err(unknown) => unknown,
+    };
     let names: Vec<String> = Release::ALL.iter().map(ToString::to_string).collect();
     let problem = Problem::new(span.clone(), format!("there is no release `{word}`"));
     let near = nearest(word, names.iter().map(String::as_str));
-    let suggestion = match near {
-        Some(near) => format!("did you mean {near}? There are {}", names.join(", ")),
-        None => format!("there are {}", names.join(", ")),
+    let suggestion = match (unknown.not_modelled(), near) {
+        (Some(why), _) => format!("{why}. There are {}", names.join(", ")),
+        (None, Some(near)) => format!("did you mean {near}? There are {}", names.join(", ")),
+        (None, None) => format!("there are {}", names.join(", ")),
     };
     refuse(input, problem.suggesting(suggestion))
 }
