@@ -3,8 +3,8 @@
 use crate::properties::Properties;
 
 const PREFIX: &str = "KAFKA_";
-/// Some images write this text before the name of a property, after [`PREFIX`].
-const SECOND_PREFIX: &str = "CFG_";
+/// Some images write `CFG_` before the name of a property, after [`PREFIX`].
+const SECOND_PREFIX: &str = "cfg.";
 
 /// Variables that are not properties, although their names begin in the same way
 /// (`4.4:core/…/kafka/docker/KafkaDockerWrapper.scala`).
@@ -30,7 +30,7 @@ pub fn of_server(file: Properties) -> Properties {
         return file;
     }
     file.rewritten(|name, value| {
-        let key = property(name)?;
+        let key = property_name_in_any_image(name)?;
         let quoted = |mark| value.strip_prefix(mark)?.strip_suffix(mark);
         let value = quoted('"').or_else(|| quoted('\'')).unwrap_or(value);
         Some((key, value.to_owned()))
@@ -47,14 +47,25 @@ fn is_environment(file: &Properties) -> bool {
         && file.iter().any(|(name, _)| name.starts_with(PREFIX))
 }
 
-fn property(variable: &str) -> Option<String> {
-    if NO_PROPERTIES.contains(&variable) {
-        return None;
-    }
-    let name = variable.strip_prefix(PREFIX)?;
-    let name = name.strip_prefix(SECOND_PREFIX).unwrap_or(name);
+/// The property that a variable sets in the images of Apache and Confluent.
+pub fn property_name(variable: &str) -> Option<String> {
+    let name = variable
+        .strip_prefix(PREFIX)
+        .filter(|_| !NO_PROPERTIES.contains(&variable))?;
     let dotted = name.to_lowercase().replace('_', ".");
     Some(dotted.replace("...", "-").replace("..", "_"))
+}
+
+/// Like [`property_name`], but `KAFKA_CFG_` is accepted as a prefix too.
+pub fn property_name_in_any_image(variable: &str) -> Option<String> {
+    let key = property_name(variable)?;
+    Some(key.strip_prefix(SECOND_PREFIX).unwrap_or(&key).to_owned())
+}
+
+/// The inverse of [`property_name`].
+pub fn variable_name(key: &str) -> String {
+    let name = key.replace('_', "__").replace('-', "___").replace('.', "_");
+    format!("{PREFIX}{}", name.to_uppercase())
 }
 
 #[cfg(test)]

@@ -55,12 +55,19 @@ impl Properties {
 
     /// Number of the line with this key, counted from 1.
     pub fn line_number(&self, key: &str) -> Option<usize> {
-        let at = self.line_of(key)?.position;
-        let before = self.lines.iter().take_while(|line| line.position < at);
-        let newlines = before
-            .flat_map(|line| line.raw.iter())
-            .filter(|byte| **byte == b'\n');
-        Some(newlines.count() + 1)
+        let lines = self.numbered().filter(|(_, found, _)| *found == key);
+        lines.last().map(|(number, ..)| number)
+    }
+
+    /// Like [`Properties::iter`], with the number of each line.
+    pub fn numbered(&self) -> impl Iterator<Item = (usize, &str, &str)> {
+        let mut next = 1;
+        self.lines.iter().filter_map(move |line| {
+            let number = next;
+            next += line.raw.split(|byte| *byte == b'\n').count() - 1;
+            let (key, value) = line.property.as_ref()?;
+            Some((number, key.as_str(), value.as_str()))
+        })
     }
 
     /// Keys and values in the order of the file, including values that a later line replaces.

@@ -71,10 +71,20 @@ enum Kind {
     File,
     Directory,
     Environment,
+    /// A plug-in, such as Strimzi's provider of Kubernetes secrets.
+    Foreign,
+}
+
+/// What happens if a provider's class or file is not here.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Unavailable {
+    Refused,
+    Unresolved,
 }
 
 struct Provider {
     kind: Kind,
+    unavailable: Unavailable,
     /// The provider can read only files below these paths; `None` means any file.
     allowed_paths: Option<Vec<String>>,
 }
@@ -87,22 +97,47 @@ pub fn resolve<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,
 ) -> Result<BTreeMap<String, String>, ConfigError> {
+    resolve_with(lines, sources, Unavailable::Refused).map(|(lines, _)| lines)
+}
+
+/// Like [`resolve`], for the configuration of another machine: references to plug-in providers and to missing files stay
+/// unchanged too. Also returns the keys whose values still refer to a provider.
+pub fn resolve_available<'a>(
+    lines: impl IntoIterator<Item = (&'a str, &'a str)>,
+    sources: &mut dyn Sources,
+) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
+    resolve_with(lines, sources, Unavailable::Unresolved)
+}
+
+fn resolve_with<'a>(
+    lines: impl IntoIterator<Item = (&'a str, &'a str)>,
+    sources: &mut dyn Sources,
+    unavailable: Unavailable,
+) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
     let lines = lines
         .into_iter()
         .map(|(key, value)| (key.to_owned(), value.to_owned()));
     let mut lines: BTreeMap<String, String> = lines.collect();
-    let providers = providers(&lines)?;
-    if providers.is_empty() {
-        return Ok(lines);
-    }
+    let providers = providers(&lines, unavailable)?;
+    let mut unresolved = Vec::new();
     let mut sources = Limited { sources, bytes: 0 };
-    for value in lines.values_mut() {
+    for (key, value) in &mut lines {
         *value = resolved(value, &providers, &mut sources)?;
+        let mut references = value
+            .split("${")
+            .skip(1)
+            .filter_map(|rest| rest.split_once(':'));
+        if references.any(|(name, _)| providers.contains_key(name)) {
+            unresolved.push(key.clone());
+        }
     }
-    Ok(lines)
+    Ok((lines, unresolved))
 }
 
-fn providers(lines: &BTreeMap<String, String>) -> Result<BTreeMap<String, Provider>, ConfigError> {
+fn providers(
+    lines: &BTreeMap<String, String>,
+    unavailable: Unavailable,
+) -> Result<BTreeMap<String, Provider>, ConfigError> {
     let mut providers = BTreeMap::new();
     let names = lines.get(PROVIDERS).map_or("", String::as_str);
     for name in names.split(',').filter(|name| !name.is_empty()) {
@@ -115,6 +150,7 @@ fn providers(lines: &BTreeMap<String, String>) -> Result<BTreeMap<String, Provid
             Some("FileConfigProvider") => Kind::File,
             Some("DirectoryConfigProvider") => Kind::Directory,
             Some("EnvVarConfigProvider") => Kind::Environment,
+            None if unavailable == Unavailable::Unresolved => Kind::Foreign,
             _ => {
                 let problem = format!("{key}={class} is no config provider of Kafka's own");
                 return Err(ConfigError::Provider { problem });
@@ -134,6 +170,7 @@ fn providers(lines: &BTreeMap<String, String>) -> Result<BTreeMap<String, Provid
         }
         let provider = Provider {
             kind,
+            unavailable,
             allowed_paths,
         };
         providers.insert(name.to_owned(), provider);
@@ -187,7 +224,7 @@ impl Provider {
             let problem = format!("a config provider of variables has no path: {path}");
             return Err(ConfigError::Provider { problem });
         }
-        if path.is_empty() || !self.allows(path) {
+        if self.kind == Kind::Foreign || path.is_empty() || !self.allows(path) {
             return Ok(None);
         }
         if self.kind == Kind::Directory {
@@ -197,9 +234,11 @@ impl Provider {
         let unreadable = || ConfigError::Provider {
             problem: format!("a config provider cannot read {path}"),
         };
-        let content = sources
-            .file(path)?
-            .and_then(|content| String::from_utf8(content).ok());
+        let content = sources.file(path)?;
+        if content.is_none() && self.unavailable == Unavailable::Unresolved {
+            return Ok(None);
+        }
+        let content = content.and_then(|content| String::from_utf8(content).ok());
         // In properties, each letter is one byte. Other letters are written as escapes.
         let mut escaped = String::new();
         for letter in content.ok_or_else(unreadable)?.encode_utf16() {

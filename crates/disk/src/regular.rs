@@ -12,8 +12,8 @@ use bytes::Bytes;
 
 use crate::Special;
 
-/// Maximum size of a file that is read: 512 MiB.
-pub const MOST_FILE_BYTES: u64 = 512 << 20;
+/// Maximum size of a file that is read: 2 GiB, which no segment of Kafka exceeds.
+pub const MOST_FILE_BYTES: u64 = 2 << 30;
 
 /// A regular file that is open for reading.
 #[derive(Debug)]
@@ -45,6 +45,7 @@ pub fn read(path: &Path, most: u64) -> io::Result<Bytes> {
         let what = "its size is 0, but it has content; copy it to a regular file first";
         return Err(io::Error::other(what));
     }
+    bytes.try_reserve_exact(size as usize)?;
     file.take(size).read_to_end(&mut bytes)?;
     Ok(bytes.into())
 }

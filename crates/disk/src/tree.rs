@@ -12,9 +12,9 @@ use crate::regular::MOST_FILE_BYTES;
 use crate::{Disk, DiskError, EntryKind, Result, Via, path};
 
 /// Maximum number of files and directories in one reading.
-pub const MOST_ENTRIES: usize = 100_000;
-/// Maximum size of all files together in memory: 1 GiB.
-pub const MOST_BYTES: u64 = 1 << 30;
+pub const MOST_ENTRIES: usize = 1_000_000;
+/// Maximum size of all files together in memory: 12 GiB. Five nodes with a full segment and several large checkpoints fit.
+pub const MOST_BYTES: u64 = 12 << 30;
 /// Maximum number of names in a path below the directory.
 pub const MOST_DEPTH: usize = 32;
 
@@ -222,6 +222,8 @@ impl Reading {
 }
 
 /// Reads everything below `root` that the caller needs. Returns an error only if `root` itself cannot be listed.
+///
+/// All files are counted before the first is read. If they exceed the budget together, none is read.
 pub fn read_tree(
     disk: &mut dyn Disk,
     root: &str,
@@ -234,8 +236,12 @@ pub fn read_tree(
         budget,
         want,
         reading: Reading::default(),
+        admitted: Some(Vec::new()),
     };
     walk.directory("", 0)?;
+    for (path, size) in walk.admitted.take().unwrap_or_default() {
+        walk.file(path, size)?;
+    }
     Ok(walk.reading)
 }
 
@@ -245,6 +251,8 @@ struct Walk<'a> {
     budget: &'a mut Budget,
     want: &'a mut dyn FnMut(&Candidate) -> Want,
     reading: Reading,
+    /// The files to read, with their sizes; `None` once they exceed the budget.
+    admitted: Option<Vec<(String, u64)>>,
 }
 
 impl Walk<'_> {
@@ -264,7 +272,7 @@ impl Walk<'_> {
             if want != Want::Nothing
                 && let Err(excess) = self.budget.entry()
             {
-                self.reading.leave_out(below, excess);
+                self.reading.leave_out("", excess);
                 return Ok(());
             }
             match (want, kind) {
@@ -277,7 +285,7 @@ impl Walk<'_> {
                         Err(error) => self.failed(path, error)?,
                     }
                 }
-                (Want::Whole | Want::File, EntryKind::File { size }) => self.file(path, size)?,
+                (Want::Whole | Want::File, EntryKind::File { size }) => self.admit(path, size),
                 (Want::File | Want::Openable, EntryKind::Directory) => {
                     self.reading
                         .leave_out(path, "a directory, not a regular file");
@@ -299,11 +307,20 @@ impl Walk<'_> {
         self.reading.add(ReadFile::named(path, size));
     }
 
-    fn file(&mut self, within: String, listed: u64) -> Result<()> {
-        if let Err(excess) = self.budget.file(listed) {
-            self.reading.leave_out(within, excess);
-            return Ok(());
+    fn admit(&mut self, within: String, size: u64) {
+        match (self.budget.file(size), &mut self.admitted) {
+            (Ok(()), Some(admitted)) => admitted.push((within, size)),
+            (Err(excess @ Excess::Bytes { .. }), Some(_)) => {
+                self.admitted = None;
+                self.reading
+                    .leave_out("", format!("{within}: {excess}; no file is read"));
+            }
+            (Err(excess), Some(_)) => self.reading.leave_out(within, excess),
+            (_, None) => {}
         }
+    }
+
+    fn file(&mut self, within: String, listed: u64) -> Result<()> {
         let path = path::join(self.root, &within);
         let content = match self.disk.read(&path) {
             Ok(content) => content,

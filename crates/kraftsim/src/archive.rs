@@ -1,22 +1,28 @@
 //! Reads archives like directories: `.tar`, `.tar.gz` and `.tar.xz`. The content decides about the format.
 //!
-//! An archive is unpacked in memory in one pass, and nothing is written. Only regular files and directories are used.
-//! All other members are named as not read; so are members whose names lead out of the archive, and names that appear
-//! twice. If an archive has no end mark, it was cut short.
+//! Nothing is written. Only regular files, sparse files, hard links and directories are used. All other members are
+//! named as not read; so are members whose names lead out of the archive, and names that appear twice. If an archive has
+//! no end mark, it was cut short.
+//!
+//! Reading order: `unpacked` (the bytes), `header` and `sparse` (one member), `members` (one pass).
 
-use std::cell::Cell;
-use std::collections::BTreeMap;
+mod header;
+mod members;
+mod sparse;
+mod unpacked;
+
 use std::io::ErrorKind::{NotADirectory, NotFound};
-use std::io::{self, Read, Seek as _};
+use std::io::{self, BufReader, Read, Seek as _};
 use std::path::{Path, PathBuf};
 
+use disk::path;
 use disk::regular::{self, Regular};
-use disk::tree::{Budget, Candidate, Excess, ReadFile, Reading, Want};
-use disk::{EntryKind, Via, path};
+use disk::tree::{Budget, Candidate, ReadFile, Reading, Want};
 use flate2::read::MultiGzDecoder;
 use lzma_rust2::XzReader;
-use tar::{Entry, EntryType};
 
+use self::members::{Pass, pass};
+use self::unpacked::Input;
 use crate::limits::{
     GROWTH_ALLOWED_BYTES, GROWTH_ALLOWED_TIMES, MOST_UNPACKED_BYTES, MOST_XZ_MEMORY_KIB,
 };
@@ -24,6 +30,8 @@ use crate::limits::{
 const TAR_MAGIC_AT: usize = 257;
 /// Number of bytes at the beginning that are needed to find the format.
 const HEAD_BYTES: u64 = 512;
+/// Content beyond this size is read in a second pass, when all of it is known to fit into the budget.
+const FIRST_PASS_BYTES: u64 = 128 << 20;
 
 /// The compression of an archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,9 +104,49 @@ pub fn open(
     let Regular { mut file, metadata } = regular::open(path)?;
     let mut head = Vec::new();
     (&mut file).take(HEAD_BYTES).read_to_end(&mut head)?;
-    file.rewind()?;
-    let reading = |packing| (packing, read(packing, file, metadata.len(), budget, want));
-    Ok(packing(&head).map(reading))
+    let Some(packing) = packing(&head) else {
+        return Ok(None);
+    };
+    let size = metadata.len();
+    let input = || {
+        (&file).rewind().map(|()| match packing {
+            Packing::Plain => Input::File(&file, size),
+            Packing::Gzip | Packing::Xz => stream(packing, &file),
+        })
+    };
+    let mut first = pass(input()?, limit(size), FIRST_PASS_BYTES, budget, want);
+    if !first.deferred.is_empty() && !first.is_over_budget {
+        let mut want = |found: &Candidate| {
+            if first.deferred.contains_key(found.path) {
+                Want::File
+            } else {
+                Want::Nothing
+            }
+        };
+        let second = pass(
+            input()?,
+            limit(size),
+            u64::MAX,
+            &mut Budget::default(),
+            &mut want,
+        );
+        let (stored, not_read) = second.reading.parts();
+        for ReadFile { path, content, .. } in stored {
+            for file in first.deferred.remove(&path).unwrap_or_default() {
+                first.reading.add(ReadFile {
+                    content: content.clone(),
+                    ..file
+                });
+            }
+        }
+        if let Some(cause) = not_read.first() {
+            return Ok(Some((packing, without_deferred(first, &cause.to_string()))));
+        }
+    }
+    Ok(Some((
+        packing,
+        without_deferred(first, "the reading ended before it"),
+    )))
 }
 
 /// Reads the requested members of an archive with `size` compressed bytes.
@@ -109,323 +157,33 @@ pub fn read(
     budget: &mut Budget,
     want: &mut dyn FnMut(&Candidate) -> Want,
 ) -> Reading {
-    let allowed = GROWTH_ALLOWED_BYTES.max(size.saturating_mul(GROWTH_ALLOWED_TIMES));
-    let (unpacked, most): (Box<dyn Read + '_>, u64) = match packing {
-        Packing::Plain => (Box::new(packed), MOST_UNPACKED_BYTES),
-        Packing::Gzip => (
-            Box::new(MultiGzDecoder::new(packed)),
-            allowed.min(MOST_UNPACKED_BYTES),
-        ),
-        Packing::Xz => (
-            Box::new(XzReader::new_mem_limit(packed, true, MOST_XZ_MEMORY_KIB)),
-            allowed.min(MOST_UNPACKED_BYTES),
-        ),
-    };
-    let too_much = Cell::new(false);
-    let unpacked = Unpacked {
-        inner: unpacked,
-        most,
-        left: most,
-        too_much: &too_much,
-        ended: false,
-    };
-    let mut members = Members {
-        budget,
-        want,
-        known: BTreeMap::new(),
-        reading: Reading::default(),
-    };
-    if let Err(error) = members.read_all(tar::Archive::new(unpacked)) {
-        let place = members.known.len();
-        // The messages of the libraries describe their internal state, so they are replaced.
-        let is_short = error.kind() == io::ErrorKind::UnexpectedEof
-            || error.to_string().contains("failed to read entire block");
-        let why = if too_much.get() {
-            format!("after {place} members, {error}")
-        } else if is_short {
-            format!("the archive ends in the middle, after {place} members")
-        } else {
-            format!("the archive is damaged after {place} members: the rest cannot be unpacked")
-        };
-        members.reading.leave_out("", why);
-    }
-    members.files_are_no_directories();
-    members.reading
+    let only = pass(stream(packing, packed), limit(size), u64::MAX, budget, want);
+    without_deferred(only, "a hard link to a member that was not read")
 }
 
-/// The uncompressed bytes, up to the limit.
-struct Unpacked<'a, R> {
-    inner: R,
-    most: u64,
-    left: u64,
-    /// Whether there were more bytes.
-    too_much: &'a Cell<bool>,
-    /// Whether the end was reached.
-    ended: bool,
-}
-
-impl<R: Read> Read for Unpacked<'_, R> {
-    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        let read = self.inner.read(into)?;
-        self.ended |= read == 0 && !into.is_empty();
-        self.left = self.left.checked_sub(read as u64).ok_or_else(|| {
-            let most = self.most;
-            self.too_much.set(true);
-            io::Error::other(format!(
-                "it unpacks to more than {most} bytes, which is the limit for an archive of this size"
-            ))
-        })?;
-        Ok(read)
-    }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Member {
-    File,
-    Directory,
-}
-
-struct Members<'a> {
-    budget: &'a mut Budget,
-    want: &'a mut dyn FnMut(&Candidate) -> Want,
-    known: BTreeMap<String, Member>,
-    reading: Reading,
-}
-
-impl Members<'_> {
-    fn read_all<R: Read>(&mut self, mut archive: tar::Archive<Unpacked<'_, R>>) -> io::Result<()> {
-        for entry in archive.entries()? {
-            if let Err(excess) = self.budget.entry() {
-                self.reading.leave_out("", excess);
-                return Ok(());
-            }
-            self.member(entry?)?;
-        }
-        let mut rest = archive.into_inner();
-        if rest.ended {
-            let why = "the archive has no mark of its end: it may have been cut short";
-            self.reading.leave_out("", why);
-            return Ok(());
-        }
-        // Reads to the end, so that the checksum after it is compared.
-        let mut buffer = [0; 8192];
-        loop {
-            let read = match rest.read(&mut buffer) {
-                Err(_) if !rest.too_much.get() => {
-                    let why = "all members were read; but the checksum behind them is wrong, or something follows that \
-                               is no part of the archive";
-                    self.reading.leave_out("", why);
-                    return Ok(());
-                }
-                read => read?,
-            };
-            match read {
-                0 => return Ok(()),
-                read if buffer[..read].iter().all(|byte| *byte == 0) => {}
-                _ => {
-                    let why = "more follows behind the mark of the archive's end";
-                    self.reading.leave_out("", why);
-                    return Ok(());
-                }
-            }
-        }
-    }
-
-    fn member<R: Read>(&mut self, mut entry: Entry<R>) -> io::Result<()> {
-        let Ok(raw) = String::from_utf8(entry.path_bytes().into_owned()) else {
-            let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
-            self.reading.leave_out(name, "a name that is not UTF-8");
-            return Ok(());
-        };
-        let kind = match kind_of(&mut entry, &raw)? {
-            Kind::Plain(kind) => kind,
-            Kind::Header => return Ok(()),
-            Kind::Other(why) => {
-                self.reading.leave_out(raw, why);
-                return Ok(());
-            }
-        };
-        // This member is the packed directory itself.
-        if kind == Member::Directory && path::clean(&raw).is_empty() {
-            return Ok(());
-        }
-        let path = match path::below(&raw) {
-            Ok(path) => path,
-            Err(misplaced) => {
-                self.reading.leave_out(raw, misplaced);
-                return Ok(());
-            }
-        };
-        match (self.known.get(&path), kind) {
-            (None, _) => {}
-            (Some(Member::Directory), Member::Directory) => return Ok(()),
-            (Some(_), _) => {
-                self.reading
-                    .leave_out(path, "it stands in the archive twice");
-                return Ok(());
-            }
-        }
-        self.known.insert(path.clone(), kind);
-        self.wanted(path, kind, &mut entry)
-    }
-
-    fn wanted<R: Read>(
-        &mut self,
-        path: String,
-        kind: Member,
-        entry: &mut Entry<R>,
-    ) -> io::Result<()> {
-        let size = entry.size();
-        let kind = match kind {
-            Member::Directory => EntryKind::Directory,
-            Member::File => EntryKind::File { size },
-        };
-        let via = Via::Name;
-        let want = (self.want)(&Candidate {
-            path: &path,
-            kind,
-            via,
-        });
-        match (want, kind) {
-            (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
-            (Want::Refused(why), _) => self.reading.leave_out(path, why),
-            (Want::Whole, EntryKind::Directory) => self.reading.add_directory(path),
-            (Want::File | Want::Openable, EntryKind::Directory) => {
-                self.reading
-                    .leave_out(path, "a directory, not a regular file");
-            }
-            (Want::Name | Want::Openable, _) => self.reading.add(ReadFile::named(path, size)),
-            (Want::Whole | Want::File, _) if path.split('/').count() > disk::tree::MOST_DEPTH => {
-                self.reading.leave_out(path, Excess::Depth);
-            }
-            (Want::Whole | Want::File, _) => match self.budget.file(size) {
-                Err(excess) => self.reading.leave_out(path, excess),
-                Ok(()) => return self.content(path, size, entry),
-            },
-        }
-        Ok(())
-    }
-
-    fn content<R: Read>(
-        &mut self,
-        path: String,
-        size: u64,
-        entry: &mut Entry<R>,
-    ) -> io::Result<()> {
-        let mut content = Vec::new();
-        let read = entry.take(size).read_to_end(&mut content);
-        let found = content.len() as u64;
-        if read.is_err() || found < size {
-            let why = format!("the archive ends after {found} of its {size} bytes");
-            self.reading.leave_out(path, why);
-            return read.and_then(|_| Err(io::ErrorKind::UnexpectedEof.into()));
-        }
-        self.reading.add(ReadFile {
-            path,
-            size,
-            content: Some(content.into()),
-            grew_by: 0,
-        });
-        Ok(())
-    }
-
-    /// Reports members that are a file in one place and a directory in another.
-    fn files_are_no_directories(&mut self) {
-        for (path, _) in self.known.iter().filter(|(_, kind)| **kind == Member::File) {
-            let inside = format!("{path}/");
-            let next = self.known.range(inside.clone()..).next();
-            if next.is_some_and(|(other, _)| other.starts_with(&inside)) {
-                self.reading
-                    .leave_out(path, "it is a file and a directory in the archive");
-            }
-        }
-    }
-}
-
-enum Kind {
-    Plain(Member),
-    /// A header with information about the archive or about later members. It does not change their content.
-    Header,
-    /// Any other member, with its description.
-    Other(String),
-}
-
-fn kind_of<R: Read>(entry: &mut Entry<R>, path: &str) -> io::Result<Kind> {
-    let target = entry
-        .link_name_bytes()
-        .map(|target| String::from_utf8_lossy(&target).into_owned())
-        .unwrap_or_default();
-    let kind = entry.header().entry_type();
-    Ok(match kind {
-        EntryType::Regular | EntryType::Continuous => match said_by_pax(entry)? {
-            Some(odd) => Kind::Other(odd),
-            None if path.ends_with('/') && entry.size() == 0 => Kind::Plain(Member::Directory),
-            None if path.ends_with('/') => {
-                Kind::Other("a file with the name of a directory".to_owned())
-            }
-            None => Kind::Plain(Member::File),
-        },
-        EntryType::Directory => Kind::Plain(Member::Directory),
-        EntryType::Link => Kind::Other(format!("a hard link to {target}, not a regular file")),
-        EntryType::Symlink => {
-            Kind::Other(format!("a symbolic link to {target}, not a regular file"))
-        }
-        EntryType::Fifo => Kind::Other("a FIFO, not a regular file".to_owned()),
-        EntryType::Char => Kind::Other("a character device, not a regular file".to_owned()),
-        EntryType::Block => Kind::Other("a block device, not a regular file".to_owned()),
-        EntryType::GNUSparse => Kind::Other(SPARSE.to_owned()),
-        EntryType::XGlobalHeader => match global(entry)? {
-            Some(odd) => Kind::Other(odd),
-            None => Kind::Header,
-        },
-        other => {
-            let letter = other.as_byte().escape_ascii();
-            Kind::Other(format!(
-                "a member of the type `{letter}`, not a regular file"
-            ))
-        }
+fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {
+    Input::Stream(match packing {
+        Packing::Plain => Box::new(packed),
+        Packing::Gzip => Box::new(MultiGzDecoder::new(packed)),
+        Packing::Xz => Box::new(XzReader::new_mem_limit(
+            BufReader::new(packed),
+            true,
+            MOST_XZ_MEMORY_KIB,
+        )),
     })
 }
 
-const SPARSE: &str = "a sparse file, of which the archive leaves parts out";
-
-/// Whether an extended header changes the type of a member that looks like a regular file.
-fn said_by_pax<R: Read>(entry: &mut Entry<R>) -> io::Result<Option<String>> {
-    let Some(records) = entry.pax_extensions()? else {
-        return Ok(None);
-    };
-    let mut paths = 0;
-    for record in records {
-        let Ok(Ok(key)) = record.as_ref().map(tar::PaxExtension::key) else {
-            return Ok(Some("an extended header that cannot be read".to_owned()));
-        };
-        if key.starts_with("GNU.sparse.") {
-            return Ok(Some(SPARSE.to_owned()));
-        }
-        paths += u32::from(key == "path");
-    }
-    Ok((paths > 1).then(|| "an extended header with two paths".to_owned()))
+/// How many bytes an archive of this size may hold outside the folders of partitions.
+fn limit(size: u64) -> u64 {
+    size.saturating_mul(GROWTH_ALLOWED_TIMES)
+        .clamp(GROWTH_ALLOWED_BYTES, MOST_UNPACKED_BYTES)
 }
 
-/// Whether a header for all later members contains more than times and owners.
-fn global<R: Read>(entry: &mut Entry<R>) -> io::Result<Option<String>> {
-    const HARMLESS: [&str; 8] = [
-        "comment", "atime", "ctime", "mtime", "uid", "gid", "uname", "gname",
-    ];
-    let Some(records) = entry.pax_extensions()? else {
-        return Ok(None);
-    };
-    for record in records {
-        let Ok(Ok(key)) = record.as_ref().map(tar::PaxExtension::key) else {
-            return Ok(Some("a global header that cannot be read".to_owned()));
-        };
-        if !HARMLESS.contains(&key) {
-            return Ok(Some(format!(
-                "a global header that sets {key} of all members"
-            )));
-        }
+fn without_deferred(mut pass: Pass, why: &str) -> Reading {
+    for file in pass.deferred.into_values().flatten() {
+        pass.reading.leave_out(file.path, why);
     }
-    Ok(None)
+    pass.reading
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! Reads a `server.properties` from the real disk.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use config::properties::Properties;
@@ -9,8 +10,8 @@ use disk::regular;
 
 use releases::Rules;
 
-use crate::Diagnosis;
 use crate::limits::MOST_CONFIG_BYTES;
+use crate::{Diagnosis, text_file};
 
 /// The lines of a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
@@ -18,11 +19,32 @@ pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
     let bytes = regular::read(path, MOST_CONFIG_BYTES).map_err(|error| {
         Diagnosis::new(format!("cannot read the configuration: {error}")).at(shown.clone())
     })?;
+    if text_file::is_utf_16(&bytes) {
+        return Err(
+            Diagnosis::new("the configuration is UTF-16 text, which Kafka cannot read")
+                .at(shown)
+                .advice("save it as UTF-8 without a byte order mark"),
+        );
+    }
     Properties::parse(&shown, &bytes).map_err(|corrupt| {
         Diagnosis::new("the configuration is no Java properties file")
             .at(shown.clone())
             .found(corrupt.to_string())
     })
+}
+
+/// Java reads a byte order mark as three letters of the first key. That is harmless only before a comment or a blank line.
+pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String> {
+    let bytes = properties.to_bytes();
+    let unmarked = bytes.slice_ref(bytes.strip_prefix(text_file::MARK.as_bytes())?);
+    let meant = Properties::parse("", &unmarked).ok()?;
+    let (key, _) = meant
+        .iter()
+        .next()
+        .filter(|(key, _)| properties.get(key).is_none())?;
+    Some(format!(
+        "Kafka ignores {key} in line 1, because a byte order mark precedes it; save the file without the mark"
+    ))
 }
 
 /// Reads the configuration in a properties file. A file that is not a configuration is bad input. A refusal by the
@@ -37,7 +59,15 @@ pub fn read_config(
         Err(error @ ConfigError::TooMuch { .. }) => {
             Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
         }
-        answer => Ok(answer),
+        answer => Ok(
+            answer.map_err(|error| match byte_order_mark_problem(&properties) {
+                Some(remedy) => ConfigError::Inconsistent {
+                    problem: error.to_string(),
+                    remedy,
+                },
+                None => error,
+            }),
+        ),
     }
 }
 
@@ -47,7 +77,14 @@ pub fn config_for_any(
     releases: &[Rules],
     properties: &Properties,
 ) -> Result<ServerConfig, ConfigError> {
-    let lines = resolve(properties.iter(), &mut RealSources)?;
+    parse_for_any(releases, &resolve(properties.iter(), &mut RealSources)?)
+}
+
+/// Like [`config_for_any`], after config providers have been applied.
+pub(crate) fn parse_for_any(
+    releases: &[Rules],
+    lines: &BTreeMap<String, String>,
+) -> Result<ServerConfig, ConfigError> {
     let mut first_error = None;
     for rules in releases {
         match ServerConfig::parse(rules, lines.clone()) {

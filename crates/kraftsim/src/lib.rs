@@ -87,6 +87,10 @@ mod runs_hash;
 #[cfg(feature = "cli")]
 pub mod system_draws;
 #[cfg(feature = "cli")]
+mod text_file;
+#[cfg(feature = "cli")]
+mod topic_data;
+#[cfg(feature = "cli")]
 pub mod trace_args;
 
 pub use cluster::Cluster;

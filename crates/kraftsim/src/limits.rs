@@ -3,7 +3,7 @@
 //! The limits for both directories and archives (entries, bytes, depth, length of names) are in [`disk::tree`],
 //! [`disk::regular`] and [`disk::path`]. Those for scenarios are in [`simulator::scenario::limits`].
 
-/// Maximum number of uncompressed bytes in an archive: 4 GiB. Not all of them are kept in memory.
+/// Maximum number of uncompressed bytes in an archive, outside the folders of partitions: 4 GiB.
 pub const MOST_UNPACKED_BYTES: u64 = 4 << 30;
 /// Maximum uncompressed size of a compressed archive: 256 MiB …
 pub const GROWTH_ALLOWED_BYTES: u64 = 256 << 20;
@@ -13,6 +13,10 @@ pub const GROWTH_ALLOWED_TIMES: u64 = 32;
 pub const MOST_XZ_MEMORY_KIB: u32 = 128 * 1024;
 /// Maximum size of a `server.properties`: 1 MiB.
 pub const MOST_CONFIG_BYTES: u64 = 1 << 20;
+/// Maximum nesting of YAML collections, of `extends` and of references to variables.
+pub const MAX_CONFIG_DEPTH: usize = 32;
+/// Maximum number of services in a Compose file.
+pub const MAX_SERVICES: usize = 256;
 /// Maximum size of a scenario file: 1 MiB.
 pub const MOST_SCENARIO_BYTES: u64 = 1 << 20;
 /// Maximum size of a `result.json` for `write`: 16 MiB.

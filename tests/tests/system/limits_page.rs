@@ -31,6 +31,11 @@ fn constants() -> BTreeMap<&'static str, u64> {
             "kraftsim::limits::MOST_CONFIG_BYTES",
             edge::MOST_CONFIG_BYTES,
         ),
+        (
+            "kraftsim::limits::MAX_CONFIG_DEPTH",
+            edge::MAX_CONFIG_DEPTH as u64,
+        ),
+        ("kraftsim::limits::MAX_SERVICES", edge::MAX_SERVICES as u64),
         ("config::MOST_ITEMS", config::MOST_ITEMS as u64),
         (
             "config::providers::MOST_PROVIDED_BYTES",
@@ -119,7 +124,7 @@ fn the_page_says_what_the_constants_say() {
     let mut seen = Vec::new();
     for row in page
         .lines()
-        .filter(|line| line.contains("MOST_") || line.contains("GROWTH_"))
+        .filter(|line| line.contains("MOST_") || line.contains("MAX_") || line.contains("GROWTH_"))
     {
         let columns: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
         let [_, limit, names] = columns.as_slice() else {

@@ -50,7 +50,7 @@ fn limits_are_named() {
     let (files, not_read) = read_tree(&mut disk, "r", &mut budget, &mut |_| Want::Whole)
         .unwrap()
         .parts();
-    assert_eq!(files.len(), 1);
+    assert_eq!(files.len(), 0);
     assert!(not_read[0].to_string().starts_with("b: with its 4 bytes"));
     let mut budget = Budget {
         entries: 1,

@@ -1,6 +1,7 @@
 use std::io::Write;
 
 use disk::tree::NotRead;
+use tar::EntryType;
 
 use super::*;
 
@@ -193,6 +194,74 @@ fn a_small_archive_does_not_grow_without_bound() {
                 .any(|one| one.contains("unpacks to more than 268435456")),
         "{not_read:?}"
     );
+}
+
+#[test]
+fn attributes_of_macos_are_not_files() {
+    let mut builder = tar::Builder::new(Vec::new());
+    append(
+        &mut builder,
+        "./d/._0.log",
+        EntryType::Regular,
+        b"\0\x05\x16\x07",
+    );
+    let attributes = b"27 LIBARCHIVE.xattr.a=AQr/\n22 SCHILY.xattr.a=\x01\n\xff\n";
+    append(&mut builder, "x", EntryType::XHeader, attributes);
+    append(&mut builder, "./d/0.log", EntryType::Regular, b"1");
+    assert_eq!(
+        parts(&builder.into_inner().unwrap()),
+        (vec!["d/0.log".to_owned()], Vec::new())
+    );
+}
+
+#[test]
+fn a_sparse_map_must_fit_its_data() {
+    let content = |map: &str| {
+        let mut builder = tar::Builder::new(Vec::new());
+        let records = [
+            ("GNU.sparse.size", &b"5"[..]),
+            ("GNU.sparse.map", map.as_bytes()),
+        ];
+        builder.append_pax_extensions(records).unwrap();
+        append(&mut builder, "s", EntryType::Regular, b"ab");
+        reading(&builder.into_inner().unwrap())
+            .whole()
+            .ok()?
+            .remove(0)
+            .content
+    };
+    assert_eq!(content("1,1,3,1").unwrap(), "\0a\0b\0");
+    for map in [
+        "3,1,1,1",
+        "4,2",
+        "0,1",
+        "0,3",
+        "0",
+        "x",
+        "18446744073709551615,2",
+    ] {
+        assert_eq!(content(map), None, "{map}");
+    }
+}
+
+#[test]
+fn partitions_do_not_count_against_the_unpacked_size() {
+    let fits = |name: &str| {
+        let archive = tar_of(&[(name, &vec![0; 100_000])]);
+        let input = stream(Packing::Plain, archive.as_slice());
+        pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
+            Want::Nothing
+        })
+        .reading
+        .whole()
+        .is_ok()
+    };
+    assert!(
+        fits("d/orders-0/0.log")
+            && fits("d/a.b-1.0f-delete/0.index")
+            && fits("__cluster_metadata-0/0.log")
+    );
+    assert!(!fits("d/other/0.log"));
 }
 
 #[test]

@@ -38,6 +38,8 @@ enum CopyKind {
         within: String,
         /// The directories in the copy, by relative path.
         directories: BTreeMap<String, Standing>,
+        /// The files of all metadata logs with their sizes, by relative path.
+        log_files: Vec<(String, u64)>,
         not_read: Vec<NotRead>,
     },
 }
@@ -73,13 +75,16 @@ impl HostCopy {
         }
         let (file, within) = archive::split(Path::new(named)).map_err(unusable)?;
         let mut directories = BTreeMap::new();
-        let mut logs = MetadataLogs::new();
+        let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
         let mut note = |found: &Candidate| {
             let Some(path) = archive::inside(found.path, &within) else {
                 return Want::Nothing;
             };
             note_directories(&mut directories, path, found.kind);
-            logs.extend(metadata_logs::directory_of(path).map(|dir| (dir.to_owned(), None)));
+            if let Some(dir) = metadata_logs::directory_of(path) {
+                logs.insert(dir.to_owned(), None);
+                log_files.extend(metadata_logs::loaded(path.to_owned(), found.kind));
+            }
             match (found.name(), found.kind) {
                 (
                     meta_properties::FILE_NAME,
@@ -109,6 +114,7 @@ impl HostCopy {
             file,
             within,
             directories,
+            log_files,
             not_read,
         };
         Ok(HostCopy { path, kind, logs })
@@ -163,6 +169,18 @@ impl HostCopy {
             standing: Standing::LogDirectory,
         });
         others.collect()
+    }
+
+    /// The places and sizes of the files in a directory's metadata log.
+    pub(super) fn log_files(&self, placed: &Placed) -> Vec<(String, u64)> {
+        let CopyKind::Archive { log_files, .. } = &self.kind else {
+            return metadata_logs::files(&path::join(&self.path, &placed.below));
+        };
+        let own = log_files
+            .iter()
+            .filter(|(file, _)| metadata_logs::directory_of(file) == Some(&placed.below));
+        own.map(|(file, size)| (path::join(&self.path, file), *size))
+            .collect()
     }
 
     fn nothing_found(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {

@@ -8,7 +8,8 @@ use bytes::Bytes;
 use config::meta_properties;
 use config::properties::Properties;
 use disk::tree::{MOST_DEPTH, MOST_ENTRIES};
-use disk::{path, regular};
+use disk::{Disk as _, EntryKind, StdDisk, path, regular};
+use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
@@ -45,6 +46,27 @@ pub(super) fn below(root: &Path) -> MetadataLogs {
         }
     }
     logs
+}
+
+/// The paths and sizes of the files that a rehearsal loads from the metadata log in `dir`.
+pub(super) fn files(dir: &str) -> Vec<(String, u64)> {
+    let log = path::join(dir, METADATA_LOG_DIR_NAME);
+    let entries = StdDisk::new().list(&log).unwrap_or_default().into_iter();
+    entries
+        .filter_map(|entry| loaded(path::join(&log, &entry.name), entry.kind))
+        .collect()
+}
+
+/// An entry of a metadata log with its size, if a rehearsal loads its content.
+pub(super) fn loaded(file: String, kind: EntryKind) -> Option<(String, u64)> {
+    match kind {
+        EntryKind::File { size }
+            if FileKind::of_name(path::file_name(&file)) != FileKind::Index =>
+        {
+            Some((file, size))
+        }
+        _ => None,
+    }
 }
 
 /// The directory that holds the metadata log to which a path belongs.

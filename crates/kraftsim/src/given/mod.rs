@@ -1,15 +1,23 @@
 //! The nodes of a command: their configurations, the places of their directories, and their clocks.
 //!
-//! Reading order: [`NodesArgs`] (the arguments), `Subject` (a node with its data), `host_copy` (directories that
-//! were copied from hosts), [`standing`] (the content of the directories).
+//! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `lines`
+//! and `setting` (the properties in them), `validation`, `directories`, `host_copy` and `metadata_logs` (where the data
+//! is), `entry_point` (what an image does to it), `Subject` (a node with its data), [`standing`] (the content of the
+//! directories).
 
+mod container;
+mod directories;
 mod entry_point;
+mod formats;
 mod host_copy;
+mod lines;
 mod metadata_logs;
+mod node_source;
 mod not_checked;
 mod setting;
 pub mod standing;
 pub(crate) mod subject;
+mod validation;
 
 use std::str::FromStr;
 
@@ -21,9 +29,11 @@ use simulator::run::moment;
 use simulator::scenario::limits::MOST_NODES;
 use storage_tool::Draws as _;
 
+use self::directories::Directories;
 use crate::system_draws::SystemDraws;
 use crate::{CommandError, Console, Diagnosis};
 
+pub use self::container::image::Image;
 pub use self::entry_point::EntryPointExit;
 pub use self::not_checked::NotChecked;
 pub use self::setting::Setting;
@@ -32,9 +42,12 @@ pub(crate) use self::subject::Subject;
 /// Arguments that say which nodes are meant.
 #[derive(Clone, Debug, Args)]
 pub struct NodesArgs {
-    /// A node's server.properties; once per node
+    /// A node's server.properties or environment file, once per node; or a Compose file, or FILE#SERVICE (docs/inputs.md)
     #[arg(short, long = "config", value_name = "FILE", required = true)]
     pub config: Vec<String>,
+    /// The container image whose rules apply to environment files and Compose services [default: detected]
+    #[arg(long, value_name = "IMAGE")]
+    pub image: Option<Image>,
     /// Where a node's directories lie now: a directory or an archive (.tar, .tar.gz, .tar.xz) with the log directory, one
     /// above it, or a copy of the host's tree. Without it they are read under the paths of the configuration
     #[arg(long, value_name = "ID=DIR|TAR")]
@@ -106,32 +119,46 @@ impl NodesArgs {
         releases: &[Rules],
         console: &mut Console,
     ) -> Result<Vec<Subject>, CommandError> {
-        if self.config.len() > MOST_NODES {
-            let given = self.config.len();
-            let what =
-                format!("{given} configurations, and at most {MOST_NODES} nodes are rehearsed");
-            return Err(Diagnosis::new(what).into());
-        }
-        let mut budget = Budget::default();
-        let mut subjects = Vec::new();
+        check_count(self.config.len())?;
+        let mut sources = Vec::new();
         for path in &self.config {
-            subjects.push(Subject::read(
-                path,
-                releases,
-                &self.data,
-                &mut budget,
-                console,
-            )?);
+            sources.extend(formats::read(path, self.image)?);
+            check_count(sources.len())?;
         }
-        self.check_named(&subjects)?;
-        check_whole(&subjects)?;
+        // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
+        let (mut nodes, mut measured) = (Vec::new(), Budget::default());
+        for mut source in sources {
+            for warning in validation::typos(&source) {
+                writeln!(console.err, "warning: {warning}")?;
+            }
+            let config = validation::accepted(&mut source, releases)?;
+            let copy = self.data.iter().find(|data| data.node == config.node_id);
+            let directories =
+                Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?;
+            check_whole(&[(config.node_id, &directories.too_large(&mut measured))])?;
+            nodes.push((source, config, directories));
+        }
+        self.check_named(
+            &nodes
+                .iter()
+                .map(|(_, config, _)| config.node_id)
+                .collect::<Vec<_>>(),
+        )?;
+        let mut budget = Budget::default();
+        let read = |(source, config, directories)| {
+            Subject::read(source, config, &directories, &mut budget, self.clock_ms())
+        };
+        let subjects: Vec<Subject> = nodes.into_iter().map(read).collect();
+        let not_read = subjects
+            .iter()
+            .map(|one| (one.node(), one.loaded.not_read.as_slice()));
+        check_whole(&not_read.collect::<Vec<_>>())?;
         check_there(&self.unformatted, &subjects)?;
         Ok(subjects)
     }
 
     /// Refuses options for unknown nodes, and two places for the directories of one node.
-    fn check_named(&self, subjects: &[Subject]) -> Result<(), Diagnosis> {
-        let nodes: Vec<NodeId> = subjects.iter().map(Subject::node).collect();
+    fn check_named(&self, nodes: &[NodeId]) -> Result<(), Diagnosis> {
         let gathered = self.data.iter().map(|data| data.node);
         let mut named = self
             .unformatted
@@ -139,7 +166,7 @@ impl NodesArgs {
             .map(|id| NodeId(*id))
             .chain(gathered);
         if let Some(stranger) = named.find(|id| !nodes.contains(id)) {
-            return Err(no_such_node(&nodes, stranger));
+            return Err(no_such_node(nodes, stranger));
         }
         for (at, data) in self.data.iter().enumerate() {
             let mut earlier = self.data[..at].iter();
@@ -157,14 +184,20 @@ impl NodesArgs {
     }
 }
 
+fn check_count(given: usize) -> Result<(), Diagnosis> {
+    if given > MOST_NODES {
+        return Err(Diagnosis::new(format!(
+            "{given} configurations, and at most {MOST_NODES} nodes are rehearsed"
+        )));
+    }
+    Ok(())
+}
+
 /// An unreadable file is not a missing file, so the command cannot continue.
-fn check_whole(subjects: &[Subject]) -> Result<(), Diagnosis> {
-    let partly = |subject: &&Subject| !subject.loaded.not_read.is_empty();
-    let nodes: Vec<String> = subjects.iter().filter(partly).map(Subject::id).collect();
-    let not_read: Vec<NotRead> = subjects
-        .iter()
-        .flat_map(|subject| subject.loaded.not_read.clone())
-        .collect();
+fn check_whole(each: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
+    let partly = each.iter().filter(|(_, not_read)| !not_read.is_empty());
+    let nodes: Vec<String> = partly.clone().map(|(node, _)| node.to_string()).collect();
+    let not_read: Vec<NotRead> = partly.flat_map(|(_, not_read)| not_read.to_vec()).collect();
     if not_read.is_empty() {
         return Ok(());
     }
@@ -188,11 +221,7 @@ fn check_there(unformatted: &[i32], subjects: &[Subject]) -> Result<(), Diagnosi
         if !missing.is_empty() && !meant {
             let places = missing.iter().map(|dir| NotRead {
                 path: dir.clone(),
-                why: if dir.starts_with('/') {
-                    "no such directory".to_owned()
-                } else {
-                    "no such directory below the folder in which kraftsim runs".to_owned()
-                },
+                why: subject.why_missing(dir),
             });
             return Err(Diagnosis::new(format!(
                 "a directory of node {id} does not exist, so nothing is rehearsed"
@@ -200,7 +229,7 @@ fn check_there(unformatted: &[i32], subjects: &[Subject]) -> Result<(), Diagnosi
             .at(path)
             .found_each(&places.collect::<Vec<_>>())
             .advice(format!(
-                "correct the path; if node {id} was never formatted, say so with --unformatted {id}"
+                "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}"
             )));
         }
         let formatted = subject.found.iter().find(|file| file.is_meta_properties());

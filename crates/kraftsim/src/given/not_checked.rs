@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+/// Longer lists end with a count, so that the verdict fits on a screen.
+const MAX_NAMES: usize = 8;
+
 /// Something in the given files that the result does not cover. It holds names, never values, which may be secrets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
@@ -18,6 +21,19 @@ pub enum NotChecked {
     UnknownImage { image: String },
     /// Variables that the image or the JVM interprets, and kraftsim does not.
     ImageVariables { names: Vec<String> },
+    /// An image whose validation and format options differ between its tags.
+    ImageChecks { image: &'static str },
+    /// Keys and files of a Compose project that could change a service.
+    ComposeParts { parts: Vec<String> },
+    /// The input has no cluster id, and the container exits unless it gets the stored one.
+    ClusterId {
+        variable: &'static str,
+        stored: String,
+    },
+    /// The host of a voter is none of the names of its service.
+    HostName { host: String, service: String },
+    /// A log directory that no volume of its service contains.
+    NoVolume { dir: String },
 }
 
 impl NotChecked {
@@ -30,6 +46,11 @@ impl NotChecked {
             NotChecked::CustomCommand { .. } => "custom-command",
             NotChecked::UnknownImage { .. } => "unknown-image",
             NotChecked::ImageVariables { .. } => "image-variables",
+            NotChecked::ImageChecks { .. } => "image-checks",
+            NotChecked::ComposeParts { .. } => "compose-parts",
+            NotChecked::ClusterId { .. } => "container-cluster-id",
+            NotChecked::HostName { .. } => "service-host-name",
+            NotChecked::NoVolume { .. } => "directory-without-volume",
         }
     }
 }
@@ -40,7 +61,31 @@ impl fmt::Display for NotChecked {
             NotChecked::ProviderValues { keys } => ("unresolved values of config providers", keys),
             NotChecked::UnsetVariables { names } => ("variables that are not set here", names),
             NotChecked::BrokerServices { services } => ("broker-only services", services),
-            NotChecked::ImageVariables { names } => ("variables that set no property", names),
+            NotChecked::ImageVariables { names } => {
+                ("variables that set no property of Kafka", names)
+            }
+            NotChecked::ComposeParts { parts } => ("parts of the Compose project", parts),
+            NotChecked::ClusterId { variable, stored } => {
+                return write!(
+                    f,
+                    "that the container gets {variable}={stored} (it exits otherwise)"
+                );
+            }
+            NotChecked::HostName { host, service } => {
+                return write!(f, "that the host name {host} reaches service {service}");
+            }
+            NotChecked::ImageChecks { image } => {
+                return write!(
+                    f,
+                    "the startup checks of {image}, which differ between its tags"
+                );
+            }
+            NotChecked::NoVolume { dir } => {
+                return write!(
+                    f,
+                    "that {dir} survives a new container (it is on no volume)"
+                );
+            }
             NotChecked::CustomCommand { service } => {
                 return write!(f, "the custom command of service {service}");
             }
@@ -48,6 +93,9 @@ impl fmt::Display for NotChecked {
                 return write!(f, "the entry point of the image {image}");
             }
         };
-        write!(f, "{what} ({})", names.join(", "))
+        match names.split_at(names.len().min(MAX_NAMES)) {
+            (all, []) => write!(f, "{what} ({})", all.join(", ")),
+            (first, rest) => write!(f, "{what} ({} and {} more)", first.join(", "), rest.len()),
+        }
     }
 }

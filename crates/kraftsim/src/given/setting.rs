@@ -17,6 +17,16 @@ pub struct Setting {
 }
 
 impl Setting {
+    pub(super) fn property(key: &str, file: &str, line: Option<usize>) -> Self {
+        Setting {
+            name: key.to_owned(),
+            file: file.to_owned(),
+            line,
+            service: None,
+            is_property: true,
+        }
+    }
+
     /// `NAME=value`
     pub fn assignment(&self, value: &str) -> String {
         format!("{}={value}", self.name)

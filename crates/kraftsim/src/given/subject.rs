@@ -1,24 +1,21 @@
 //! A node with its configuration and its data.
 
-use std::path::Path;
-
-use config::environment;
-use config::properties::Properties;
-use config::{ConfigError, ProcessRole, ServerConfig};
+use config::ServerConfig;
 use disk::tree::Budget;
-use disk::tree::read_tree;
-use disk::{ReadOnlyDisk, StdDisk};
 use records::NodeId;
-use releases::{Rules, is_known_key};
-use simulator::rehearse::{FoundDirectory, LoadedNode, WantIn, load};
-use simulator::run::nearest_key;
+use releases::Rules;
+use simulator::rehearse::{LoadedNode, load};
 
-use super::host_copy::HostCopy;
+use super::container::image::Image;
+use super::container::mounts::Mount;
+use super::directories::Directories;
+use super::entry_point::{self, EntryPointExit};
+use super::node_source::NodeSource;
+use super::not_checked::NotChecked;
+use super::setting::Setting;
 use super::standing::{StandingFile, files};
-use super::{EntryPointExit, Gathered, NotChecked, Setting};
-use crate::config_file::{config_for_any, read_properties};
-use crate::limits::MOST_LISTED;
-use crate::{CommandError, Console, Diagnosis};
+use super::{formats, validation};
+use crate::Diagnosis;
 
 /// A node as it was found.
 pub(crate) struct Subject {
@@ -32,67 +29,111 @@ pub(crate) struct Subject {
     pub(crate) notes: Vec<String>,
     /// Set if the node's container exits before Kafka starts.
     pub(crate) exit: Option<EntryPointExit>,
-    properties: Properties,
+    source: NodeSource,
 }
 
 impl Subject {
-    /// Reads the configuration at `config_path` and the directories of the node, within the limits of `budget`. The
-    /// directories are in the copy of the host, if there is one, or else at the configured paths. At least one of
-    /// `releases` must accept the configuration.
-    pub(crate) fn read(
-        config_path: &str,
-        releases: &[Rules],
-        gathered: &[Gathered],
+    /// Reads the directories of a node within the limits of `budget`, and runs the entry point of its image on the copy.
+    pub(super) fn read(
+        mut source: NodeSource,
+        config: ServerConfig,
+        directories: &Directories,
         budget: &mut Budget,
-        console: &mut Console,
-    ) -> Result<Self, CommandError> {
-        let properties = read_server(config_path)?;
-        warn_of_slips(config_path, &properties, console)?;
-        let config = accepted(config_path, releases, &properties)?;
-        let of_this_node = |data: &&Gathered| data.node == config.node_id;
-        let mut other_directories = Vec::new();
-        let loaded = match gathered.iter().find(of_this_node) {
-            None => load(config, |dirs, want| in_place(dirs, budget, want)),
-            Some(data) => {
-                let copy = HostCopy::open(&data.path)?;
-                let mut placed = copy.place(&config.all_directories())?;
-                let others = copy.other_logs(&placed, config.node_id);
-                other_directories.extend(others.iter().map(|other| other.dir.clone()));
-                placed.extend(others);
-                load(config, |_, want| copy.read(&placed, budget, want))
-            }
-        };
+        clock_ms: i64,
+    ) -> Self {
+        let dirs = config.all_directories();
+        let mut loaded = load(config, |_, want| directories.read(budget, want));
         let found = files(
             &mut loaded.disk.clone(),
             loaded.config.server(),
-            config_path,
+            &source.file,
         );
-        Ok(Subject {
-            config_path: config_path.to_owned(),
+        let exit = entry_point::run(
+            &mut source,
+            loaded.config.server(),
+            &mut loaded.disk,
+            clock_ms,
+        );
+        let is_service = source
+            .service()
+            .is_some_and(|service| service.name.is_some());
+        let unmounted = dirs
+            .iter()
+            .filter(|dir| is_service && source.mount(dir).is_none());
+        let unmounted = unmounted.map(|dir| NotChecked::NoVolume { dir: dir.clone() });
+        Subject {
+            config_path: source.file.clone(),
             loaded,
             found,
-            other_directories,
-            not_checked: Vec::new(),
-            notes: Vec::new(),
-            exit: None,
-            properties,
-        })
+            other_directories: directories.paths().split_off(dirs.len()),
+            not_checked: unmounted.chain(source.not_checked.clone()).collect(),
+            notes: source.notes.clone(),
+            exit,
+            source,
+        }
     }
 
     /// Where, and under which name, the user's file sets a property.
     pub(crate) fn setting(&self, key: &str) -> Setting {
-        Setting {
-            name: key.to_owned(),
-            file: self.config_path.clone(),
-            line: self.properties.line_number(key),
-            service: None,
-            is_property: true,
-        }
+        self.source.setting(key)
     }
 
     /// A path of the configuration as the host sees it.
     pub(crate) fn host_path(&self, path: &str) -> String {
-        path.to_owned()
+        self.source.host_path(path)
+    }
+
+    /// Why a directory of the configuration is not on this machine.
+    pub(super) fn why_missing(&self, dir: &str) -> String {
+        match self.source.mount(dir) {
+            Some(Mount::Volume(name)) => format!("it is in the Docker volume {name}"),
+            _ if dir.starts_with('/') => "no such directory".to_owned(),
+            _ => "no such directory below the folder in which kraftsim runs".to_owned(),
+        }
+    }
+
+    /// Reads the configuration with which this node restarts later. At least one of `releases` must accept it.
+    pub(crate) fn next_configuration(
+        &self,
+        file: &str,
+        image: Option<Image>,
+        releases: &[Rules],
+    ) -> Result<ServerConfig, Diagnosis> {
+        let mut sources = formats::read(file, image)?;
+        let id = self.id();
+        let own = sources
+            .iter()
+            .position(|source| source.lines.get("node.id") == Some(&id));
+        let mut source = sources.swap_remove(own.unwrap_or(0));
+        let config = validation::accepted(&mut source, releases)?;
+        if config.node_id != self.node() {
+            return Ok(config);
+        }
+        if let Some(exit) = entry_point::run(&mut source, &config, &mut self.loaded.disk.clone(), 0)
+        {
+            let error = Diagnosis::new(format!("the configuration cannot be used: {exit}"));
+            return Err(error.at(file).advice(exit.advice()));
+        }
+        let is_service = source
+            .service()
+            .is_some_and(|service| service.name.is_some());
+        let is_moved = |dir: &String| {
+            self.source
+                .mount(dir)
+                .is_some_and(|old| source.mount(dir) != Some(old))
+        };
+        match config
+            .all_directories()
+            .into_iter()
+            .find(|dir| is_service && is_moved(dir))
+        {
+            Some(dir) => Err(Diagnosis::new(format!(
+                "this file mounts another volume at {dir}, which a later step cannot do"
+            ))
+            .at(file)
+            .advice("rehearse it on its own with -c")),
+            None => Ok(config),
+        }
     }
 
     pub(crate) fn node(&self) -> NodeId {
@@ -106,83 +147,4 @@ impl Subject {
     pub(crate) fn server(&self) -> &ServerConfig {
         self.loaded.config.server()
     }
-}
-
-/// Reads the requested files in the configured directories.
-fn in_place(dirs: &[String], budget: &mut Budget, want: &mut WantIn) -> Vec<FoundDirectory> {
-    let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let found = dirs.iter().map(|dir| FoundDirectory {
-        dir: dir.clone(),
-        place: dir.clone(),
-        reading: read_tree(&mut disk, dir, budget, &mut |found| want(dir, found)),
-    });
-    found.collect()
-}
-
-/// Reads the configuration at `path`. At least one of `releases` must accept it.
-pub(crate) fn configuration(path: &str, releases: &[Rules]) -> Result<ServerConfig, Diagnosis> {
-    accepted(path, releases, &read_server(path)?)
-}
-
-/// Reads the properties of a server from its file, or from the environment of its container.
-fn read_server(path: &str) -> Result<Properties, Diagnosis> {
-    read_properties(Path::new(path)).map(environment::of_server)
-}
-
-fn accepted(
-    path: &str,
-    releases: &[Rules],
-    properties: &Properties,
-) -> Result<ServerConfig, Diagnosis> {
-    let config =
-        config_for_any(releases, properties).map_err(|error| unusable(path, properties, &error))?;
-    if !config.has_role(ProcessRole::Controller) {
-        let key = "process.roles";
-        let found = properties.get(key).unwrap_or("nothing");
-        return Err(
-            Diagnosis::new("this node is no controller, and brokers are not modelled")
-                .at(place(path, properties, key))
-                .expected(format!("{key} with controller"))
-                .found(found)
-                .advice("rehearse the controllers of the cluster"),
-        );
-    }
-    Ok(config)
-}
-
-/// Warns about properties that no release has, but that are similar to existing ones. Kafka and the rehearsal ignore
-/// them.
-fn warn_of_slips(
-    path: &str,
-    properties: &Properties,
-    console: &mut Console,
-) -> Result<(), CommandError> {
-    let keys = properties.iter().map(|(key, _)| key);
-    let unknown = keys.filter(|key| !is_known_key(key));
-    for key in unknown.take(MOST_LISTED) {
-        if let Some(near) = nearest_key(key) {
-            let place = place(path, properties, key);
-            writeln!(
-                console.err,
-                "warning: {place}: Kafka ignores `{key}`, which is not a property of any release; did you mean `{near}`?"
-            )?;
-        }
-    }
-    Ok(())
-}
-
-/// The error for a configuration that cannot be used, with the number of the wrong line, if it is known.
-fn unusable(path: &str, properties: &Properties, error: &ConfigError) -> Diagnosis {
-    let what = error.to_string();
-    let named = properties.iter().filter(|(key, _)| what.contains(key));
-    // If the message contains both `listeners` and `advertised.listeners`, the longer key is the correct one.
-    let blamed = named.max_by_key(|(key, _)| key.len());
-    let place = blamed.map_or_else(|| path.to_owned(), |(key, _)| place(path, properties, key));
-    Diagnosis::new(format!("the configuration cannot be used: {what}")).at(place)
-}
-
-/// The name of the file, with the number of the line that sets `key`.
-fn place(path: &str, properties: &Properties, key: &str) -> String {
-    let line = properties.line_number(key);
-    line.map_or_else(|| path.to_owned(), |line| format!("{path}:{line}"))
 }

@@ -5,6 +5,7 @@
 //! the records in a batch.
 
 mod builder;
+mod compression;
 mod fields;
 mod reader;
 mod record;
@@ -14,6 +15,7 @@ use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
 pub use builder::BatchBuilder;
+pub use compression::{UnsupportedBatch, first_unsupported};
 pub use fields::BatchField;
 pub use reader::{BatchReader, Checksum, read_batches, read_batches_with};
 pub use record::{RecordError, RecordRules, RecordView, Records};
@@ -123,7 +125,7 @@ impl Batch {
         self.attributes() & CONTROL_BIT != 0
     }
 
-    /// Number of the compression codec. Metadata files contain only 0, which means no compression.
+    /// Number of the compression codec. Kafka writes metadata files only with 0, which means no compression.
     pub fn compression(&self) -> i16 {
         self.attributes() & COMPRESSION_MASK
     }

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
+use super::compression::{CodecError, decompressed};
 use super::{BATCH_OVERHEAD, Batch};
 use crate::Corrupt;
 use crate::varint::{read_varint, read_varlong};
@@ -165,10 +166,13 @@ impl Records {
         record_error(&self.batch, position, expected, found)
     }
 
-    fn check_header(&self) -> Result<(), RecordError> {
+    /// Checks the header. In a compressed batch, positions then count decompressed bytes.
+    fn begin(&mut self) -> Result<(), RecordError> {
         if self.batch.compression() != 0 {
-            let found = format!("compression codec {}", self.batch.compression());
-            return Err(self.error(super::ATTRIBUTES_AT, "uncompressed records", found));
+            let unreadable = |error: CodecError| {
+                self.error(super::ATTRIBUTES_AT, "readable records", error.to_string())
+            };
+            self.batch = Batch::framed(decompressed(&self.batch).map_err(unreadable)?);
         }
         if self.batch.count() < 0 {
             let found = self.batch.count().to_string();
@@ -276,7 +280,7 @@ impl Iterator for Records {
             return None;
         }
         if self.index == 0
-            && let Err(error) = self.check_header()
+            && let Err(error) = self.begin()
         {
             self.ended = true;
             return Some(Err(error));

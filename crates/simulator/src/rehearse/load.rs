@@ -5,6 +5,7 @@ use disk::tree::{Candidate, NotRead, Reading, Want};
 use disk::{Disk, DiskError, EntryKind, path};
 use node::{Advertised, NodeConfig};
 use raft_log::FileKind;
+use raft_log::batch::first_unsupported;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use crate::SimDisk;
@@ -102,6 +103,12 @@ impl LoadedNode {
                 ));
             }
             if let Some(content) = file.content {
+                let unsupported =
+                    first_unsupported(FileKind::of_name(path::file_name(&file.path)), &content);
+                self.not_read.extend(unsupported.map(|batch| NotRead {
+                    path: path::join(place, &file.path),
+                    why: batch.to_string(),
+                }));
                 self.disk.put(&path::join(dir, &file.path), content);
             }
         }

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::error::ErrorKind;
-use disk::regular;
 use simulator::explore::{FaultContract, Profile, Recipe};
 use simulator::run::nearest;
 
@@ -80,11 +79,8 @@ impl SeedKind {
         let shipped = FILES.iter().find(|(known, _)| *known == name);
         let text = match (shipped, own()) {
             (Some((_, text)), _) => (*text).to_owned(),
-            (None, Some(path)) => {
-                let bytes = regular::read(path, MOST_CONFIG_BYTES);
-                let bytes = bytes.map_err(|error| format!("it cannot be read: {error}"))?;
-                String::from_utf8(bytes.to_vec()).map_err(|error| error.to_string())?
-            }
+            (None, Some(path)) => crate::text_file::read(path, MOST_CONFIG_BYTES)
+                .map_err(|why| format!("it cannot be read: {why}"))?,
             (None, None) => {
                 let near = nearest(name, SeedKind::names());
                 let near = near.map(|near| format!("; did you mean `{near}`?"));

@@ -4,12 +4,11 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
 use clap::{Args as _, Command};
-use disk::regular;
 use simulator::run::nearest;
 
 use super::args::RehearseArgs;
-use crate::Diagnosis;
 use crate::limits::MOST_CONFIG_BYTES;
+use crate::{Diagnosis, text_file};
 
 /// Options whose values name files: in a path file they stand relative to it.
 const NAMES_A_FILE: [&str; 3] = ["config", "then-config", "data"];
@@ -42,10 +41,8 @@ pub(crate) fn expanded(args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> 
 fn options_in(file: &Path) -> Result<Vec<OsString>, Diagnosis> {
     let shown = file.display().to_string();
     let cannot = |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&shown);
-    let bytes =
-        regular::read(file, MOST_CONFIG_BYTES).map_err(|error| cannot(error.to_string()))?;
-    let text =
-        std::str::from_utf8(&bytes).map_err(|_| cannot("it is not UTF-8 text".to_owned()))?;
+    let text = text_file::read(file, MOST_CONFIG_BYTES).map_err(cannot)?;
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let command = RehearseArgs::augment_args(Command::new("rehearse"));
     let known: Vec<&str> = command
         .get_arguments()

@@ -15,7 +15,7 @@ use super::arguments::assign;
 use super::steps::{TypedRollOrder, TypedStep};
 use crate::Diagnosis;
 use crate::given::no_such_node;
-use crate::given::subject::{Subject, configuration};
+use crate::given::{Image, Subject};
 
 /// More orders than those of this many nodes are not tried.
 const MOST_PERMUTED: usize = 5;
@@ -34,6 +34,8 @@ pub(super) fn plans(
     plan.quirks = args.quirks.quirks()?;
     let mut steps = Steps {
         nodes: &nodes,
+        subjects,
+        image: args.nodes.image,
         rules,
         runs: plan
             .nodes
@@ -116,6 +118,8 @@ fn planned(
 /// Typed steps on their way to a plan's.
 struct Steps<'a> {
     nodes: &'a [NodeId],
+    subjects: &'a [Subject],
+    image: Option<Image>,
     rules: &'a [Rules],
     /// What each node runs after the steps so far.
     runs: BTreeMap<NodeId, Release>,
@@ -148,8 +152,10 @@ impl Steps<'_> {
             }
             TypedStep::RollOrder(order) => return self.roll_order(order),
             TypedStep::Config(id, file) => {
-                let config = configuration(file, self.rules)?;
-                if config.node_id != self.known(*id)? {
+                let subject = self.subjects.iter().find(|one| one.node() == *id);
+                let subject = subject.ok_or_else(|| no_such_node(self.nodes, *id))?;
+                let config = subject.next_configuration(file, self.image, self.rules)?;
+                if config.node_id != *id {
                     return Err(Diagnosis::new(format!(
                         "this is not a configuration of node {id}"
                     ))

@@ -52,6 +52,14 @@ impl Loader {
             return Ok(files.clone());
         }
         let files = self.read(named)?;
+        for (file, content) in &files {
+            if let Some(batch) = raft_log::batch::first_unsupported(
+                FileKind::of_name(path::file_name(file)),
+                content,
+            ) {
+                return Err(format!("{named} is not loaded: {file}: {batch}"));
+            }
+        }
         self.loaded.insert(named.to_owned(), files.clone());
         Ok(files)
     }

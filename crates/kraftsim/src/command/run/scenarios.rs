@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use disk::tree::{Budget, Candidate, Want, read_tree};
-use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, regular};
+use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via};
 
 use simulator::scenario::{parse, without_secrets};
 
@@ -129,11 +129,7 @@ fn way(to: &Path, from: &Path) -> Result<String, Diagnosis> {
 }
 
 fn text(path: &Path) -> Result<String, String> {
-    let bytes = regular::read(path, MOST_SCENARIO_BYTES).map_err(|error| error.to_string())?;
-    let text = std::str::from_utf8(&bytes);
-    let text = text.map_err(|error| format!("byte {} is not UTF-8 text", error.valid_up_to()))?;
-    // Some editors on Windows write a byte order mark first.
-    Ok(text.strip_prefix('\u{feff}').unwrap_or(text).to_owned())
+    crate::text_file::read(path, MOST_SCENARIO_BYTES)
 }
 
 fn below(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {

@@ -1,0 +1,115 @@
+//! What the headers of a member say about it.
+
+use std::io::{self, Read};
+
+use disk::path;
+use tar::{Entry, EntryType};
+
+use super::sparse::Sparse;
+
+pub(super) enum Kind {
+    File {
+        size: u64,
+        sparse: Option<Sparse>,
+    },
+    Directory,
+    /// Another name for an earlier member.
+    HardLink(String),
+    /// Information about the archive or about other members. It does not change their content.
+    Header,
+    /// Any other member, with its description.
+    Other(String),
+}
+
+/// The name and the kind of a member.
+pub(super) fn described<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Kind)> {
+    let other = |what: &str| Kind::Other(format!("{what}, not a regular file"));
+    let Ok(mut name) = String::from_utf8(entry.path_bytes().into_owned()) else {
+        let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
+        return Ok((name, Kind::Other("a name that is not UTF-8".to_owned())));
+    };
+    let target = entry.link_name_bytes().unwrap_or_default();
+    let target = String::from_utf8_lossy(&target).into_owned();
+    let kind = match entry.header().entry_type() {
+        // macOS stores the extended attributes of NAME in an AppleDouble member `._NAME`.
+        EntryType::Regular if path::file_name(&name).starts_with("._") => Kind::Header,
+        EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
+            file(entry, &mut name)?
+        }
+        EntryType::Directory => Kind::Directory,
+        EntryType::Link => Kind::HardLink(path::clean(&target)),
+        EntryType::Symlink => other(&format!("a symbolic link to {target}")),
+        EntryType::Fifo => other("a FIFO"),
+        EntryType::Char => other("a character device"),
+        EntryType::Block => other("a block device"),
+        EntryType::XGlobalHeader => global(entry)?.map_or(Kind::Header, Kind::Other),
+        kind => other(&format!(
+            "a member of the type `{}`",
+            kind.as_byte().escape_ascii()
+        )),
+    };
+    Ok((name, kind))
+}
+
+/// Applies the extended header of a member that looks like a regular file.
+fn file<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
+    const BAD_SPARSE: &str = "a sparse file whose header cannot be read";
+    let refused = |why: &str| Ok(Kind::Other(why.to_owned()));
+    let (mut sparse, mut paths, mut in_attributes) = (None::<Sparse>, 0, false);
+    for record in entry.pax_extensions()?.into_iter().flatten() {
+        let Some((key, value)) = record
+            .ok()
+            .and_then(|record| Some((record.key().ok()?, record.value().ok())))
+        else {
+            // The tar crate cannot read values with line breaks. ACLs and extended attributes have them.
+            if in_attributes {
+                continue;
+            }
+            return refused("an extended header that cannot be read");
+        };
+        if let Some(key) = key.strip_prefix("GNU.sparse.")
+            && value
+                .and_then(|value| sparse.get_or_insert_default().add(key, value))
+                .is_none()
+        {
+            return refused(BAD_SPARSE);
+        }
+        in_attributes |= key.ends_with("time") || key.starts_with("LIBARCHIVE.");
+        paths += u32::from(key == "path");
+    }
+    if let Some(real) = sparse.as_mut().and_then(|sparse| sparse.name.take()) {
+        *name = real;
+    }
+    match sparse
+        .as_ref()
+        .map_or(Some(entry.size()), |sparse| sparse.size)
+    {
+        _ if paths > 1 => refused("an extended header with two paths"),
+        Some(0) if name.ends_with('/') => Ok(Kind::Directory),
+        Some(_) if name.ends_with('/') => refused("a file with the name of a directory"),
+        // The name is a placeholder if the records that replace it were not read.
+        Some(size) if !name.contains("GNUSparseFile.") => Ok(Kind::File { size, sparse }),
+        _ => refused(BAD_SPARSE),
+    }
+}
+
+/// Whether a header for all later members contains more than times and owners.
+fn global<R: Read>(entry: &mut Entry<R>) -> io::Result<Option<String>> {
+    const HARMLESS: [&str; 8] = [
+        "comment", "atime", "ctime", "mtime", "uid", "gid", "uname", "gname",
+    ];
+    let Some(records) = entry.pax_extensions()? else {
+        return Ok(None);
+    };
+    for record in records {
+        let Ok(Ok(key)) = record.as_ref().map(tar::PaxExtension::key) else {
+            return Ok(Some("a global header that cannot be read".to_owned()));
+        };
+        if !HARMLESS.contains(&key) {
+            return Ok(Some(format!(
+                "a global header that sets {key} of all members"
+            )));
+        }
+    }
+    Ok(None)
+}

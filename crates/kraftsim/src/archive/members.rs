@@ -1,0 +1,273 @@
+//! One pass over the members of an archive.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read};
+
+use disk::regular::MOST_FILE_BYTES;
+use disk::tree::{Budget, Candidate, Excess, MOST_DEPTH, ReadFile, Reading, Want};
+use disk::{EntryKind, Via, path};
+use tar::Entry;
+
+use super::header::{Kind, described};
+use super::sparse::Sparse;
+use super::unpacked::{Allowance, Input, Unpacked};
+use crate::topic_data::{is_partition_name, is_topic_file};
+
+/// The headers and the padding of a member with a long name.
+const OVERHEAD_BYTES: u64 = 4 * 512;
+
+/// The result of a pass.
+#[derive(Default)]
+pub(super) struct Pass {
+    pub(super) reading: Reading,
+    /// The wanted files whose content is still missing, by the member that stores it.
+    pub(super) deferred: BTreeMap<String, Vec<ReadFile>>,
+    /// Whether the wanted files together exceed the budget.
+    pub(super) is_over_budget: bool,
+}
+
+/// Reads wanted files up to `keep_bytes`, and defers the others.
+pub(super) fn pass(
+    input: Input,
+    limit: u64,
+    keep_bytes: u64,
+    budget: &mut Budget,
+    want: &mut dyn FnMut(&Candidate) -> Want,
+) -> Pass {
+    let allowance = &Allowance::new(limit);
+    let mut members = Members {
+        budget,
+        want,
+        allowance,
+        keep_bytes,
+        known: BTreeMap::new(),
+        contents: BTreeMap::new(),
+        folder: String::new(),
+        pass: Pass::default(),
+    };
+    if let Err(error) = members.read_all(tar::Archive::new(Unpacked::new(input, allowance))) {
+        let place = members.known.len();
+        // The messages of the libraries describe their internal state, so they are replaced.
+        let is_short = error.kind() == io::ErrorKind::UnexpectedEof
+            || error.to_string().contains("failed to read entire block");
+        let why = if allowance.is_exceeded.get() || error.kind() == io::ErrorKind::OutOfMemory {
+            format!("after {place} members, {error}")
+        } else if is_short {
+            format!("the archive ends in the middle, after {place} members")
+        } else {
+            format!("the archive is damaged after {place} members: the rest cannot be unpacked")
+        };
+        members.pass.reading.leave_out("", why);
+    }
+    members.files_are_no_directories();
+    members.pass
+}
+
+struct Members<'a> {
+    budget: &'a mut Budget,
+    want: &'a mut dyn FnMut(&Candidate) -> Want,
+    allowance: &'a Allowance,
+    keep_bytes: u64,
+    known: BTreeMap<String, EntryKind>,
+    /// The files that were read, for hard links to them.
+    contents: BTreeMap<String, bytes::Bytes>,
+    /// The folder of the last skipped file of a topic.
+    folder: String,
+    pass: Pass,
+}
+
+impl Members<'_> {
+    fn read_all(&mut self, mut archive: tar::Archive<Unpacked>) -> io::Result<()> {
+        for entry in archive.entries_with_seek()? {
+            if self.member(entry?)?
+                && let Err(excess) = self.budget.entry()
+            {
+                self.pass.reading.leave_out("", excess);
+                return Ok(());
+            }
+            if self.pass.is_over_budget {
+                return Ok(());
+            }
+        }
+        let mut rest = archive.into_inner();
+        if rest.ended {
+            let why = "the archive has no mark of its end: it may have been cut short";
+            self.pass.reading.leave_out("", why);
+            return Ok(());
+        }
+        // Reads to the end, so that the checksum after it is compared.
+        let mut buffer = [0; 8192];
+        let why = loop {
+            match rest.read(&mut buffer) {
+                Ok(0) => return Ok(()),
+                Ok(read) if buffer[..read].iter().all(|byte| *byte == 0) => {}
+                Ok(_) => break "more follows behind the mark of the archive's end",
+                Err(error) if self.allowance.is_exceeded.get() => return Err(error),
+                Err(_) => {
+                    break "all members were read; but the checksum behind them is wrong, or something follows that \
+                           is no part of the archive";
+                }
+            }
+        };
+        self.pass.reading.leave_out("", why);
+        Ok(())
+    }
+
+    /// Returns whether the member counts as an entry. The files of a topic's partition count as one.
+    fn member<R: Read>(&mut self, mut entry: Entry<R>) -> io::Result<bool> {
+        let (raw, kind) = described(&mut entry)?;
+        let path = match (path::below(&raw), &kind) {
+            (_, Kind::Header) => return Ok(false),
+            // This member is the packed directory itself.
+            (_, Kind::Directory) if path::clean(&raw).is_empty() => return Ok(true),
+            (Ok(path), _) => path,
+            (Err(misplaced), _) => {
+                self.pass.reading.leave_out(raw, misplaced);
+                return Ok(true);
+            }
+        };
+        // Indexes and no-op records compress far better than the limit allows, and the budget bounds what is kept.
+        let folder = path::parent(&path);
+        let stored = entry.size().min(entry.header().entry_size()?);
+        if is_partition_name(path::file_name(folder)) && stored <= MOST_FILE_BYTES {
+            self.allowance.exempt(stored + OVERHEAD_BYTES);
+        }
+        let found = match &kind {
+            Kind::File { size, .. } => Ok(EntryKind::File { size: *size }),
+            // tar stores a file that is named twice as a link to itself.
+            Kind::HardLink(target) if *target == path && self.known.contains_key(target) => {
+                return Ok(true);
+            }
+            Kind::HardLink(target) => {
+                let file = self
+                    .known
+                    .get(target)
+                    .filter(|kind| **kind != EntryKind::Directory);
+                file.copied().ok_or_else(|| {
+                    format!("a hard link to {target}, which is no earlier file of the archive")
+                })
+            }
+            Kind::Other(why) => Err(why.clone()),
+            Kind::Directory | Kind::Header => Ok(EntryKind::Directory),
+        };
+        let is_topic = is_topic_file(&path);
+        let asked = found
+            .clone()
+            .ok()
+            .or(is_topic.then_some(EntryKind::File { size: 0 }));
+        let want = asked.map_or(Want::Nothing, |kind| {
+            (self.want)(&Candidate {
+                path: &path,
+                kind,
+                via: Via::Name,
+            })
+        });
+        if is_topic && want == Want::Nothing {
+            return Ok(std::mem::replace(&mut self.folder, folder.to_owned()) != folder);
+        }
+        match (found, self.known.get(&path)) {
+            (Err(why), _) => self.pass.reading.leave_out(raw, why),
+            (Ok(EntryKind::Directory), Some(EntryKind::Directory)) => {}
+            (Ok(_), Some(_)) => self
+                .pass
+                .reading
+                .leave_out(path, "it stands in the archive twice"),
+            (Ok(found), None) => {
+                self.known.insert(path.clone(), found);
+                if let Some(file) = self.admit(path, found, want) {
+                    self.content(file, kind, &mut entry)?;
+                }
+            }
+        }
+        Ok(true)
+    }
+
+    /// Records an entry, or returns it if its content is to be read.
+    fn admit(&mut self, path: String, kind: EntryKind, want: Want) -> Option<ReadFile> {
+        let reading = &mut self.pass.reading;
+        match (want, kind) {
+            (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
+            (Want::Refused(why), _) => reading.leave_out(path, why),
+            (Want::Whole, EntryKind::Directory) => reading.add_directory(path),
+            (_, EntryKind::Directory) => reading.leave_out(path, "a directory, not a regular file"),
+            (_, EntryKind::Special(special)) => reading.leave_out(path, special),
+            (Want::Name | Want::Openable, EntryKind::File { size }) => {
+                reading.add(ReadFile::named(path, size))
+            }
+            _ if path.split('/').count() > MOST_DEPTH => reading.leave_out(path, Excess::Depth),
+            (_, EntryKind::File { size }) => match self.budget.file(size) {
+                Ok(()) => return Some(ReadFile::named(path, size)),
+                // The pass ends here, which concerns the whole archive.
+                Err(excess @ Excess::Bytes { .. }) => {
+                    self.pass.is_over_budget = true;
+                    reading.leave_out("", format!("{path}: {excess}"));
+                }
+                Err(excess) => reading.leave_out(path, excess),
+            },
+        }
+        None
+    }
+
+    fn content(
+        &mut self,
+        mut file: ReadFile,
+        kind: Kind,
+        stored: &mut impl Read,
+    ) -> io::Result<()> {
+        let source = match kind {
+            Kind::HardLink(target) => target,
+            Kind::File { size, sparse } if size <= self.keep_bytes => {
+                self.keep_bytes -= size;
+                let content = self.bytes(&file, sparse, stored)?;
+                self.contents.insert(file.path.clone(), content.into());
+                file.path.clone()
+            }
+            _ => file.path.clone(),
+        };
+        file.content = self.contents.get(&source).cloned();
+        if file.content.is_some() {
+            self.pass.reading.add(file);
+        } else {
+            self.pass.deferred.entry(source).or_default().push(file);
+        }
+        Ok(())
+    }
+
+    fn bytes(
+        &mut self,
+        file: &ReadFile,
+        sparse: Option<Sparse>,
+        stored: &mut impl Read,
+    ) -> io::Result<Vec<u8>> {
+        let (mut content, size) = (Vec::new(), file.size);
+        content.try_reserve_exact(size as usize)?;
+        let read = match sparse {
+            Some(sparse) => sparse.expand(stored, size, &mut content),
+            None => stored.take(size).read_to_end(&mut content).map(drop),
+        };
+        let found = content.len() as u64;
+        if read.is_err() || found < size {
+            let why = format!("the archive ends after {found} of its {size} bytes");
+            self.pass.reading.leave_out(&file.path, why);
+            return read.and_then(|()| Err(io::ErrorKind::UnexpectedEof.into()));
+        }
+        Ok(content)
+    }
+
+    /// Reports members that are a file in one place and a directory in another.
+    fn files_are_no_directories(&mut self) {
+        for (path, _) in self
+            .known
+            .iter()
+            .filter(|(_, kind)| **kind != EntryKind::Directory)
+        {
+            let inside = format!("{path}/");
+            let next = self.known.range(inside.clone()..).next();
+            if next.is_some_and(|(other, _)| other.starts_with(&inside)) {
+                self.pass
+                    .reading
+                    .leave_out(path, "it is a file and a directory in the archive");
+            }
+        }
+    }
+}

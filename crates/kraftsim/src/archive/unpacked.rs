@@ -1,0 +1,96 @@
+//! The uncompressed bytes of an archive, up to a limit.
+
+use std::cell::Cell;
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom};
+
+/// How many more bytes may be unpacked.
+pub(super) struct Allowance {
+    limit: u64,
+    left: Cell<u64>,
+    pub(super) is_exceeded: Cell<bool>,
+}
+
+impl Allowance {
+    pub(super) fn new(limit: u64) -> Self {
+        Allowance {
+            limit,
+            left: Cell::new(limit),
+            is_exceeded: Cell::new(false),
+        }
+    }
+
+    /// Exempts the next `bytes` from the limit.
+    pub(super) fn exempt(&self, bytes: u64) {
+        self.left.set(self.left.get().saturating_add(bytes));
+    }
+
+    fn spend(&self, bytes: u64) -> io::Result<()> {
+        let Some(left) = self.left.get().checked_sub(bytes) else {
+            self.is_exceeded.set(true);
+            let limit = self.limit;
+            return Err(io::Error::other(format!(
+                "it unpacks to more than {limit} bytes, which is the limit for an archive of this size"
+            )));
+        };
+        self.left.set(left);
+        Ok(())
+    }
+}
+
+pub(super) enum Input<'a> {
+    /// An uncompressed archive with its size. Unwanted members are skipped without reading them.
+    File(&'a File, u64),
+    Stream(Box<dyn Read + 'a>),
+}
+
+pub(super) struct Unpacked<'a> {
+    input: Input<'a>,
+    allowance: &'a Allowance,
+    position: u64,
+    /// Whether the end was reached.
+    pub(super) ended: bool,
+}
+
+impl<'a> Unpacked<'a> {
+    pub(super) fn new(input: Input<'a>, allowance: &'a Allowance) -> Self {
+        Unpacked {
+            input,
+            allowance,
+            position: 0,
+            ended: false,
+        }
+    }
+}
+
+impl Read for Unpacked<'_> {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        let read = match &mut self.input {
+            Input::File(file, _) => file.read(into)?,
+            Input::Stream(stream) => stream.read(into)?,
+        };
+        self.ended |= read == 0 && !into.is_empty();
+        self.position += read as u64;
+        self.allowance.spend(read as u64)?;
+        Ok(read)
+    }
+}
+
+/// Only forwards, as the tar reader needs it.
+impl Seek for Unpacked<'_> {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let SeekFrom::Current(bytes @ 0..) = to else {
+            return Err(io::ErrorKind::Unsupported.into());
+        };
+        let target = self.position.saturating_add(bytes as u64);
+        if let Input::File(file, size) = &mut self.input {
+            self.position = file.seek(SeekFrom::Start(target.min(*size)))?;
+        } else {
+            io::copy(&mut self.take(bytes as u64), &mut io::sink())?;
+        }
+        if self.position < target {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        Ok(target)
+    }
+}

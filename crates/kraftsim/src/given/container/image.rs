@@ -1,0 +1,93 @@
+//! The container images whose rules are known.
+
+use clap::ValueEnum;
+use config::environment::variable_name;
+
+use super::bitnami;
+use super::variables::Environment;
+
+/// An image of Kafka. It decides how variables become properties, and what happens before Kafka starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[non_exhaustive]
+pub enum Image {
+    Apache,
+    Confluent,
+    ConfluentLocal,
+    Bitnami,
+    Other,
+}
+
+impl Image {
+    /// The name of the image's repository.
+    pub fn name(self) -> &'static str {
+        match self {
+            Image::Apache => "apache/kafka",
+            Image::Confluent => "confluentinc/cp-kafka",
+            Image::ConfluentLocal => "confluentinc/confluent-local",
+            Image::Bitnami => "bitnami/kafka",
+            Image::Other => "another image",
+        }
+    }
+
+    /// Recognises a reference with any registry, tag and digest.
+    pub(crate) fn of_reference(reference: &str) -> Option<Image> {
+        let mut names = reference.rsplit('/');
+        let repository = names.next()?.split([':', '@']).next()?;
+        match (names.next().unwrap_or_default(), repository) {
+            ("apache", "kafka" | "kafka-native") => Some(Image::Apache),
+            (_, "cp-kafka" | "cp-server") => Some(Image::Confluent),
+            (_, "confluent-local") => Some(Image::ConfluentLocal),
+            (owner, "kafka") if owner.starts_with("bitnami") => Some(Image::Bitnami),
+            _ => None,
+        }
+    }
+
+    /// The image for which the variables were most likely written.
+    pub(crate) fn of_environment(environment: &Environment) -> Image {
+        let has = |prefix: &str| {
+            environment
+                .variables
+                .keys()
+                .any(|name| name.starts_with(prefix))
+        };
+        // Every node needs this property, and Bitnami has no alias for it.
+        if has("BITNAMI_APP_NAME")
+            || has(bitnami::PREFIX) && !has("KAFKA_CONTROLLER_LISTENER_NAMES")
+        {
+            Image::Bitnami
+        } else if [
+            "CONFLUENT_",
+            "KAFKA_CONFLUENT_",
+            "CUB_CLASSPATH",
+            "UB_CLASSPATH",
+        ]
+        .into_iter()
+        .any(has)
+        {
+            Image::Confluent
+        } else {
+            Image::Apache
+        }
+    }
+
+    /// The variable that sets a property.
+    pub(crate) fn variable(self, key: &str) -> String {
+        match self {
+            Image::Bitnami => format!(
+                "{}{}",
+                bitnami::PREFIX,
+                key.to_uppercase().replace('.', "_")
+            ),
+            _ => variable_name(key),
+        }
+    }
+
+    /// The variables from which the entry point takes the cluster id.
+    pub(crate) fn cluster_id_variables(self) -> &'static [&'static str] {
+        match self {
+            Image::Bitnami => &["KAFKA_CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID"],
+            Image::Other => &[],
+            _ => &["CLUSTER_ID"],
+        }
+    }
+}

@@ -1,0 +1,157 @@
+//! References to variables, as shells and Compose expand them.
+
+use std::collections::BTreeSet;
+
+use super::variables::Lookup;
+use crate::limits::{MAX_CONFIG_DEPTH, MOST_CONFIG_BYTES};
+
+/// Expands `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and `$$`.
+///
+/// A variable without a value stays as `${NAME}` and is added to `unset`. It may well be set where the file is
+/// deployed, so an empty value would be a guess.
+pub(super) struct Interpolation<'a> {
+    pub(super) lookup: &'a Lookup<'a>,
+    pub(super) unset: &'a mut BTreeSet<String>,
+}
+
+impl Interpolation<'_> {
+    pub(super) fn expand(&mut self, text: &str) -> Result<String, String> {
+        let (mut expanded, mut rest) = (String::new(), text);
+        while let Some((before, after)) = rest.split_once('$') {
+            expanded.push_str(before);
+            rest = self.reference(after, &mut expanded)?;
+        }
+        Ok(expanded + rest)
+    }
+
+    /// Appends the value of the reference that follows a `$`, and returns the text behind it.
+    pub(super) fn reference<'t>(
+        &mut self,
+        text: &'t str,
+        into: &mut String,
+    ) -> Result<&'t str, String> {
+        if into.len() as u64 > MOST_CONFIG_BYTES {
+            return Err(format!(
+                "a value grows to more than {MOST_CONFIG_BYTES} bytes, which is the limit"
+            ));
+        }
+        if let Some(inner) = text.strip_prefix('{') {
+            let end = closing(inner, '{', '}')?;
+            into.push_str(&self.braced(&inner[..end])?);
+            return Ok(&inner[end + 1..]);
+        }
+        if let Some(inner) = text.strip_prefix('(')
+            && let Ok(end) = closing(inner, '(', ')')
+        {
+            self.unset.insert("the output of a command".to_owned());
+            into.push_str("${command}");
+            return Ok(&inner[end + 1..]);
+        }
+        let (name, rest) = split_name(text);
+        if name.is_empty() {
+            into.push('$');
+            return Ok(text.strip_prefix('$').unwrap_or(text));
+        }
+        let value = (self.lookup)(name).unwrap_or_else(|| {
+            // `pa$word` is more often a password than a reference, and must not be printed.
+            let may_be_secret =
+                name.contains(char::is_lowercase) || into.ends_with(char::is_alphanumeric);
+            let shown = if may_be_secret {
+                "a name after a bare $"
+            } else {
+                name
+            };
+            self.unset.insert(shown.to_owned());
+            format!("${{{name}}}")
+        });
+        into.push_str(&value);
+        Ok(rest)
+    }
+
+    fn braced(&mut self, inner: &str) -> Result<String, String> {
+        let (name, rest) = split_name(inner);
+        let value = (self.lookup)(name);
+        let (value, operation) = match rest.strip_prefix(':') {
+            Some(operation) => (value.filter(|value| !value.is_empty()), operation),
+            None => (value, rest),
+        };
+        match (operation.chars().next(), value) {
+            (None | Some('-' | '=' | '?'), Some(value)) => Ok(value),
+            (Some('-' | '='), None) | (Some('+'), Some(_)) => self.expand(&operation[1..]),
+            (Some('+'), None) => Ok(String::new()),
+            (None | Some('?'), None) => {
+                self.unset.insert(name.to_owned());
+                Ok(format!("${{{name}}}"))
+            }
+            // A reference to a config provider, or a shell's pattern operator.
+            (Some(operator), _) => {
+                if !rest.starts_with(':') && operator != '.' {
+                    self.unset.insert(name.to_owned());
+                }
+                Ok(format!("${{{inner}}}"))
+            }
+        }
+    }
+}
+
+fn split_name(text: &str) -> (&str, &str) {
+    if text.starts_with(|letter: char| letter.is_ascii_digit()) {
+        return ("", text);
+    }
+    let end = text.find(|letter: char| letter != '_' && !letter.is_ascii_alphanumeric());
+    text.split_at(end.unwrap_or(text.len()))
+}
+
+/// The position of the bracket that closes the one before `text`.
+fn closing(text: &str, open: char, close: char) -> Result<usize, String> {
+    let mut depth = 1;
+    for (at, letter) in text.char_indices() {
+        depth = depth + usize::from(letter == open) - usize::from(letter == close);
+        if depth == 0 {
+            return Ok(at);
+        }
+        if depth > MAX_CONFIG_DEPTH {
+            return Err(format!(
+                "references are nested more than {MAX_CONFIG_DEPTH} deep, which is the limit"
+            ));
+        }
+    }
+    Err(format!("`${open}` has no closing `{close}`"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn operators_distinguish_empty_from_unset() {
+        let lookup = &|name: &str| match name {
+            "A" => Some("a".to_owned()),
+            "E" => Some(String::new()),
+            _ => None,
+        };
+        let unset = &mut BTreeSet::new();
+        let mut interpolation = Interpolation { lookup, unset };
+        for (text, expected) in [
+            ("$A.${A}$$A $1 $", "a.a$A $1 $"),
+            ("${E:-x}|${E-x}|${U-x}|${U:-${V:-$A}}", "x||x|a"),
+            ("${E:+x}|${E+x}|${U+x}|${A:?no}", "|x||a"),
+            (
+                "$N ${E:?no} ${file:/p:k} pa$word",
+                "${N} ${E} ${file:/p:k} pa${word}",
+            ),
+        ] {
+            assert_eq!(interpolation.expand(text).as_deref(), Ok(expected));
+        }
+        assert!(interpolation.expand("${A").is_err());
+        assert!(
+            interpolation
+                .expand(&("${U:-".repeat(999) + &"}".repeat(999)))
+                .is_err()
+        );
+        assert_eq!(
+            Vec::from_iter(unset.iter()),
+            ["E", "N", "a name after a bare $"]
+        );
+    }
+}

@@ -1,0 +1,16 @@
+//! Nodes that run in containers.
+//!
+//! Reading order: `variables` (an environment), `interpolation` (`${NAME:-default}`), `env_file`, `yaml`, `mounts` and
+//! `compose` (the files that describe a `service`), `image` (the known images), `properties` and `bitnami` (how they
+//! make a `server.properties`).
+
+pub(super) mod bitnami;
+pub(super) mod compose;
+pub(super) mod env_file;
+pub(super) mod image;
+mod interpolation;
+pub(super) mod mounts;
+pub(super) mod properties;
+pub(super) mod service;
+pub(super) mod variables;
+mod yaml;

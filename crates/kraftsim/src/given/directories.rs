@@ -1,0 +1,131 @@
+//! Where the directories of a node are on this machine.
+
+use std::path::Path;
+
+use config::ServerConfig;
+use disk::tree::{Budget, NotRead, read_tree};
+use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
+use simulator::rehearse::{FoundDirectory, WantIn};
+
+use super::container::mounts::Mount;
+use super::host_copy::{HostCopy, Placed};
+use super::metadata_logs;
+use super::node_source::NodeSource;
+use crate::Diagnosis;
+
+/// The directories of a configuration, followed by other directories of the node that hold a metadata log.
+pub(super) enum Directories {
+    /// Each path of the node, with the place where it is stored.
+    InPlace(Vec<(String, Mount)>),
+    Copied(HostCopy, Vec<Placed>),
+}
+
+impl Directories {
+    /// They are in the `copy` of the host, if there is one, or else at the mounted or configured paths.
+    pub(super) fn find(
+        source: &NodeSource,
+        config: &ServerConfig,
+        copy: Option<&str>,
+    ) -> Result<Self, Diagnosis> {
+        let dirs = config.all_directories();
+        if let Some(copy) = copy {
+            let copy = HostCopy::open(copy)?;
+            let on_host: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
+            let mut placed = copy
+                .place(&dirs)
+                .or_else(|error| copy.place(&on_host).map_err(|_| error))?;
+            placed.extend(copy.other_logs(&placed, config.node_id));
+            for (one, dir) in placed.iter_mut().zip(dirs) {
+                one.dir = dir;
+            }
+            return Ok(Directories::Copied(copy, placed));
+        }
+        let place = |dir: &String| {
+            (
+                dir.clone(),
+                source
+                    .mount(dir)
+                    .unwrap_or_else(|| Mount::Bind(dir.clone())),
+            )
+        };
+        let mut places: Vec<_> = dirs.iter().map(place).collect();
+        for (target, mount) in source
+            .service()
+            .iter()
+            .flat_map(|service| &service.mounts.0)
+        {
+            let Mount::Bind(root) = mount else {
+                continue;
+            };
+            for (below, owner) in metadata_logs::below(Path::new(root)) {
+                let other = place(&path::clean(&path::join(target, &below)));
+                if owner == Some(config.node_id)
+                    && places.iter().all(|(_, known)| *known != other.1)
+                {
+                    places.push(other);
+                }
+            }
+        }
+        Ok(Directories::InPlace(places))
+    }
+
+    /// Their paths as the node sees them.
+    pub(super) fn paths(&self) -> Vec<String> {
+        match self {
+            Directories::InPlace(places) => places.iter().map(|(dir, _)| dir.clone()).collect(),
+            Directories::Copied(_, placed) => placed.iter().map(|one| one.dir.clone()).collect(),
+        }
+    }
+
+    /// Counts the metadata logs without reading them, and returns the files that exceed the limits.
+    pub(super) fn too_large(&self, budget: &mut Budget) -> Vec<NotRead> {
+        let files: Vec<(String, u64)> = match self {
+            Directories::Copied(copy, placed) => {
+                placed.iter().flat_map(|one| copy.log_files(one)).collect()
+            }
+            Directories::InPlace(places) => {
+                let of = |(_, mount): &(String, Mount)| match mount {
+                    Mount::Bind(place) => metadata_logs::files(place),
+                    Mount::Volume(_) => Vec::new(),
+                };
+                places.iter().flat_map(of).collect()
+            }
+        };
+        let excess = |(path, size)| {
+            Some(NotRead {
+                path,
+                why: budget.file(size).err()?.to_string(),
+            })
+        };
+        files.into_iter().filter_map(excess).collect()
+    }
+
+    pub(super) fn read(&self, budget: &mut Budget, want: &mut WantIn) -> Vec<FoundDirectory> {
+        let places = match self {
+            Directories::Copied(copy, placed) => return copy.read(placed, budget, want),
+            Directories::InPlace(places) => places,
+        };
+        let mut disk = ReadOnlyDisk::new(StdDisk::new());
+        let found = places.iter().map(|(dir, mount)| {
+            let (place, reading) = match mount {
+                Mount::Bind(place) => (
+                    place,
+                    read_tree(&mut disk, place, budget, &mut |found| want(dir, found)),
+                ),
+                Mount::Volume(_) => (
+                    dir,
+                    Err(DiskError::NotFound {
+                        operation: Operation::List,
+                        path: dir.clone(),
+                    }),
+                ),
+            };
+            FoundDirectory {
+                dir: dir.clone(),
+                place: place.clone(),
+                reading,
+            }
+        });
+        found.collect()
+    }
+}

@@ -1,0 +1,29 @@
+//! Recognises the files of topics by their paths, so that they are neither read nor counted against limits.
+
+use disk::path;
+use raft_log::FileKind;
+
+/// Whether a folder is named `TOPIC-PARTITION`, possibly followed by `.ID-delete`, `.ID-future` or `.ID-stray`
+/// (`4.4:storage/…/log/LocalLog.java`). Other folders, such as `node-1`, have such names too.
+pub(crate) fn is_partition_name(name: &str) -> bool {
+    let renamed = ["-delete", "-future", "-stray"]
+        .into_iter()
+        .find_map(|suffix| name.strip_suffix(suffix));
+    let name = renamed.map_or(name, |rest| {
+        rest.rsplit_once('.').map_or(rest, |(name, _)| name)
+    });
+    name.rsplit_once('-')
+        .is_some_and(|(_, partition)| partition.parse::<u32>().is_ok())
+}
+
+/// Whether a file is named like one of a partition other than the metadata log.
+pub(crate) fn is_topic_file(file: &str) -> bool {
+    use FileKind::{Index, LeaderEpochs, PartitionMetadata, Producers, Segment};
+    let (folder, name) = (path::file_name(path::parent(file)), path::file_name(file));
+    is_partition_name(folder)
+        && !folder.starts_with("__cluster_metadata")
+        && (matches!(
+            FileKind::of_name(name),
+            Segment | Index | Producers | LeaderEpochs | PartitionMetadata
+        ) || name.contains(".txnindex"))
+}

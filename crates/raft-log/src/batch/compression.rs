@@ -1,0 +1,79 @@
+//! Compressed batches. Kafka writes none into metadata files, but it reads them (`4.4:raft/…/RecordsIterator.java`).
+
+use std::io::Read as _;
+
+use bytes::Bytes;
+use flate2::read::MultiGzDecoder;
+
+use super::{
+    ATTRIBUTES_AT, BATCH_OVERHEAD, Batch, COMPRESSION_MASK, LENGTH_AT, LOG_OVERHEAD,
+    MAX_BATCH_SIZE_BYTES,
+};
+use crate::FileKind;
+
+/// Why the records of a compressed batch are not available.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum CodecError {
+    #[error("records compressed with {0}")]
+    Unsupported(&'static str),
+    #[error("more than {MAX_BATCH_SIZE_BYTES} bytes of decompressed records")]
+    TooLarge,
+    /// Kafka cannot read them either.
+    #[error("compression codec {0} with data that cannot be decompressed")]
+    Corrupt(i16),
+}
+
+/// The header of a compressed batch, followed by its decompressed records.
+pub(super) fn decompressed(batch: &Batch) -> Result<Bytes, CodecError> {
+    match batch.compression() {
+        1 => {}
+        2 => return Err(CodecError::Unsupported("snappy")),
+        3 => return Err(CodecError::Unsupported("lz4")),
+        4 => return Err(CodecError::Unsupported("zstd")),
+        unknown => return Err(CodecError::Corrupt(unknown)),
+    }
+    let (header, records) = batch.bytes().split_at(BATCH_OVERHEAD);
+    let mut bytes = header.to_vec();
+    let mut decoder = MultiGzDecoder::new(records).take(MAX_BATCH_SIZE_BYTES as u64 + 1);
+    match decoder.read_to_end(&mut bytes) {
+        Ok(..=MAX_BATCH_SIZE_BYTES) => Ok(bytes.into()),
+        Ok(_) => Err(CodecError::TooLarge),
+        Err(_) => Err(CodecError::Corrupt(batch.compression())),
+    }
+}
+
+/// A batch that Kafka may well read, but this crate cannot. A simulation of its file would say nothing about Kafka.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the batch at byte {position} has {cause}, which kraftsim cannot read")]
+pub struct UnsupportedBatch {
+    position: usize,
+    cause: CodecError,
+}
+
+/// The first such batch in a file. Of an uncompressed batch, only the header is looked at.
+pub fn first_unsupported(kind: FileKind, content: &Bytes) -> Option<UnsupportedBatch> {
+    if !matches!(
+        kind,
+        FileKind::Segment | FileKind::Checkpoint | FileKind::Legacy
+    ) {
+        return None;
+    }
+    let mut position = 0;
+    loop {
+        let rest = &content[position..];
+        let length = i32::from_be_bytes(*rest.get(LENGTH_AT..)?.first_chunk()?);
+        let size = LOG_OVERHEAD + usize::try_from(length).ok()?;
+        if !(BATCH_OVERHEAD..=rest.len()).contains(&size) {
+            return None;
+        }
+        // With a wrong checksum, the codec is corruption like any other.
+        if i16::from(rest[ATTRIBUTES_AT + 1]) & COMPRESSION_MASK != 0
+            && let Ok(batch) = Batch::parse("", &content.slice(position..position + size))
+            && let Err(cause @ (CodecError::Unsupported(_) | CodecError::TooLarge)) =
+                decompressed(&batch)
+        {
+            return Some(UnsupportedBatch { position, cause });
+        }
+        position += size;
+    }
+}
