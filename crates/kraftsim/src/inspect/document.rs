@@ -40,6 +40,9 @@ impl Serialize for Document<'_> {
         map.serialize_entry("whole", &self.report.is_whole())?;
         map.serialize_entry("not_read", &not_read(self.report))?;
         map.serialize_entry("in_use", &source.in_use)?;
+        if source.topic_folders > 0 {
+            map.serialize_entry("topic_folders", &source.topic_folders)?;
+        }
         let secrets = self.secrets;
         let files = Each(self.report.files.as_slice(), |file| FileDocument {
             file,

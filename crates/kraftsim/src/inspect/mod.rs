@@ -13,6 +13,7 @@ pub mod read;
 mod same_records;
 pub mod source;
 pub mod text;
+mod topic_folders;
 
 use disk::tree::Budget;
 use raft_log::FileKind;

@@ -9,8 +9,10 @@ use disk::regular::{self, MOST_FILE_BYTES};
 use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::FileKind;
+use raft_log::batch::first_unsupported;
 
 use super::in_use::{Lock, lock_state};
+use super::topic_folders::TopicFolders;
 use crate::Diagnosis;
 use crate::archive::{self, Packing};
 
@@ -49,10 +51,38 @@ pub struct Source {
     pub not_read: Vec<NotRead>,
     /// Directories that a process uses or may use, described in words.
     pub in_use: Vec<String>,
+    /// Number of folders with partitions of topics. Their files are not read.
+    pub topic_folders: usize,
 }
 
 /// Reads the source at `path`.
 pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
+    let (mut topics, whole_budget) = (TopicFolders::default(), budget.clone());
+    let mut source = read(path, budget, &mut topics)?;
+    if topics.correct() {
+        drop(source);
+        *budget = whole_budget;
+        source = read(path, budget, &mut topics)?;
+    }
+    source.topic_folders = topics.count();
+    source.files.retain(|file| {
+        let Some(batch) = file
+            .content
+            .as_ref()
+            .and_then(|content| first_unsupported(file.kind, content))
+        else {
+            return true;
+        };
+        source.not_read.push(NotRead {
+            path: file.path.clone(),
+            why: batch.to_string(),
+        });
+        false
+    });
+    Ok(source)
+}
+
+fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<Source, Diagnosis> {
     let cannot = |reason: String| {
         Diagnosis::new("the input cannot be read")
             .at(path)
@@ -60,9 +90,9 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
     };
     let metadata = std::fs::metadata(path).map_err(|error| cannot(error.to_string()))?;
     if metadata.is_dir() {
-        return directory(path, budget).map_err(|error| cannot(error.to_string()));
+        return directory(path, budget, topics).map_err(|error| cannot(error.to_string()));
     }
-    let mut want = |found: &Candidate| want("", found, &mut Vec::new());
+    let mut want = |found: &Candidate| want("", found, topics, &mut Vec::new());
     let archive = archive::open(Path::new(path), budget, &mut want);
     match archive.map_err(|error| cannot(error.to_string()))? {
         Some((packing, reading)) => Ok(source(
@@ -95,14 +125,19 @@ fn single(path: &str) -> io::Result<Source> {
         files: vec![file],
         not_read: Vec::new(),
         in_use: Vec::new(),
+        topic_folders: 0,
     })
 }
 
-fn directory(root: &str, budget: &mut Budget) -> Result<Source, disk::DiskError> {
+fn directory(
+    root: &str,
+    budget: &mut Budget,
+    topics: &mut TopicFolders,
+) -> Result<Source, disk::DiskError> {
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
     let mut in_use = Vec::new();
     let reading = read_tree(&mut disk, root, budget, &mut |found| {
-        want(root, found, &mut in_use)
+        want(root, found, topics, &mut in_use)
     })?;
     Ok(source(root, SourceKind::Directory, reading, in_use))
 }
@@ -115,6 +150,7 @@ fn source(path: &str, kind: SourceKind, reading: Reading, in_use: Vec<String>) -
         files: files.into_iter().map(source_file).collect(),
         not_read,
         in_use,
+        topic_folders: 0,
     }
 }
 
@@ -135,7 +171,15 @@ fn source_file(file: ReadFile) -> SourceFile {
 }
 
 /// What to read from a directory or an archive: the files of a controller, and the directories that may contain them.
-fn want(root: &str, found: &Candidate, in_use: &mut Vec<String>) -> Want {
+fn want(
+    root: &str,
+    found: &Candidate,
+    topics: &mut TopicFolders,
+    in_use: &mut Vec<String>,
+) -> Want {
+    if topics.skips(found) {
+        return Want::Nothing;
+    }
     let name = found.name();
     match (found.kind, FileKind::of_name(name)) {
         // A controller follows a link to its metadata log, and so does this function. Other links may lead anywhere.

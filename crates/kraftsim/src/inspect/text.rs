@@ -1,6 +1,7 @@
 //! Prints a report as text.
 
 use config::java_date;
+use records::metadata::MetadataRecord;
 use serde_json::Value;
 use simulator::describe::{batch_lines, visible};
 
@@ -11,6 +12,9 @@ use crate::console::Tone;
 use crate::diagnosis::listed;
 use crate::json::{Secrets, batch as batch_json};
 use crate::{CommandError, Console};
+
+/// Shorter runs of no-op batches are printed like other batches.
+const MIN_FOLDED: usize = 3;
 
 /// The level of detail for each file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,6 +49,12 @@ pub fn print(
     for file in &report.files {
         print_file(file, depth, secrets, console)?;
     }
+    if let count @ 1.. = report.source.topic_folders {
+        writeln!(
+            console.out,
+            "partition folders of topics, not inspected: {count}"
+        )?;
+    }
     let total = match report.files.len() {
         1 => "1 file".to_owned(),
         count => format!("{count} files"),
@@ -76,11 +86,7 @@ fn print_file(
     )?;
     if depth == Depth::Full {
         match &file.content {
-            Content::Batches(batches) => {
-                for batch in batches {
-                    print_batch(batch, secrets, console)?;
-                }
-            }
+            Content::Batches(batches) => print_batches(batches, secrets, console)?,
             other => print_fields(other, secrets, console)?,
         }
     }
@@ -116,6 +122,60 @@ fn summary(file: &FileReport) -> String {
         ),
         _ => ", no batch".to_owned(),
     }
+}
+
+/// An idle leader appends two no-op records per second, so each run of them gets one line.
+fn print_batches(
+    mut batches: &[BatchAt],
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    while let Some(first) = batches.first() {
+        let run = no_op_run(batches);
+        if run < MIN_FOLDED {
+            print_batch(first, secrets, console)?;
+            batches = &batches[1..];
+            continue;
+        }
+        let last = &batches[run - 1].batch;
+        let line = format!(
+            "byte {}: {run} batches of no-op records, offsets {} to {}, epoch {}, {} to {}",
+            first.position,
+            first.batch.base_offset(),
+            last.last_offset(),
+            last.leader_epoch(),
+            java_date(first.batch.base_timestamp()),
+            java_date(last.base_timestamp()),
+        );
+        writeln!(console.out, "  {}", console.paint(Tone::Faint, &line))?;
+        batches = &batches[run..];
+    }
+    Ok(())
+}
+
+/// Number of leading batches that hold only no-op records, are intact, and follow each other in one epoch.
+fn no_op_run(batches: &[BatchAt]) -> usize {
+    let mut next = None;
+    let run = batches.iter().take_while(
+        |BatchAt {
+             batch,
+             checksum_holds,
+             ..
+         }| {
+            let expected = next.replace((batch.next_offset(), batch.leader_epoch()));
+            *checksum_holds
+                && !batch.is_control()
+                && expected
+                    .is_none_or(|expected| expected == (batch.base_offset(), batch.leader_epoch()))
+                && batch.data_records().is_ok_and(|records| {
+                    !records.is_empty()
+                        && records
+                            .iter()
+                            .all(|one| matches!(one.record, MetadataRecord::NoOp(_)))
+                })
+        },
+    );
+    run.count()
 }
 
 fn print_batch(

@@ -1,0 +1,55 @@
+//! Tells the folders of topics from other folders with such names.
+
+use std::collections::BTreeSet;
+
+use config::meta_properties;
+use disk::tree::Candidate;
+use disk::{EntryKind, path};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+
+use crate::topic_data::is_topic_file;
+
+/// A folder belongs to a topic if it has a partition's name and lies in a log directory. An archive may show the second
+/// only after the folder's files, so files are skipped by name, and a wrong guess costs another pass.
+#[derive(Default)]
+pub(super) struct TopicFolders {
+    skipped: BTreeSet<String>,
+    log_directories: BTreeSet<String>,
+    /// Folders with a `quorum-state`: renamed copies of the metadata log.
+    quorum_folders: BTreeSet<String>,
+    exceptions: BTreeSet<String>,
+}
+
+impl TopicFolders {
+    pub(super) fn skips(&mut self, found: &Candidate) -> bool {
+        let folder = path::parent(found.path);
+        if [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME].contains(&found.name()) {
+            self.log_directories.insert(folder.to_owned());
+        } else if found.name() == "quorum-state" {
+            self.quorum_folders.insert(folder.to_owned());
+        }
+        let skips = found.kind != EntryKind::Directory
+            && is_topic_file(found.path)
+            && !self.exceptions.contains(folder);
+        if skips {
+            self.skipped.insert(folder.to_owned());
+        }
+        skips
+    }
+
+    /// Takes back the wrong guesses of a pass. Returns whether there were any.
+    pub(super) fn correct(&mut self) -> bool {
+        let is_topic = |folder: &String| {
+            self.log_directories.contains(path::parent(folder))
+                && !self.quorum_folders.contains(folder)
+        };
+        (self.skipped, self.exceptions) = std::mem::take(&mut self.skipped)
+            .into_iter()
+            .partition(is_topic);
+        !self.exceptions.is_empty()
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.skipped.len()
+    }
+}
