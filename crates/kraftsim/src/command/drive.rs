@@ -6,6 +6,7 @@ use clap::Args;
 use releases::Release;
 
 use crate::drive::{DrivenSchedule, LINE_BYTES, ScheduleLines};
+use crate::limits::MOST_LISTED;
 use crate::log_args::LogArgs;
 use crate::{CommandError, Console, Diagnosis, Exit};
 
@@ -13,8 +14,8 @@ use crate::{CommandError, Console, Diagnosis, Exit};
 #[derive(Clone, Debug, Args)]
 #[command(
     after_help = "One command per line on standard input, one answer per line on standard output, as JSON; \
-                        oracle/README.md lists them. Invariants that were broken are named on standard error at the end. Exit status: 0 whatever the answers say: \
-                        each says by `ok` whether its command was carried out; 2 bad usage."
+                        oracle/README.md lists them. Invariants that were broken are named on standard error at the end. Exit status: 0 whatever the nodes answer: \
+                        each answer says by `ok` whether its command was carried out; 2 bad usage, or a line that is not a valid command."
 )]
 pub struct DriveArgs {
     /// The release that all nodes run
@@ -29,16 +30,30 @@ pub struct DriveArgs {
 pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
     let mut session = DrivenSchedule::new(args.kafka.rules());
-    for line in ScheduleLines::new(io::stdin().lock(), LINE_BYTES) {
+    let (mut bad_lines, mut listed) = (0, Vec::new());
+    for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), LINE_BYTES)) {
         let line =
             line.map_err(|error| Diagnosis::new(format!("cannot read the schedule: {error}")))?;
         if let Some(answer) = session.line(&line) {
             writeln!(console.out, "{answer}")?;
             console.out.flush()?;
         }
+        if let Some(why) = session.bad_input() {
+            bad_lines += 1;
+            listed.extend((bad_lines <= MOST_LISTED).then(|| format!("line {number}: {why}")));
+        }
     }
     for violation in session.violations() {
         writeln!(console.err, "{violation}")?;
     }
-    Ok(Exit::Held)
+    if bad_lines == 0 {
+        return Ok(Exit::Held);
+    }
+    let error = Diagnosis::new(format!(
+        "the schedule has no valid command in {bad_lines} of its lines"
+    ))
+    .expected(
+        "one JSON command per line in UTF-8, beginning with `init`; oracle/README.md lists them",
+    );
+    Err(listed.into_iter().fold(error, Diagnosis::found).into())
 }

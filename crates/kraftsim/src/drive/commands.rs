@@ -65,7 +65,7 @@ pub(super) fn parse(command: &Value, known: &ScheduleTerms) -> Result<DriveComma
         other => {
             let hint = hint(other, NAMES);
             let text = format!("unknown command `{other}`{hint}");
-            return Err(Exception::illegal_argument(text));
+            return Err(Exception::Misplaced(text));
         }
     };
     Ok(parsed)

@@ -2,6 +2,9 @@ use std::fmt;
 
 use simulator::drive::CommandRefusal;
 
+const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
+const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
+
 /// Why a command was not carried out: the class of the exception in Kafka's driver, and our own text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Exception {
@@ -9,6 +12,8 @@ pub(super) enum Exception {
     NullPointer(&'static str),
     /// The command does not have the correct form. The reaction of Kafka's driver depends on its JSON reader.
     Malformed(String),
+    /// There is no command of this name, or it is a second `init`.
+    Misplaced(String),
     /// An exception of any other class.
     Other {
         /// The full name of the class.
@@ -24,7 +29,7 @@ impl Exception {
     }
 
     pub(super) fn illegal_argument(text: impl Into<String>) -> Self {
-        Self::new("java.lang.IllegalArgumentException", text)
+        Self::new(ILLEGAL_ARGUMENT, text)
     }
 
     pub(super) fn malformed(text: impl Into<String>) -> Self {
@@ -36,15 +41,21 @@ impl Exception {
         matches!(self, Exception::Malformed(_))
     }
 
+    /// What is wrong with the line, if the fault is in the schedule and not in the state of the cluster.
+    pub(super) fn bad_input(&self) -> Option<String> {
+        match self {
+            Exception::NullPointer(field) => Some(format!("`{field}` is missing")),
+            Exception::Malformed(text) | Exception::Misplaced(text) => Some(text.clone()),
+            Exception::Other { class, text } => (*class == NUMBER_FORMAT).then(|| text.clone()),
+        }
+    }
+
     pub(super) fn runtime(text: impl Into<String>) -> Self {
         Self::new("java.lang.RuntimeException", text)
     }
 
     pub(super) fn number_format(field: &str) -> Self {
-        Self::new(
-            "java.lang.NumberFormatException",
-            format!("{field}: expected an integer"),
-        )
+        Self::new(NUMBER_FORMAT, format!("{field}: expected an integer"))
     }
 
     pub(super) fn of(refusal: &CommandRefusal) -> Self {
@@ -59,6 +70,7 @@ impl fmt::Display for Exception {
                 write!(f, "java.lang.NullPointerException: `{field}` is missing")
             }
             Exception::Malformed(text) => write!(f, "not a command: {text}"),
+            Exception::Misplaced(text) => write!(f, "{ILLEGAL_ARGUMENT}: {text}"),
             Exception::Other { class, text } => write!(f, "{class}: {text}"),
         }
     }

@@ -17,6 +17,7 @@ pub struct DrivenSchedule {
     drive: Option<Drive>,
     /// The time of the clock before the setup.
     early_ms: i64,
+    bad_input: Option<String>,
 }
 
 impl DrivenSchedule {
@@ -29,6 +30,7 @@ impl DrivenSchedule {
             },
             drive: None,
             early_ms: 0,
+            bad_input: None,
         }
     }
 
@@ -38,21 +40,28 @@ impl DrivenSchedule {
         observer.map_or(&[], |observer| observer.invariants().violations())
     }
 
+    /// What was wrong with the last line, if it was not a valid command. A refusal by a node is a result instead.
+    pub fn bad_input(&self) -> Option<&str> {
+        self.bad_input.as_deref()
+    }
+
     /// Executes one line. Empty lines and comments get no answer.
     pub fn line(&mut self, line: &ScheduleLine) -> Option<Value> {
+        self.bad_input = None;
         let ScheduleLine::Whole(line) = line else {
             let most = LINE_BYTES;
             let text = format!("a line of more than {most} bytes");
             return Some(self.refused_line(&Exception::malformed(text)));
         };
-        if line.trim().is_empty() || line.starts_with('#') {
+        let line = line.trim_start_matches(crate::text_file::MARK);
+        if line.trim().is_empty() || line.trim_start().starts_with('#') {
             return None;
         }
         Some(match serde_json::from_str(line) {
             Ok(command) => self.obey(&command),
             Err(error) => {
-                let class = "com.fasterxml.jackson.core.JsonParseException";
-                self.refused_line(&Exception::new(class, error.to_string()))
+                let text = format!("invalid JSON in column {}", error.column());
+                self.refused_line(&Exception::malformed(text))
             }
         })
     }
@@ -73,7 +82,7 @@ impl DrivenSchedule {
             (None, "init") => self.init(command, &mut answer),
             (None, _) => self.obey_early(command, &mut answer),
             (Some(_), "init") => {
-                let error = Exception::illegal_argument("a cluster is set up already");
+                let error = Exception::Misplaced("a cluster is set up already".to_owned());
                 self.refuse(&mut answer, &error);
             }
             (Some(drive), _) => match commands::parse(command, &self.known) {
@@ -82,6 +91,7 @@ impl DrivenSchedule {
                     answers::fill(&mut answer, &answered, &self.known);
                 }
                 Err(error) => {
+                    self.bad_input = error.bad_input();
                     let node = commands::must_run(command).filter(|_| !error.is_malformed());
                     let sooner = node.and_then(|node| drive.refusal_of(node));
                     let error = sooner.map_or(error, |refusal| Exception::of(&refusal));
@@ -102,7 +112,10 @@ impl DrivenSchedule {
                 self.drive = Some(drive);
                 answers::fill(answer, &answered, &self.known);
             }
-            Err(error) => self.refuse(answer, &error),
+            Err(error) => {
+                self.refuse(answer, &error);
+                self.bad_input.get_or_insert_with(|| error.to_string());
+            }
         }
     }
 
@@ -123,6 +136,7 @@ impl DrivenSchedule {
             }
             _ => Some(Exception::illegal_argument("no such node")),
         };
+        self.bad_input = Some("no valid `init` precedes this command".to_owned());
         if let Some(error) = error {
             return self.refuse(answer, &error);
         }
@@ -132,6 +146,7 @@ impl DrivenSchedule {
 
     /// Adds an error to the answer. The answer still contains all other news.
     fn refuse(&mut self, answer: &mut Map<String, Value>, error: &Exception) {
+        self.bad_input = error.bad_input().or(self.bad_input.take());
         if let Some(drive) = &mut self.drive {
             answers::fill(answer, &drive.look(), &self.known);
         } else {
