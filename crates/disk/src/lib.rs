@@ -243,6 +243,14 @@ pub trait Disk {
     fn remove_dir(&mut self, dir: &str) -> Result<()>;
     /// The whole content of a file. On the real disk, it can have at most [`regular::MOST_FILE_BYTES`].
     fn read(&mut self, path: &str) -> Result<Bytes>;
+    /// Like [`Disk::read`], but the content may come in several parts, so that slices of shared files are not copied.
+    fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
+        Ok(vec![self.read(path)?])
+    }
+    /// The immutable contents that this disk shares with others.
+    fn shared_files(&self) -> SharedFiles {
+        SharedFiles::default()
+    }
     /// `length` bytes from position `at`; fewer at the end of the file.
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes>;
     /// Whether a read of an existing file may fail. If not, callers that have the content in memory need not read it again.
@@ -258,9 +266,11 @@ pub trait Disk {
 
 mod copy;
 mod mem;
+mod memo;
 pub mod path;
 mod read_only;
 pub mod regular;
+mod shared;
 mod std_disk;
 #[cfg(any(test, feature = "suite"))]
 pub mod suite;
@@ -270,5 +280,7 @@ pub mod tree;
 
 pub use copy::copy_tree;
 pub use mem::MemDisk;
+pub use memo::Memo;
 pub use read_only::ReadOnlyDisk;
+pub use shared::{SharedFiles, SharedRange};
 pub use std_disk::StdDisk;

@@ -24,6 +24,27 @@ pub struct Dialect {
     pub mutants: Mutants,
 }
 
+impl PartialEq for Dialect {
+    fn eq(&self, other: &Self) -> bool {
+        let Dialect {
+            features,
+            kraft_version_record,
+            elr_in_snapshot,
+            unnamed_listeners,
+            zk_migration,
+            supported_configs,
+            mutants,
+        } = *self;
+        std::ptr::eq(features, other.features)
+            && kraft_version_record == other.kraft_version_record
+            && elr_in_snapshot == other.elr_in_snapshot
+            && unnamed_listeners == other.unnamed_listeners
+            && zk_migration == other.zk_migration
+            && supported_configs == other.supported_configs
+            && mutants == other.mutants
+    }
+}
+
 impl Dialect {
     /// The dialect of a release.
     pub fn of(rules: &Rules) -> Self {

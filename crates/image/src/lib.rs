@@ -8,7 +8,8 @@
 //!
 //! Reading order: [`MetadataImage`] (applying records, and the hash), [`parts`] (one file for each part), [`Dialect`]
 //! (how a release interprets records), [`Delta`] (the changes), `write` (the records of a snapshot), [`loader`]
-//! (catching up, transactions, publishing, faults), [`SnapshotGenerator`] (when to write a snapshot).
+//! (catching up, transactions, publishing, faults), [`SnapshotGenerator`] (when to write a snapshot),
+//! [`DecodedCheckpoint`] and [`ReplayCache`] (work on given files that is done only once).
 //!
 //! ```
 //! use image::{Delta, Dialect, MetadataImage, feature_record};
@@ -23,6 +24,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod decoded_checkpoint;
 mod delta;
 mod dialect;
 mod entry_hash;
@@ -32,10 +34,12 @@ mod metadata_image;
 pub mod parts;
 mod provenance;
 mod read;
+mod replay_cache;
 mod snapshot_generator;
 mod write;
 mod write_options;
 
+pub use decoded_checkpoint::{DecodedCheckpoint, checkpoint_image};
 pub use delta::{Delta, Part};
 pub use dialect::Dialect;
 pub use error::ApplyError;
@@ -44,6 +48,7 @@ pub use metadata_image::MetadataImage;
 pub use parts::features::{FeaturesImage, feature_record, known_version};
 pub use provenance::{Alignment, Provenance};
 pub use read::{SnapshotRecords, metadata_records};
+pub use replay_cache::ReplayCache;
 pub use snapshot_generator::{
     SnapshotDecision, SnapshotGenerator, SnapshotReason, SnapshotTriggers,
 };

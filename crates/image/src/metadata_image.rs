@@ -111,6 +111,24 @@ impl MetadataImage {
         next
     }
 
+    /// Applies a record that adds a topic, a partition or an access control entry. Every release does this in the
+    /// same way. Returns `false` for other records.
+    pub(crate) fn apply_bulk(
+        &mut self,
+        record: &MetadataRecord,
+        delta: &mut Delta,
+    ) -> Result<bool, ApplyError> {
+        let hash = &mut self.hash;
+        match record {
+            MetadataRecord::Topic(r) => self.topics.add_topic(r, delta, hash),
+            MetadataRecord::Partition(r) => self.topics.add_partition(r, delta, hash)?,
+
+            MetadataRecord::AccessControlEntry(r) => self.acls.add(r, delta, hash),
+            _ => return Ok(false),
+        }
+        Ok(true)
+    }
+
     /// Applies one record. After an error, the image is unchanged.
     pub fn apply(
         &mut self,

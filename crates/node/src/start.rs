@@ -151,7 +151,7 @@ impl Node {
         let metadata = match parts {
             Parts::Server => {
                 let listener = replica.register(ReadMode::Later);
-                Some(metadata(&config, &rules, &rng, listener, now))
+                Some(metadata(&config, &rules, &rng, listener, now, disk))
             }
             Parts::Controller { .. } | Parts::Recorder => None,
         };
@@ -163,7 +163,12 @@ impl Node {
                     fatal_faults: parts.fatal_faults(),
                     ..controller_config(&config, listener)
                 };
-                let controller = Controller::new(config, (*rules).clone(), bootstrap);
+                let controller = Controller::with_shared_files(
+                    config,
+                    rules.clone(),
+                    bootstrap,
+                    disk.shared_files(),
+                );
                 Some(controller.with_chance(chance.controller))
             }
             Parts::Recorder => {
@@ -185,6 +190,7 @@ fn metadata(
     rng: &Rng,
     listener: ListenerId,
     now: Time,
+    disk: &dyn Disk,
 ) -> Metadata {
     let loader = LoaderConfig {
         listener,
@@ -195,7 +201,7 @@ fn metadata(
             FaultPolicy::Logged
         },
     };
-    let mut loader = Loader::new(loader, rules);
+    let mut loader = Loader::with_shared_files(loader, rules, disk.shared_files());
     loader.install_publishers(now);
     let incarnation = new_incarnation(rng.fork("incarnation"));
     let registration = registration_config(config, rules, incarnation);

@@ -1,6 +1,7 @@
 //! An index of the partitions for which a broker is in sync, or for which it is an eligible leader
 //! (`4.4:…/controller/BrokersToIsrs.java`, `BrokersToElrs.java`).
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use records::Uuid;
@@ -83,6 +84,30 @@ impl Holders<'_> {
 }
 
 impl BrokerPartitions {
+    /// The index after an [`update`](Self::update) for each of these new partitions, without the data for a revert to a state in between.
+    pub(crate) fn of_new<'a>(
+        partitions: impl Iterator<Item = (TopicPartition, Holders<'a>)>,
+    ) -> Self {
+        // Filling one table at a time avoids a cache miss for each replica.
+        let mut brokers: BTreeMap<i32, Vec<(TopicPartition, i32)>> = BTreeMap::new();
+        for (at, holders) in partitions {
+            for broker in holders.sorted() {
+                brokers
+                    .entry(broker)
+                    .or_default()
+                    .push((at, holders.number(at.partition, broker)));
+            }
+        }
+        let mut index = BrokerPartitions::default();
+        for (broker, held) in brokers {
+            for (at, number) in held {
+                index.add(broker, at, number);
+            }
+            index.forget(&index.clone());
+        }
+        index
+    }
+
     /// Moves a partition from the replicas in `before` to those in `after`.
     pub(crate) fn update(
         &mut self,
@@ -90,6 +115,9 @@ impl BrokerPartitions {
         before: Holders<'_>,
         after: Holders<'_>,
     ) -> Result<(), NotHeld> {
+        if (before.replicas, before.leader) == (after.replicas, after.leader) {
+            return Ok(());
+        }
         let (old, new) = (before.sorted(), after.sorted());
         let (mut old, mut new) = (old.into_iter().peekable(), new.into_iter().peekable());
         let number = |holders: Holders<'_>, replica| holders.number(at.partition, replica);

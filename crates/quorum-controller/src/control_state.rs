@@ -1,8 +1,10 @@
 //! The state that a controller can revert: the metadata, and the indexes for it.
 
+use std::collections::BTreeMap;
+
 use determinism::java::hash_all;
 use image::parts::configs::BROKER;
-use image::{Delta, Dialect, MetadataImage};
+use image::{DecodedCheckpoint, Delta, Dialect, MetadataImage};
 use imbl::{OrdMap, OrdSet};
 use records::metadata::{
     AccessControlEntryRecord, ConfigRecord, MetadataRecord, PartitionRecord, RemoveTopicRecord,
@@ -67,6 +69,64 @@ impl ControlState {
             imbalanced: TimelineTable::new(partition_hash),
             by_directory: TimelineTables::default(),
             partition_hash,
+        }
+    }
+
+    /// The state after the bulk of a checkpoint. [`Self::with_partition_tables`] completes it.
+    pub(crate) fn of_bulk(checkpoint: &DecodedCheckpoint) -> Self {
+        let image = &checkpoint.bulk;
+        let index = |holders: fn(&PartitionRecord) -> Holders<'_>| {
+            BrokerPartitions::of_new(
+                partitions_in(checkpoint).map(|(at, record)| (at, holders(record))),
+            )
+        };
+        let mut state = ControlState {
+            image: image.clone(),
+            in_sync: index(in_sync),
+            eligible: index(eligible),
+            acls: image.acls().iter().map(acl_content).collect(),
+            ..ControlState::empty(KeyHash::RecordHash)
+        };
+        for topic in image.topics().iter() {
+            state.note_ambiguous_name(topic.name());
+        }
+        state
+    }
+
+    /// Adds the tables whose order depends on the hash of a partition.
+    pub(crate) fn with_partition_tables(
+        &self,
+        checkpoint: &DecodedCheckpoint,
+        hash: KeyHash,
+    ) -> Self {
+        let ControlState {
+            mut imbalanced,
+            mut by_directory,
+            partition_hash,
+            ..
+        } = ControlState::empty(hash);
+        // Filling one table at a time avoids a cache miss for each replica.
+        let mut directories: BTreeMap<Uuid, Vec<TopicPartition>> = BTreeMap::new();
+        for (at, record) in partitions_in(checkpoint) {
+            for directory in record.directories.iter().filter(|id| !id.is_reserved()) {
+                directories.entry(*directory).or_default().push(at);
+            }
+            if !has_preferred_leader(record) {
+                imbalanced.add(at);
+            }
+        }
+        for (directory, partitions) in directories {
+            let table =
+                by_directory.get_or_insert(directory, || TimelineTable::new(partition_hash));
+            for at in partitions {
+                table.add(at);
+            }
+        }
+        ControlState {
+            imbalanced,
+            by_directory,
+            partition_hash,
+            ..self.clone()
         }
     }
 
@@ -147,16 +207,22 @@ impl ControlState {
         Ok(())
     }
 
+    fn note_ambiguous_name(&mut self, name: &str) {
+        if let Some(plain) = unified_name(name) {
+            self.ambiguous_names
+                .entry(plain)
+                .or_default()
+                .insert(name.to_owned());
+        }
+    }
+
     fn note_name(&mut self, record: &MetadataRecord) {
         match record {
             MetadataRecord::Topic(record) => {
                 if let Some(older) = self.image.topics().with_id(record.topic_id) {
                     self.left_names.insert(older.name().to_owned());
                 }
-                if let Some(plain) = unified_name(&record.name) {
-                    let names = self.ambiguous_names.entry(plain).or_default();
-                    names.insert(record.name.clone());
-                }
+                self.note_ambiguous_name(&record.name);
             }
             MetadataRecord::RemoveTopic(record) => {
                 let topic = self.image.topics().with_id(record.topic_id);
@@ -297,6 +363,23 @@ pub(crate) fn acl_content(entry: &AccessControlEntryRecord) -> AclContent {
         entry.operation,
         entry.permission_type,
     )
+}
+
+/// The partitions of a checkpoint, in the order of its records.
+fn partitions_in(
+    checkpoint: &DecodedCheckpoint,
+) -> impl Iterator<Item = (TopicPartition, &PartitionRecord)> {
+    checkpoint
+        .partitions
+        .iter()
+        .filter_map(|&(topic, partition)| {
+            let record = checkpoint
+                .bulk
+                .topics()
+                .with_id(topic)?
+                .partition(partition)?;
+            Some((TopicPartition { topic, partition }, record))
+        })
 }
 
 fn in_sync(partition: &PartitionRecord) -> Holders<'_> {

@@ -116,6 +116,9 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     /// their removal. The number of slots stays the same. An entry that is inserted again counts as the newest of its
     /// slot.
     pub(crate) fn reverted_to(&self, earlier: &Self) -> Self {
+        if self.entries.ptr_eq(&earlier.entries) {
+            return self.clone();
+        }
         let stayed = |place: &(u64, K), since: u64, of: &Self| {
             let there = of.entries.get(place);
             there.is_some_and(|entry| entry.since == since)

@@ -37,6 +37,7 @@ mod text;
 mod varint;
 
 pub use corrupt::{Corrupt, Damage};
+pub use disk::{Memo, SharedFiles};
 pub use file::ReadError;
 pub use file_kind::FileKind;
 pub use text::quoted;

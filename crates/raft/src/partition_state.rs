@@ -1,4 +1,4 @@
-use disk::Disk;
+use disk::{Disk, SharedFiles};
 use raft_log::batch::Batch;
 use raft_log::log::MetadataLog;
 use records::control::{ControlRecord, VotersRecord};
@@ -74,12 +74,39 @@ impl PartitionState {
                     end_offset: log.end_offset(),
                 });
             }
-            for batch in batches {
-                self.handle_batch(&batch, None, data)?;
+            let handled = match data {
+                Data::Decoded => self.handle_shared(&batches, &disk.shared_files())?,
+                Data::Trusted => 0,
+            };
+            for batch in &batches[handled..] {
+                self.handle_batch(batch, None, data)?;
                 self.next_offset = batch.next_offset();
             }
         }
         Ok(())
+    }
+
+    /// Handles the first batches if they are in a shared file, whose data records are decoded only once. Returns their number.
+    fn handle_shared(
+        &mut self,
+        batches: &[Batch],
+        shared: &SharedFiles,
+    ) -> Result<usize, RaftFault> {
+        struct ControlOrInvalid(Vec<Batch>);
+        let Some((count, bytes)) = shared.join(batches.iter().map(Batch::bytes)) else {
+            return Ok(0);
+        };
+        let relevant = shared.cached(&bytes, (), || {
+            let relevant = batches[..count]
+                .iter()
+                .filter(|batch| !batch.is_valid_data());
+            ControlOrInvalid(relevant.cloned().collect())
+        });
+        for batch in &relevant.0 {
+            self.handle_batch(batch, None, Data::Decoded)?;
+        }
+        self.next_offset = batches[count - 1].next_offset();
+        Ok(count)
     }
 
     fn maybe_load_snapshot(
@@ -101,8 +128,11 @@ impl PartitionState {
                 self.voters.clear();
                 // The records of the checkpoint replace all entries before its end offset.
                 let last_contained_offset = checkpoint.last_contained_log_offset();
-                for batch in checkpoint.batches() {
-                    let (_, batch) = batch?;
+                for batch in checkpoint
+                    .control_batches_and_errors(&disk.shared_files())
+                    .iter()
+                {
+                    let batch = batch.clone()?;
                     self.handle_batch(&batch, Some(last_contained_offset), Data::Decoded)?;
                 }
                 self.next_offset = last_contained_offset + 1;

@@ -4,18 +4,19 @@ use std::collections::VecDeque;
 
 use determinism::Time;
 use listener::{CommittedBatches, Event, LeaderAndEpoch, ListenerId, RaftClient, SnapshotReader};
+use raft_log::SharedFiles;
+use raft_log::batch::Batch;
 use releases::loader::{MissingMetadataVersion, ZeroCheckpointLoad};
 use releases::{LoaderRules, Rules, Safeguard, SafeguardRules};
 
 use super::batch_loader::BatchLoader;
 use super::fault::{FaultPolicy, LoadingFault};
 use super::publication::{Manifest, Publication};
+use super::replay::{LoadedBatches, LoadedSnapshot};
 use crate::parts::topics::TopicImage;
-use crate::{Alignment, Delta, Dialect, MetadataImage, Provenance};
-use crate::{SnapshotRecords, metadata_records};
+use crate::{Alignment, Dialect, MetadataImage, Provenance};
+use crate::{ReplayCache, metadata_records};
 
-/// The error text for a checkpoint without batches.
-const NO_HEADER: &str = "it holds no batch, and so no header";
 /// How long the loader waits before it checks again whether it has caught up, if there are new subscribers.
 const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
 
@@ -60,6 +61,7 @@ pub struct Loader {
     publications: VecDeque<Publication>,
     faults: Vec<LoadingFault>,
     closed: bool,
+    cache: ReplayCache,
 }
 
 impl Loader {
@@ -80,6 +82,15 @@ impl Loader {
             publications: VecDeque::new(),
             faults: Vec::new(),
             closed: false,
+            cache: ReplayCache::default(),
+        }
+    }
+
+    /// Like [`Self::new`], but the loader shares the images that it builds from these files with other loaders.
+    pub fn with_shared_files(config: LoaderConfig, rules: &Rules, files: SharedFiles) -> Self {
+        Loader {
+            cache: ReplayCache::new(files),
+            ..Loader::new(config, rules)
         }
     }
 
@@ -156,6 +167,7 @@ impl Loader {
     }
 
     fn fault(&mut self, fault: LoadingFault) -> Result<(), LoadingFault> {
+        self.cache.detach();
         match self.config.fault_policy {
             FaultPolicy::EndsProcess => {
                 self.closed = true;
@@ -195,12 +207,54 @@ impl Loader {
         }
     }
 
+    /// Everything besides the input on which an image depends.
+    fn cache_key(&self) -> (Dialect, LoaderRules, SafeguardRules, FaultPolicy) {
+        (
+            self.dialect,
+            self.rules.clone(),
+            self.safeguards.clone(),
+            self.config.fault_policy,
+        )
+    }
+
+    /// Loads the first batches of a commit through the cache, and returns the others.
+    fn load_shared<'a>(
+        &mut self,
+        now: Time,
+        commit: &'a [Batch],
+        raft: &impl RaftClient,
+    ) -> Result<&'a [Batch], LoadingFault> {
+        let mut rest = commit;
+        // A loader that outlives a failed publication continues from the middle of a batch, and that state is not cached.
+        while self.config.fault_policy == FaultPolicy::EndsProcess
+            && let Some((count, bytes)) = self.cache.shared_prefix(rest)
+        {
+            // The flush at the end of a commit changes the state too.
+            let key = (self.cache_key(), rest.len() == commit.len());
+            let load = || LoadedBatches::of(&self.batches, &rest[..count], &self.dialect);
+            let loaded = self.cache.step(&bytes, key, load);
+            self.batches = loaded.loader;
+            for (has_seen_record, publication) in loaded.publications {
+                self.maybe_publish(now, has_seen_record, publication, raft)?;
+            }
+            rest = &rest[loaded.count..];
+            if loaded.count < count {
+                break;
+            }
+        }
+        if !rest.is_empty() || commit.is_empty() {
+            self.cache.detach();
+        }
+        Ok(rest)
+    }
+
     fn load_commit(
         &mut self,
         now: Time,
         commit: &CommittedBatches,
         raft: &impl RaftClient,
     ) -> Result<(), LoadingFault> {
+        let unshared = self.load_shared(now, &commit.batches, raft)?;
         let policy = self.config.fault_policy;
         let mut logged = Vec::new();
         let mut on_fault = |fault| match policy {
@@ -213,7 +267,7 @@ impl Loader {
         let mut batches = self.batches.clone();
         let dialect = self.dialect;
         let mut outcome = Ok(());
-        for batch in &commit.batches {
+        for batch in unshared {
             outcome = match metadata_records(batch) {
                 Ok(records) => batches.load_batch(
                     batch,
@@ -255,35 +309,14 @@ impl Loader {
             return Ok(());
         }
         let last_contained_offset = reader.last_contained_log_offset();
-        let mut image = match self.safeguards.snapshot_replaces_image {
-            Safeguard::Present => self.image.before_snapshot(),
-            Safeguard::Missing => self.image.clone(),
-        };
-        let mut delta = Delta::default();
-        let mut index = 0;
-        let mut batches = SnapshotRecords::of(reader, &self.safeguards);
-        for batch in batches.by_ref() {
-            let (_, records) = batch.map_err(|error| LoadingFault::UnreadableSnapshot {
-                last_contained_offset,
-                reason: error.to_string(),
-            })?;
-            for record in records {
-                if let Err(reason) = image.apply(&record, &self.dialect, &mut delta) {
-                    self.fault(LoadingFault::SnapshotRecord {
-                        index,
-                        last_contained_offset,
-                        reason,
-                    })?;
-                }
-                index += 1;
-            }
-        }
-        let log_time_ms = batches.last_contained_log_time_ms().ok_or_else(|| {
-            LoadingFault::UnreadableSnapshot {
-                last_contained_offset,
-                reason: NO_HEADER.to_owned(),
-            }
-        })?;
+        let LoadedSnapshot {
+            image,
+            mut delta,
+            logged,
+            log_time_ms,
+        } = self.read_snapshot(reader);
+        self.faults.extend(logged);
+        let log_time_ms = log_time_ms?;
         // Entries that are not in the snapshot are deleted. They also count as changed.
         delta.brokers.extend(self.image.cluster().brokers.keys());
         delta
@@ -307,6 +340,31 @@ impl Loader {
             manifest: Manifest::Snapshot,
         };
         self.maybe_publish(now, seen, publication, raft)
+    }
+
+    fn read_snapshot(&mut self, reader: &SnapshotReader) -> LoadedSnapshot {
+        let key = (self.cache_key(), reader.snapshot_id, reader.file.clone());
+        let files = self
+            .cache
+            .begins_with(&reader.bytes)
+            .then(|| self.cache.files().clone());
+        self.cache.step(&reader.bytes, key, || {
+            let decoded =
+                files.and_then(|files| LoadedSnapshot::decoded(reader, &files, &self.dialect));
+            decoded.unwrap_or_else(|| {
+                let image = match self.safeguards.snapshot_replaces_image {
+                    Safeguard::Present => self.image.before_snapshot(),
+                    Safeguard::Missing => self.image.clone(),
+                };
+                LoadedSnapshot::read(
+                    reader,
+                    image,
+                    &self.dialect,
+                    &self.safeguards,
+                    self.config.fault_policy,
+                )
+            })
+        })
     }
 
     fn maybe_publish(

@@ -7,6 +7,7 @@ mod batch_loader;
 mod fault;
 mod metadata_loader;
 mod publication;
+mod replay;
 
 pub use batch_loader::{BatchLoader, TransactionState};
 pub use fault::{FaultPolicy, LoadingFault};

@@ -4,11 +4,15 @@ use bytes::Bytes;
 use config::{ServerConfig, meta_properties};
 use disk::{Disk, EntryKind, path};
 use raft_log::batch::{Batch, read_batches};
-use raft_log::legacy;
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::{legacy, partition_metadata};
+use simulator::SimDisk;
+use simulator::observer::LogBatches;
 
 /// Maximum size of a text file whose content is printed.
 const SMALL: usize = 4096;
+/// Maximum number of records of one log that are printed, apart from its last batch.
+const MAX_SHOWN_RECORDS: i64 = 2_000;
 const TEXT_FILES: [&str; 4] = [
     "meta.properties",
     "quorum-state",
@@ -44,49 +48,92 @@ impl StandingFile {
     }
 }
 
-/// All files in the directories of a node, sorted by name.
+/// All files in the directories of a node, sorted by name. The folders of topic partitions are left out.
 pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<StandingFile> {
-    let base = config_path
-        .rsplit_once('/')
-        .map(|(folder, _)| format!("{folder}/"));
-    let mut found = Vec::new();
-    for directory in config.all_directories() {
-        collect(disk, &directory, &mut found);
-    }
-    let name = |path: String| match &base {
-        Some(base) => path
-            .strip_prefix(base.as_str())
-            .map(str::to_owned)
-            .unwrap_or(path),
-        None => path,
-    };
-    let mut files: Vec<StandingFile> = found
-        .into_iter()
-        .map(|(path, content)| StandingFile {
-            name: name(path),
-            content,
-        })
-        .collect();
-    files.sort_by(|a, b| a.name.cmp(&b.name));
-    // One log directory can be inside another.
-    files.dedup();
-    files
+    let listed = list(disk, config, config_path).into_iter();
+    listed.filter_map(|file| file.read(disk)).collect()
 }
 
-/// Reading a copy in memory cannot fail. A node that could not be copied completely is not rehearsed.
-fn collect(disk: &mut impl Disk, directory: &str, found: &mut Vec<(String, Bytes)>) {
+/// A file that is not read yet.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ListedFile {
+    /// See [`StandingFile::name`].
+    pub(crate) name: String,
+    pub(crate) size: u64,
+    path: String,
+}
+
+impl ListedFile {
+    /// Reading a copy in memory cannot fail. A node that could not be copied completely is not rehearsed.
+    fn read(&self, disk: &mut impl Disk) -> Option<StandingFile> {
+        Some(StandingFile {
+            name: self.name.clone(),
+            content: disk.read(&self.path).ok()?,
+        })
+    }
+
+    /// See [`StandingFile::text`].
+    pub(crate) fn text(&self, disk: &mut impl Disk) -> Option<String> {
+        let file = (self.size <= SMALL as u64).then(|| self.read(disk))??;
+        file.text().map(str::to_owned)
+    }
+}
+
+/// Like [`files`], but without the contents: reading a given segment to which a run has appended copies it.
+pub(crate) fn list(
+    disk: &mut impl Disk,
+    config: &ServerConfig,
+    config_path: &str,
+) -> Vec<ListedFile> {
+    let base = config_path.rfind('/').map_or("", |at| &config_path[..=at]);
+    let mut found = Vec::new();
+    for directory in config.all_directories() {
+        collect(disk, &directory, base, &mut found);
+    }
+    found.sort();
+    // One log directory can be inside another.
+    found.dedup();
+    found
+}
+
+fn collect(disk: &mut impl Disk, directory: &str, base: &str, found: &mut Vec<ListedFile>) {
+    let is_metadata_log = path::file_name(directory) == METADATA_LOG_DIR_NAME;
     for entry in disk.list(directory).unwrap_or_default() {
         let path = path::join(directory, &entry.name);
         match entry.kind {
-            EntryKind::Directory => collect(disk, &path, found),
-            EntryKind::Special(_) => {}
-            EntryKind::File { .. } => {
-                if let Ok(content) = disk.read(&path) {
-                    found.push((path, content));
-                }
+            EntryKind::Directory => collect(disk, &path, base, found),
+            EntryKind::File { size }
+                if is_metadata_log || entry.name != partition_metadata::FILE_NAME =>
+            {
+                let name = path.strip_prefix(base).unwrap_or(&path).to_owned();
+                found.push(ListedFile { name, size, path });
             }
+            EntryKind::File { .. } | EntryKind::Special(_) => {}
         }
     }
+}
+
+/// The batches of [`log`], without reading given files again.
+pub(crate) fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
+    LogBatches::read(
+        disk,
+        &path::join(&config.metadata_log_dir, METADATA_LOG_DIR_NAME),
+    )
+}
+
+/// The batches from index `from` on, or the last of them if they are too many to print.
+pub(crate) fn shown_batches(log: &LogBatches, from: usize) -> Vec<&Batch> {
+    let mut records = 0;
+    let backwards = (from..log.len()).rev().filter_map(|index| log.get(index));
+    let mut shown: Vec<&Batch> = backwards
+        .take_while(|batch| {
+            let is_last = records == 0;
+            records += i64::from(batch.count().max(1));
+            is_last || records <= MAX_SHOWN_RECORDS
+        })
+        .collect();
+    shown.reverse();
+    shown
 }
 
 /// All readable batches of the metadata log, in order.

@@ -22,6 +22,9 @@ const ZERO_CHECKPOINT: OffsetAndEpoch = OffsetAndEpoch {
     epoch: 0,
 };
 
+/// The inner error is a fault that Kafka counts, and after which an active controller renounces.
+pub(super) type CommitOutcome = Result<Result<(), String>, FatalFault>;
+
 impl Controller {
     pub(super) fn handle_commit(
         &mut self,
@@ -29,14 +32,7 @@ impl Controller {
         commit: &CommittedBatches,
         raft: &mut impl RaftClient,
     ) -> Result<(), FatalFault> {
-        let active = self.is_active();
-        let mut outcome = Ok(Ok(()));
-        for batch in &commit.batches {
-            outcome = self.commit_batch(now, batch, active);
-            if !matches!(outcome, Ok(Ok(()))) {
-                break;
-            }
-        }
+        let outcome = self.commit_through_cache(now, &commit.batches);
         // The reader is closed in every case, even after an error.
         raft.close_reader(self.config.listener, commit.next_offset());
         if let Err(text) = outcome? {
@@ -48,13 +44,17 @@ impl Controller {
         Ok(())
     }
 
-    /// The inner error is a fault that Kafka counts, and after which an active controller renounces.
-    fn commit_batch(
-        &mut self,
-        now: Time,
-        batch: &Batch,
-        active: bool,
-    ) -> Result<Result<(), String>, FatalFault> {
+    pub(super) fn commit_batches(&mut self, now: Time, batches: &[Batch]) -> CommitOutcome {
+        let active = self.is_active();
+        for batch in batches {
+            if let Err(counted) = self.commit_batch(now, batch, active)? {
+                return Ok(Err(counted));
+            }
+        }
+        Ok(Ok(()))
+    }
+
+    fn commit_batch(&mut self, now: Time, batch: &Batch, active: bool) -> CommitOutcome {
         let records = match metadata_records(batch) {
             Ok(records) => records,
             Err(error) => return Ok(Err(error.to_string())),
@@ -117,6 +117,14 @@ impl Controller {
             return self.load_bootstrap(reader);
         }
         self.refuse_while_active(reader)?;
+        self.load_through_cache(now, reader)
+    }
+
+    pub(super) fn replay_snapshot(
+        &mut self,
+        now: Time,
+        reader: &SnapshotReader,
+    ) -> Result<(), FatalFault> {
         let snapshot = reader.snapshot_id;
         let failed = |reason: CheckpointError| FatalFault::Checkpoint { snapshot, reason };
         self.offsets
@@ -208,6 +216,7 @@ impl Controller {
     /// (KAFKA-13966).
     fn claim(&mut self, now: Time, epoch: i32, next_write_offset: i64) -> Result<(), FatalFault> {
         tracing::info!(epoch, next_write_offset, "claims leadership");
+        self.cache.detach();
         self.claim_epoch = Some(epoch);
         self.offsets
             .activate(next_write_offset)

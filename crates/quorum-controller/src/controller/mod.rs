@@ -5,13 +5,14 @@ mod event;
 mod listener_events;
 mod periodic;
 mod replay;
+mod shared;
 mod write_path;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use determinism::{Rng, Time};
-use image::{Dialect, FaultPolicy, MetadataImage};
+use image::{Dialect, FaultPolicy, MetadataImage, ReplayCache};
 use listener::{Event, RaftClient};
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::bootstrap::ZeroCheckpointUse;
@@ -70,6 +71,7 @@ pub struct Controller {
     warnings: Vec<String>,
     next_request: u64,
     ended: bool,
+    cache: ReplayCache,
 }
 
 /// State that only the active controller has, in addition to the metadata. It is lost together with the leadership.
@@ -108,6 +110,7 @@ impl Controller {
             warnings: Vec::new(),
             next_request: 0,
             ended: false,
+            cache: ReplayCache::default(),
             config,
             rules,
         }

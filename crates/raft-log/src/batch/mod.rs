@@ -7,6 +7,8 @@
 mod builder;
 mod compression;
 mod fields;
+mod index;
+mod range;
 mod reader;
 mod record;
 
@@ -17,6 +19,7 @@ use records::metadata::VersionedRecord;
 pub use builder::BatchBuilder;
 pub use compression::{UnsupportedBatch, first_unsupported};
 pub use fields::BatchField;
+pub use range::{BatchRange, read_segment};
 pub use reader::{BatchReader, Checksum, read_batches, read_batches_with};
 pub use record::{RecordError, RecordRules, RecordView, Records};
 
@@ -194,6 +197,14 @@ impl Batch {
             records.push(record?.data(self)?);
         }
         Ok(records)
+    }
+
+    /// Whether this is a data batch for which [`Batch::data_records`] succeeds.
+    pub fn is_valid_data(&self) -> bool {
+        !self.is_control()
+            && self
+                .records()
+                .all(|record| record.is_ok_and(|record| record.data(self).is_ok()))
     }
 
     /// The control records of a control batch.

@@ -32,6 +32,7 @@ pub fn read_batches_with(file: &str, bytes: &Bytes, from: u64, checksum: Checksu
         file: file.to_owned(),
         bytes: bytes.clone(),
         position,
+        origin: 0,
         checksum,
         ended: false,
     }
@@ -43,19 +44,31 @@ pub struct BatchReader {
     file: String,
     bytes: Bytes,
     position: usize,
+    /// The position of `bytes` in the file.
+    origin: usize,
     checksum: Checksum,
     ended: bool,
 }
 
 impl BatchReader {
+    /// Counts positions as if `origin` bytes came before the given ones.
+    pub(super) fn with_origin(self, origin: usize) -> Self {
+        BatchReader { origin, ..self }
+    }
+
+    /// The bytes after the last valid batch so far.
+    pub(crate) fn remaining(&self) -> &[u8] {
+        &self.bytes[self.position..]
+    }
+
     /// Position after the last valid batch so far.
     pub fn position(&self) -> u64 {
-        self.position as u64
+        (self.origin + self.position) as u64
     }
 
     fn next_batch(&mut self) -> Result<Batch, CorruptBatch> {
-        let at = self.position;
-        let left = &self.bytes[at..];
+        let at = self.origin + self.position;
+        let left = self.remaining();
         let place = |offset: usize| (at + offset) as u64;
         // Kafka reads all bytes up to the magic byte before it checks the length
         // (4.4:clients/…/internal/ByteBufferLogInputStream.java).
@@ -110,7 +123,7 @@ impl BatchReader {
         if size < BATCH_OVERHEAD {
             return Err(wrong_length(BATCH_OVERHEAD - LOG_OVERHEAD));
         }
-        let batch = Batch::framed(self.bytes.slice(at..at + size));
+        let batch = Batch::framed(self.bytes.slice(self.position..self.position + size));
         if self.checksum == Checksum::Verify {
             let (stored, computed) = (batch.stored_checksum(), batch.computed_checksum());
             if stored != computed {

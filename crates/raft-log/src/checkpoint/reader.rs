@@ -1,6 +1,9 @@
 //! [`Checkpoint`]: reads a checkpoint.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
+use disk::SharedFiles;
 use records::OffsetAndEpoch;
 use records::control::{ControlRecord, SnapshotHeaderRecord};
 
@@ -88,6 +91,28 @@ impl Checkpoint {
         let mut batches = self.batches();
         batches.next().transpose()?;
         Ok(batches.header)
+    }
+
+    /// The items of [`Self::batches`] without the data batches that can be decoded. A shared file is decoded only once.
+    pub fn control_batches_and_errors(
+        &self,
+        shared: &SharedFiles,
+    ) -> Arc<Vec<Result<Batch, Corrupt>>> {
+        let read = || -> Vec<_> {
+            let batches = self.batches().map(|item| item.map(|(_, batch)| batch));
+            batches
+                .filter(|item| !item.as_ref().is_ok_and(Batch::is_valid_data))
+                .collect()
+        };
+        let items = shared.cached(&self.bytes, self.checksum, read);
+        // Errors name the file, and the same content can have several names.
+        if items
+            .iter()
+            .any(|item| item.as_ref().is_err_and(|error| error.file != self.name))
+        {
+            return shared.cached(&self.bytes, (self.checksum, self.name.clone()), read);
+        }
+        items
     }
 
     /// All control records in order, header and footer included.

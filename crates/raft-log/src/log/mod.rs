@@ -3,7 +3,8 @@
 //! [`MetadataLog`] combines the functions of Kafka's metadata log and of the log layer below it
 //! (3.9:core/…/KafkaMetadataLog.scala, 4.4:raft/…/KafkaRaftLog.java): recovery, append, roll, read, truncate,
 //! checkpoints and cleaning. It reads each file once, when it opens the log. After that, every batch stays in memory,
-//! and all readers share its bytes.
+//! and all readers share its bytes. The part of a segment that is in a [shared file](disk::SharedFiles) is checked only
+//! by the first log that opens it.
 //!
 //! Index files are not modelled. The log does not need them, because it knows the position of every batch. It ignores
 //! the index files that Kafka left, and removes them together with their segment. Kafka creates them again at its
@@ -37,7 +38,9 @@ pub use error::{
 };
 pub use read::{LogPosition, ValidOffsetAndEpoch, Validity};
 pub use recovery::RecoveryStep;
-pub use segment::{Segment, check_offsets, is_segment_file, offset_in_name, segment_file_name};
+pub use segment::{
+    Segment, accept_offsets, check_offsets, is_segment_file, offset_in_name, segment_file_name,
+};
 pub use snapshots::IsNeeded;
 pub use truncate::Truncated;
 

@@ -9,9 +9,11 @@ use records::OffsetAndEpoch;
 
 use super::deletion::Deletions;
 use super::producer_snapshot;
-use super::segment::{check_offsets, is_segment_file, offset_in_name, segment_file_name};
+use super::segment::{
+    accept_offsets, check_offsets, is_segment_file, offset_in_name, segment_file_name,
+};
 use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step};
-use crate::batch::{Batch, MAGIC_AT, read_batches};
+use crate::batch::{MAGIC_AT, read_batches, read_segment};
 use crate::checkpoint::{SnapshotState, parse_name};
 use crate::file::{Leftover, replace};
 use crate::leader_epochs::{self, Changed, LeaderEpochs};
@@ -135,9 +137,14 @@ impl MetadataLog {
     ) -> Result<bool, OpenError> {
         let name = segment_file_name(base);
         let path = self.path(&name);
-        let content = disk.read(&path)?;
+        let extents = disk.read_extents(&path)?;
         let mut segment = Segment::new(base, now_ms);
-        let mut reader = read_batches(&path, &content, 0);
+        let mut next = base;
+        let accept = |range: &_| accept_offsets(base, &mut next, range);
+        let (ranges, mut reader) = read_segment(&path, &extents, &disk.shared_files(), accept);
+        for range in ranges {
+            segment.push_shared(range);
+        }
         let mut damage = None;
         loop {
             let position = reader.position();
@@ -145,19 +152,19 @@ impl MetadataLog {
                 None => break,
                 Some(Ok(batch)) => {
                     check_offsets(&path, position, (base, segment.next_offset()), &batch)?;
-                    self.note_epoch(&batch);
                     segment.push(batch);
                 }
                 Some(Err(error)) => {
-                    refuse_unknown_magic(&content, position, &error)?;
+                    refuse_unknown_magic(reader.remaining(), position, &error)?;
                     damage = Some(error);
                 }
             }
         }
+        self.note_epochs(&segment);
         let cut = damage.is_some();
         if let Some(cause) = damage {
             let valid_bytes = segment.size();
-            let lost_bytes = content.len() as u64 - valid_bytes;
+            let lost_bytes = reader.remaining().len() as u64;
             if self.config.steps.cut_torn_ends == Step::Done {
                 disk.truncate(&path, valid_bytes)?;
             }
@@ -173,15 +180,17 @@ impl MetadataLog {
     }
 
     /// While segments are scanned, a new highest epoch is added (4.4:storage/…/LogSegment.java, `recover`).
-    fn note_epoch(&mut self, batch: &Batch) {
-        let epoch = batch.leader_epoch();
-        if epoch >= 0
-            && self
-                .epochs
-                .latest()
-                .is_none_or(|latest| epoch > latest.epoch)
-        {
-            let _ = self.epochs.assign(epoch, batch.base_offset());
+    fn note_epochs(&mut self, segment: &Segment) {
+        for batch in segment.epoch_candidates() {
+            let epoch = batch.leader_epoch();
+            if epoch >= 0
+                && self
+                    .epochs
+                    .latest()
+                    .is_none_or(|latest| epoch > latest.epoch)
+            {
+                let _ = self.epochs.assign(epoch, batch.base_offset());
+            }
         }
     }
 
@@ -191,7 +200,7 @@ impl MetadataLog {
         if earliest.is_some_and(|first| first.start_offset > self.start_offset) {
             self.epochs = LeaderEpochs::default();
             for segment in self.segments.clone() {
-                segment.batches().for_each(|batch| self.note_epoch(batch));
+                self.note_epochs(&segment);
             }
         }
     }
@@ -302,15 +311,15 @@ impl MetadataLog {
 
 /// Returns an error for a complete batch with a valid checksum and a magic above 2. Kafka's recovery accepts such a
 /// batch, but the process ends when raft reads it.
-fn refuse_unknown_magic(content: &Bytes, position: u64, error: &Corrupt) -> Result<(), Corrupt> {
+fn refuse_unknown_magic(rest: &[u8], position: u64, error: &Corrupt) -> Result<(), Corrupt> {
     let at = position as usize + MAGIC_AT;
-    let unknown = content
-        .get(at)
+    let unknown = rest
+        .get(MAGIC_AT)
         .is_some_and(|magic| (3..=127).contains(magic));
     if !unknown || error.damage == Damage::Torn || error.position != at as u64 {
         return Ok(());
     }
-    let mut as_if_known = content[position as usize..].to_vec();
+    let mut as_if_known = rest.to_vec();
     as_if_known[MAGIC_AT] = 2;
     match read_batches(&error.file, &Bytes::from(as_if_known), 0).next() {
         Some(Ok(_)) => Err(error.clone()),

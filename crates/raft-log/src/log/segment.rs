@@ -1,7 +1,7 @@
 //! One segment of the log: a file of batches and their positions.
 
 use crate::Corrupt;
-use crate::batch::{Batch, partition_point_near_end};
+use crate::batch::{Batch, BatchRange, partition_point_near_end};
 
 const LOG_SUFFIX: &str = ".log";
 
@@ -41,6 +41,16 @@ pub fn check_offsets(
     Err(Corrupt::invalid(file, position, expected, found))
 }
 
+/// Whether [`check_offsets`] accepts every batch of a range. If so, `next` moves to the end of the range.
+pub fn accept_offsets(base: i64, next: &mut i64, range: &BatchRange) -> bool {
+    let fits = |batch| check_offsets("", 0, (base, *next), batch).is_ok();
+    let is_valid = fits(range.first()) && fits(range.last());
+    if is_valid {
+        *next = range.last().next_offset();
+    }
+    is_valid
+}
+
 /// Whether the file of a segment can hold records up to this offset. Relative offsets have 31 bits.
 fn can_hold(base_offset: i64, offset: i64) -> bool {
     let relative = offset.checked_sub(base_offset);
@@ -52,6 +62,9 @@ fn can_hold(base_offset: i64, offset: i64) -> bool {
 pub struct Segment {
     base_offset: i64,
     file_name: String,
+    /// The first batches, if they are in shared files, with their positions.
+    shared: Vec<(u64, BatchRange)>,
+    /// The batches after them.
     entries: Vec<Entry>,
     size: u64,
     created_ms: i64,
@@ -69,6 +82,7 @@ impl Segment {
         Segment {
             base_offset,
             file_name: segment_file_name(base_offset),
+            shared: Vec::new(),
             entries: Vec::new(),
             size: 0,
             created_ms,
@@ -92,15 +106,31 @@ impl Segment {
 
     /// The batches in order.
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = &Batch> {
-        self.entries.iter().map(|entry| &entry.batch)
+        let shared = self.shared.iter().flat_map(|(_, range)| range.batches());
+        shared.chain(self.entries.iter().map(|entry| &entry.batch))
+    }
+
+    /// The batches that may begin an epoch, in order.
+    pub(super) fn epoch_candidates(&self) -> impl Iterator<Item = &Batch> {
+        let shared = self
+            .shared
+            .iter()
+            .flat_map(|(_, range)| range.epoch_starts().map(|index| range.batch(index)));
+        shared.chain(self.entries.iter().map(|entry| &entry.batch))
     }
 
     /// The batches that end at `offset` or later, with their positions, in order.
     pub fn batches_from(&self, offset: i64) -> impl Iterator<Item = (u64, &Batch)> {
         let first = self.index_of(offset);
-        self.entries[first..]
-            .iter()
-            .map(|entry| (entry.position, &entry.batch))
+        let shared = self.shared.iter().flat_map(move |(start, range)| {
+            let indexes = range.index_at(offset)..range.count();
+            indexes.map(move |index| (start + range.position(index), range.batch(index)))
+        });
+        shared.chain(
+            self.entries[first..]
+                .iter()
+                .map(|entry| (entry.position, &entry.batch)),
+        )
     }
 
     fn index_of(&self, offset: i64) -> usize {
@@ -109,13 +139,20 @@ impl Segment {
 
     /// Offset after the last record.
     pub(super) fn next_offset(&self) -> i64 {
-        self.entries
-            .last()
-            .map_or(self.base_offset, |entry| entry.batch.next_offset())
+        self.batches()
+            .next_back()
+            .map_or(self.base_offset, Batch::next_offset)
     }
 
     pub(super) fn can_hold(&self, offset: i64) -> bool {
         can_hold(self.base_offset, offset)
+    }
+
+    pub(super) fn push_shared(&mut self, range: BatchRange) {
+        assert!(self.entries.is_empty(), "shared batches come first");
+        let position = self.size;
+        self.size += range.size();
+        self.shared.push((position, range));
     }
 
     pub(super) fn push(&mut self, batch: Batch) {
@@ -126,13 +163,17 @@ impl Segment {
 
     /// Removes the batch that contains `offset` and all batches after it. Returns the new size of the file.
     pub(super) fn truncate_to(&mut self, offset: i64, now_ms: i64) -> u64 {
-        let index = self.index_of(offset);
-        if let Some(entry) = self.entries.get(index) {
-            self.size = entry.position;
-            self.entries.truncate(index);
-            if self.entries.is_empty() {
-                self.created_ms = now_ms;
-            }
+        let Some((position, _)) = self.batches_from(offset).next() else {
+            return self.size;
+        };
+        self.size = position;
+        self.entries.truncate(self.index_of(offset));
+        let kept = |(start, range): &(u64, BatchRange)| {
+            Some((*start, range.slice(0..range.index_at(offset))?))
+        };
+        self.shared = self.shared.iter().filter_map(kept).collect();
+        if self.size == 0 {
+            self.created_ms = now_ms;
         }
         self.size
     }
@@ -140,11 +181,7 @@ impl Segment {
     /// The time that is compared with `segment.ms` when a batch with this timestamp is appended. It counts from the
     /// first batch, or, in an empty segment, from its creation (4.4:storage/…/LogSegment.java, `timeWaitedForRoll`).
     pub(super) fn waited_ms(&self, now_ms: i64, timestamp_ms: i64) -> i64 {
-        match self
-            .entries
-            .first()
-            .map(|entry| entry.batch.max_timestamp())
-        {
+        match self.batches().next().map(Batch::max_timestamp) {
             Some(first) if first >= 0 => timestamp_ms.saturating_sub(first),
             _ => now_ms.saturating_sub(self.created_ms),
         }

@@ -46,49 +46,64 @@ fn batches(name: &str, content: &Bytes) -> (Vec<Batch>, Option<String>) {
 /// Describes the control records without the header and footer, and then the metadata records.
 fn checkpoint(name: &str, content: &Bytes) -> String {
     let (batches, damage) = batches(name, content);
-    let words = |control: bool| -> Vec<String> {
-        let of_kind = batches.iter().filter(|batch| batch.is_control() == control);
-        of_kind
+    let lines = |control: bool| {
+        batches
+            .iter()
+            .filter(move |batch| batch.is_control() == control)
             .flat_map(batch_lines)
             .map(|line| line.text)
-            .collect()
     };
-    let mut parts: Vec<String> = words(true)
-        .into_iter()
+    let mut parts: Vec<String> = lines(true)
         .filter(|text| !text.starts_with("snapshot "))
         .collect();
-    let data = words(false);
-    parts.extend(data.iter().take(NAMED_RECORDS).cloned());
-    if data.len() > NAMED_RECORDS {
+    parts.extend(lines(false).take(NAMED_RECORDS));
+    let count_lines = |batch: &Batch| {
+        if batch.is_valid_data() {
+            batch.count() as usize
+        } else {
+            batch_lines(batch).len()
+        }
+    };
+    let count: usize = batches
+        .iter()
+        .filter(|batch| !batch.is_control())
+        .map(count_lines)
+        .sum();
+    if count > NAMED_RECORDS {
         parts.push(format!(
             "and {} more metadata records",
-            data.len() - NAMED_RECORDS
+            count - NAMED_RECORDS
         ));
     }
-    if data.is_empty() {
+    if count == 0 {
         parts.push("no metadata records".to_owned());
     }
     with_damage(&parts.join(", "), damage)
 }
 
 fn segment(name: &str, content: &Bytes) -> String {
-    let (mut batches, mut damage) = batches(name, content);
-    let mut position = 0;
-    let mut next = offset_in_name(name).unwrap_or(0);
-    for (at, batch) in batches.iter().enumerate() {
-        let base = offset_in_name(name).unwrap_or(batch.base_offset());
-        if let Err(wrong) = check_offsets(name, position, (base, next), batch) {
-            damage = Some(wrong.to_string());
-            batches.truncate(at);
-            break;
-        }
+    let (mut first, mut last, mut count, mut position) = (None, None, 0_usize, 0);
+    let base = offset_in_name(name);
+    let read = read_batches(name, content, 0).try_for_each(|batch| {
+        let batch = batch?;
+        let next = last.as_ref().map_or(base.unwrap_or(0), Batch::next_offset);
+        check_offsets(
+            name,
+            position,
+            (base.unwrap_or(batch.base_offset()), next),
+            &batch,
+        )?;
         position += batch.size() as u64;
-        next = batch.next_offset();
-    }
-    let summary = match (batches.first(), batches.last()) {
+        count += 1;
+        first.get_or_insert_with(|| batch.clone());
+        last = Some(batch);
+        Ok::<(), raft_log::Corrupt>(())
+    });
+    let damage = read.err().map(|error| error.to_string());
+    let summary = match (first, last) {
         (Some(first), Some(last)) => format!(
             "{}, offsets {} to {}, last epoch {}",
-            match batches.len() {
+            match count {
                 1 => "1 batch".to_owned(),
                 count => format!("{count} batches"),
             },

@@ -1,4 +1,5 @@
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
+use disk::SharedFiles;
 
 /// The content of a file as a list of byte strings, which share the writer's memory. A batch is therefore in memory
 /// only once, even if many disks, logs and messages contain it.
@@ -26,6 +27,18 @@ impl FileContent {
         }
     }
 
+    /// Appends bytes. If they continue a slice of a shared file, as fetched bytes do, this slice grows.
+    pub(super) fn append_shared(&mut self, bytes: &Bytes, shared: &SharedFiles) {
+        if let Some(last) = self.extents.last_mut()
+            && let Some((2, joined)) = shared.join([&*last, bytes])
+        {
+            *last = joined;
+            self.size += bytes.len() as u64;
+        } else {
+            self.append(bytes.clone());
+        }
+    }
+
     /// Truncates to `size` bytes. A larger size changes nothing.
     pub(super) fn truncate(&mut self, size: u64) {
         while self.size > size {
@@ -38,23 +51,35 @@ impl FileContent {
         }
     }
 
-    /// All bytes. This joins the byte strings, so that the next reader can share the result.
-    pub(super) fn read(&mut self) -> Bytes {
-        if self.extents.len() > 1 {
-            let mut joined = BytesMut::with_capacity(self.size as usize);
-            for extent in &self.extents {
-                joined.extend_from_slice(extent);
-            }
-            self.extents = vec![joined.freeze()];
+    /// All bytes: the slices of shared files at the start, and then the rest. The rest is joined, so that the next reader can share it.
+    pub(super) fn read_extents(&mut self, shared: &SharedFiles) -> &[Bytes] {
+        let kept = self
+            .extents
+            .iter()
+            .take_while(|extent| shared.find(extent).is_some())
+            .count();
+        if self.extents.len() > kept + 1 {
+            let rest = self.extents.split_off(kept);
+            self.extents.push(joined(&rest));
         }
-        self.extents.first().cloned().unwrap_or_default()
+        &self.extents
+    }
+
+    /// All bytes.
+    pub(super) fn read(&mut self, shared: &SharedFiles) -> Bytes {
+        joined(self.read_extents(shared))
     }
 
     /// Up to `length` bytes from position `at`. Bytes are copied only if the range covers several byte strings.
     pub(super) fn read_at(&self, at: u64, length: u64) -> Bytes {
+        joined(&self.extents_at(at, length))
+    }
+
+    /// Up to `length` bytes from position `at`, without a copy.
+    pub(super) fn extents_at(&self, at: u64, length: u64) -> Vec<Bytes> {
         let end = at.saturating_add(length).min(self.size);
         let mut from = at.min(end);
-        let mut parts: Vec<Bytes> = Vec::new();
+        let mut parts = Vec::new();
         let mut base = self.size;
         let mut first = self.extents.len();
         // Readers usually need the end, so the search for `from` begins there.
@@ -66,17 +91,35 @@ impl FileContent {
             if from >= end {
                 break;
             }
-            let start = (from - base) as usize;
             let stop = extent.len().min((end - base) as usize);
-            let part = extent.slice(start..stop);
-            if parts.is_empty() && base + stop as u64 == end {
-                return part;
-            }
-            parts.push(part);
+            parts.push(extent.slice((from - base) as usize..stop));
             base += extent.len() as u64;
             from = base.min(end);
         }
-        parts.concat().into()
+        parts
+    }
+
+    /// Whether the content begins with `prefix`. Bytes that both have at the same place in memory are not compared.
+    pub(super) fn starts_with(&self, prefix: &FileContent) -> bool {
+        let mut at = 0;
+        for (own, other) in self.extents.iter().zip(&prefix.extents) {
+            if own.as_ptr() != other.as_ptr() {
+                break;
+            }
+            at += own.len().min(other.len()) as u64;
+            if own.len() != other.len() {
+                break;
+            }
+        }
+        self.size >= prefix.size
+            && self.read_at(at, prefix.size - at) == prefix.read_at(at, u64::MAX)
+    }
+}
+
+fn joined(extents: &[Bytes]) -> Bytes {
+    match extents {
+        [only] => only.clone(),
+        several => several.concat().into(),
     }
 }
 
@@ -107,7 +150,7 @@ mod tests {
             let mut cut = content.clone();
             cut.truncate(size as u64);
             assert_eq!(
-                (cut.size(), cut.read()),
+                (cut.size(), cut.read(&disk::SharedFiles::default())),
                 (
                     size.min(8) as u64,
                     Bytes::copy_from_slice(&plain[..size.min(8)])

@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use bytes::Bytes;
 use determinism::Rng;
 
@@ -11,6 +13,8 @@ pub(super) struct File {
     pub(super) written: FileContent,
     durable: Durable,
     pub(super) mode: Mode,
+    /// Every name that the file has had.
+    pub(super) paths: Vec<Arc<str>>,
 }
 
 /// The content of a file that survives a power loss.
@@ -36,6 +40,7 @@ impl File {
             written: FileContent::of(bytes),
             durable,
             mode: Mode::Writable,
+            paths: Vec::new(),
         }
     }
 
@@ -80,10 +85,7 @@ impl File {
     pub(super) fn is_durable(&self) -> bool {
         match &self.durable {
             Durable::Prefix(synced) => *synced == self.written.size(),
-            Durable::Other { kept, .. } => {
-                let size = self.written.size();
-                kept.size() >= size && kept.read_at(0, size) == self.written.read_at(0, size)
-            }
+            Durable::Other { kept, .. } => kept.starts_with(&self.written),
         }
     }
 

@@ -1,7 +1,8 @@
 //! The disk of a simulated machine: written data, durable data, and faults.
 //!
 //! Reading order: [`SimDisk`] (file names and contents, written and durable), `operations` (the implementation of the
-//! disk trait), `file` (one file, written and durable), `content` (its bytes as shared byte strings), `sight` (what an observer sees), [`DiskFault`]
+//! disk trait), `file` (one file, written and durable), `content` (its bytes as shared byte strings), `sharing` (given files
+//! that several disks have in common), `sight` (what an observer sees), [`DiskFault`]
 //! (an operation at which the process dies or gets an error), [`DiskState`] (a disk that is full, read-only or slow).
 
 mod appends;
@@ -10,6 +11,7 @@ mod fault;
 mod file;
 mod names;
 mod operations;
+mod sharing;
 mod sight;
 mod sim_disk;
 mod state;

@@ -1,11 +1,11 @@
 //! The names on a disk. They are the keys of one sorted map.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
 
 use disk::path as paths;
+use imbl::OrdMap;
 
 use super::file::FileId;
 
@@ -45,17 +45,17 @@ pub(super) fn is_root(dir: &str) -> bool {
 }
 
 pub(super) fn below<'a>(
-    names: &'a BTreeMap<Arc<str>, Name>,
+    names: &'a OrdMap<Arc<str>, Name>,
     prefix: &'a str,
 ) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
     names
-        .range::<str, _>((Bound::Included(prefix), Bound::Unbounded))
+        .range::<_, str>((Bound::Included(prefix), Bound::Unbounded))
         .take_while(move |(path, _)| path.starts_with(prefix))
 }
 
 /// The direct entries of a directory. `prefix` is its path with a `/` at the end.
 pub(super) fn direct<'a>(
-    names: &'a BTreeMap<Arc<str>, Name>,
+    names: &'a OrdMap<Arc<str>, Name>,
     prefix: &'a str,
 ) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
     below(names, prefix).filter(move |(path, _)| !path[prefix.len()..].contains('/'))

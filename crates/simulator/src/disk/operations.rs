@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use disk::{Disk, DiskError, Entry, EntryKind, Operation, Result, Via, path as paths};
+use disk::{Disk, DiskError, Entry, EntryKind, Operation, Result, SharedFiles, Via, path as paths};
 
 use super::file::{File, Mode};
 use super::names::{Name, below, direct, is_root, key, prefix_of};
@@ -52,7 +52,7 @@ impl Disk for SimDisk {
         self.directory(Operation::Create, paths::parent(path))?;
         let id = self.new_file(File::default());
         let path: Arc<str> = path.into();
-        self.names.insert(path.clone(), Name::File(id));
+        self.link(&path, id);
         self.names_changed(vec![(path, Some(Name::File(id)))]);
         Ok(())
     }
@@ -66,7 +66,8 @@ impl Disk for SimDisk {
             self.file_mut(id).written.append(fits);
             return Err(failed(Operation::Append, path, NO_SPACE));
         }
-        self.file_mut(id).written.append(bytes.clone());
+        let (content, shared) = self.content_mut(id);
+        content.append_shared(bytes, shared);
         self.appends.note(id, self.operations());
         Ok(())
     }
@@ -101,7 +102,7 @@ impl Disk for SimDisk {
                 self.directory(Operation::Rename, paths::parent(to))?;
                 let to: Arc<str> = to.into();
                 self.names.remove(from);
-                self.names.insert(to.clone(), Name::File(id));
+                self.link(&to, id);
                 self.names_changed(vec![(from.into(), None), (to, Some(Name::File(id)))]);
             }
         }
@@ -154,7 +155,7 @@ impl Disk for SimDisk {
         let path = &*key(path);
         self.check(Operation::Remove, path)?;
         self.existing(Operation::Remove, path)?;
-        self.names.remove(path);
+        self.unlink(path);
         self.names_changed(vec![(path.into(), None)]);
         self.drop_unnamed_files();
         Ok(())
@@ -171,7 +172,7 @@ impl Disk for SimDisk {
         let gone = gone.into_iter().chain([Arc::from(dir)]);
         let change: Vec<(Arc<str>, Option<Name>)> = gone.map(|path| (path, None)).collect();
         for (path, _) in &change {
-            self.names.remove(path);
+            self.unlink(path);
         }
         self.names_changed(change);
         self.drop_unnamed_files();
@@ -182,8 +183,24 @@ impl Disk for SimDisk {
         let path = &*key(path);
         self.check(Operation::Read, path)?;
         let id = self.existing(Operation::Read, path)?;
-        let bytes = self.file_mut(id).written.read();
+        let bytes = self.read_file(id);
         Ok(self.as_read(bytes))
+    }
+
+    fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
+        let path = &*key(path);
+        self.check(Operation::Read, path)?;
+        let id = self.existing(Operation::Read, path)?;
+        if self.flips.is_some() {
+            let bytes = self.read_file(id);
+            return Ok(vec![self.as_read(bytes)]);
+        }
+        let (content, shared) = self.content_mut(id);
+        Ok(content.read_extents(shared).to_vec())
+    }
+
+    fn shared_files(&self) -> SharedFiles {
+        self.shared.clone()
     }
 
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {

@@ -3,6 +3,7 @@
 use std::ops::Bound;
 
 use bytes::Bytes;
+use disk::SharedFiles;
 
 use super::file::FileId;
 use super::names::{Name, is_root, key};
@@ -25,14 +26,25 @@ impl FileSight<'_> {
         file.map_or(0, |file| file.written.size())
     }
 
+    /// The content. It is a copy if the file was written in several parts.
     pub fn content(&self) -> Bytes {
-        self.content_from(0)
+        let file = self.disk.files.get(&self.id);
+        file.map_or_else(Bytes::new, |file| file.written.read_at(0, u64::MAX))
     }
 
-    /// The content from byte `at` on.
-    pub(crate) fn content_from(&self, at: u64) -> Bytes {
+    /// The content from byte `at` on, in parts and without a copy.
+    pub fn extents_from(&self, at: u64) -> Vec<Bytes> {
         let file = self.disk.files.get(&self.id);
-        file.map_or_else(Bytes::new, |file| file.written.read_at(at, u64::MAX))
+        file.map_or_else(Vec::new, |file| file.written.extents_at(at, u64::MAX))
+    }
+
+    /// The whole path.
+    pub fn path(&self) -> &str {
+        self.path
+    }
+
+    pub(crate) fn shared_files(&self) -> &SharedFiles {
+        &self.disk.shared
     }
 
     /// Whether the whole current content would survive a power loss.
@@ -42,6 +54,19 @@ impl FileSight<'_> {
 }
 
 impl SimDisk {
+    /// The file at a path.
+    pub fn file(&self, path: &str) -> Option<FileSight<'_>> {
+        match self.names.get_key_value(&*key(path))? {
+            (path, Name::File(id)) => Some(FileSight {
+                name: path,
+                disk: self,
+                path,
+                id: *id,
+            }),
+            (_, Name::Directory) => None,
+        }
+    }
+
     /// The current content of a file. This is not an operation of a process, so it causes no fault.
     pub fn look(&self, path: &str) -> Option<Bytes> {
         self.look_at(path, 0)
@@ -81,21 +106,11 @@ impl SimDisk {
         }
     }
 
-    /// The file at this clean path, if the disk has changed only by appends to it and syncs of it, `since` it had this many
+    /// The file at this path, if the disk has changed only by appends to it and syncs of it, `since` it had this many
     /// [operations](Self::operations).
-    pub(crate) fn only_appended_to<'a>(
-        &'a self,
-        path: &'a str,
-        since: u64,
-    ) -> Option<FileSight<'a>> {
+    pub(crate) fn only_appended_to(&self, path: &str, since: u64) -> Option<FileSight<'_>> {
         let id = self.appends.file_between(since, self.operations())?;
-        let file = FileSight {
-            name: path,
-            disk: self,
-            path,
-            id,
-        };
-        (self.names.get(path) == Some(&Name::File(id))).then_some(file)
+        self.file(path).filter(|file| file.id == id)
     }
 
     /// All files below `dir`, sorted by path.
@@ -104,7 +119,7 @@ impl SimDisk {
         let prefix = if is_root(&dir) { 0 } else { dir.len() };
         let names = self
             .names
-            .range::<str, _>((Bound::Included(&*dir), Bound::Unbounded));
+            .range::<_, str>((Bound::Included(&*dir), Bound::Unbounded));
         names
             .take_while(move |(path, _)| path.starts_with(&*dir))
             .filter_map(move |(path, name)| {

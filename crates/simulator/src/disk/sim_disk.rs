@@ -1,14 +1,16 @@
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use determinism::{Rng, Time};
-use disk::{DiskError, Operation, Result, path as paths};
+use disk::{DiskError, Operation, Result, SharedFiles, path as paths};
+use imbl::OrdMap;
 
 use super::appends::Appends;
+use super::content::FileContent;
 use super::fault::{DiskFault, FaultEffect};
 use super::file::{File, FileId, Mode};
 use super::names::{Name, below, is_root, key, prefix_of};
+use super::sharing::is_shareable;
 use super::state::DiskState;
 
 /// The disk of a machine, in memory.
@@ -22,9 +24,13 @@ use super::state::DiskState;
 /// [`DiskError::Crash`] until [`Self::recover`], so that the process unwinds.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
-    pub(super) names: BTreeMap<Arc<str>, Name>,
-    pub(super) durable_names: BTreeMap<Arc<str>, Name>,
-    pub(super) files: BTreeMap<FileId, File>,
+    // The maps are persistent, because the disk of a combined node has a folder for each partition.
+    pub(super) names: OrdMap<Arc<str>, Name>,
+    pub(super) durable_names: OrdMap<Arc<str>, Name>,
+    pub(super) files: OrdMap<FileId, File>,
+    /// The files that have lost their name, but that a power loss may bring back.
+    unlinked: Vec<FileId>,
+    pub(super) shared: SharedFiles,
     /// The changes of names since the last `sync_dir` of their directory, in order.
     unsynced_names: Vec<NameChange>,
     next_file: FileId,
@@ -32,8 +38,8 @@ pub struct SimDisk {
     happened: Vec<(&'static str, Operation)>,
     operations: u64,
     pub(super) appends: Appends,
-    /// Whether a file was truncated since the last sync of any file.
-    has_truncations: bool,
+    /// The files that were truncated since the last sync of any file.
+    truncated: Vec<FileId>,
     /// The recorded operations since the last call of `take_kept`, if recording is enabled.
     kept: Option<Vec<(Operation, Arc<str>)>>,
     crash_at_operation: Option<u64>,
@@ -41,7 +47,7 @@ pub struct SimDisk {
     /// Whether the current sync does nothing.
     ignores_sync: bool,
     /// The bit that the current read returns wrong.
-    flips: Option<u64>,
+    pub(super) flips: Option<u64>,
     disk_state: DiskState,
     /// How long the operations since the last call of `take_lag` took.
     lag: Time,
@@ -157,9 +163,11 @@ impl SimDisk {
             self.keep_names(changes.into_iter().take(written));
         }
         self.names = self.durable_names.clone();
+        self.unlinked = self.file_ids();
         self.drop_unnamed_files();
-        for file in self.files.values_mut() {
-            file.lose_unsynced(draws.as_mut(), has_all_names);
+        for id in self.file_ids() {
+            self.file_mut(id)
+                .lose_unsynced(draws.as_mut(), has_all_names);
         }
     }
 
@@ -179,11 +187,15 @@ impl SimDisk {
     /// Something was synced, so all earlier truncations are durable. A file system with a journal writes names and sizes in order, so the
     /// changes of names before a durable truncation are durable, too.
     pub(super) fn sync_sizes(&mut self) {
-        if std::mem::take(&mut self.has_truncations) && self.files.values().any(File::is_cut) {
+        let mut cut = std::mem::take(&mut self.truncated);
+        cut.retain(|id| self.files.get(id).is_some_and(File::is_cut));
+        if !cut.is_empty() {
             self.appends.interrupt(self.operations);
             let changes = std::mem::take(&mut self.unsynced_names);
             self.keep_names(changes);
-            self.files.values_mut().for_each(File::sync_size);
+            for id in cut {
+                self.file_mut(id).sync_size();
+            }
         }
     }
 
@@ -202,19 +214,29 @@ impl SimDisk {
         self.durable_names = self.names.clone();
         self.unsynced_names.clear();
         self.drop_unnamed_files();
-        for file in self.files.values_mut() {
-            file.sync();
+        let unsynced = self
+            .files
+            .iter()
+            .filter(|(_, file)| file.is_cut() || !file.is_durable());
+        let unsynced: Vec<FileId> = unsynced.map(|(id, _)| *id).collect();
+        for id in unsynced {
+            self.file_mut(id).sync();
         }
     }
 
-    /// Creates a durable file with its directories. This is for preparing a simulation, not for processes.
+    /// Creates a durable file with its directories. This is for preparing a simulation, not for processes. A segment or a
+    /// checkpoint becomes a [shared file](SharedFiles): all clones of the disk together check and decode it once.
     pub fn put(&mut self, path: &str, bytes: Bytes) {
         self.appends.interrupt(self.operations);
         let path = &*key(path);
         self.make_directories(paths::parent(path));
+        if is_shareable(path) {
+            self.shared.insert(&bytes);
+        }
         let id = self.new_file(File::at_rest(bytes));
-        self.names.insert(path.into(), Name::File(id));
-        self.durable_names.insert(path.into(), Name::File(id));
+        let path: Arc<str> = path.into();
+        self.link(&path, id);
+        self.durable_names.insert(path, Name::File(id));
         self.drop_unnamed_files();
     }
 
@@ -229,7 +251,7 @@ impl SimDisk {
             .collect();
         found
             .into_iter()
-            .map(|(path, id)| (path, self.file_mut(id).written.read()))
+            .map(|(path, id)| (path, self.read_file(id)))
             .collect()
     }
 
@@ -246,18 +268,58 @@ impl SimDisk {
             .expect("every name of a file has its content")
     }
 
+    pub(super) fn content_mut(&mut self, id: FileId) -> (&mut FileContent, &SharedFiles) {
+        let file = self
+            .files
+            .get_mut(&id)
+            .expect("every name of a file has its content");
+        (&mut file.written, &self.shared)
+    }
+
+    pub(super) fn read_file(&mut self, id: FileId) -> Bytes {
+        let (content, shared) = self.content_mut(id);
+        content.read(shared)
+    }
+
+    fn file_ids(&self) -> Vec<FileId> {
+        self.files.keys().copied().collect()
+    }
+
+    /// Gives a file a name, which another file may lose.
+    pub(super) fn link(&mut self, path: &Arc<str>, id: FileId) {
+        self.file_mut(id).paths.push(path.clone());
+        if let Some(Name::File(replaced)) = self.names.insert(path.clone(), Name::File(id)) {
+            self.unlinked.push(replaced);
+        }
+    }
+
+    pub(super) fn unlink(&mut self, path: &str) {
+        if let Some(Name::File(id)) = self.names.remove(path) {
+            self.unlinked.push(id);
+        }
+    }
+
     pub(super) fn drop_unnamed_files(&mut self) {
-        let unsynced = self.unsynced_names.iter().flatten();
-        let unsynced = unsynced.filter_map(|(_, name)| name.as_ref());
-        let names = self.names.values().chain(self.durable_names.values());
-        let mut names: Vec<Name> = names.chain(unsynced).copied().collect();
-        names.sort_unstable();
-        self.files
-            .retain(|id, _| names.binary_search(&Name::File(*id)).is_ok());
+        for id in std::mem::take(&mut self.unlinked) {
+            let name = Some(Name::File(id));
+            let paths = self.files.get(&id).map_or(&[][..], |file| &file.paths);
+            let is_in = |names: &OrdMap<Arc<str>, Name>| {
+                paths.iter().any(|path| names.get(path).copied() == name)
+            };
+            if is_in(&self.names) {
+                continue;
+            }
+            let mut unsynced = self.unsynced_names.iter().flatten();
+            if is_in(&self.durable_names) || unsynced.any(|(_, new)| *new == name) {
+                self.unlinked.push(id);
+            } else {
+                self.files.remove(&id);
+            }
+        }
     }
 
     pub(super) fn truncate_file(&mut self, id: FileId, size: u64) {
-        self.has_truncations = true;
+        self.truncated.push(id);
         self.file_mut(id).truncate(size);
     }
 

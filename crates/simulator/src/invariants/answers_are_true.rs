@@ -33,7 +33,7 @@ pub struct AnswersAreTrue {
     /// The names of the committed topics.
     topics: BTreeMap<Uuid, String>,
     /// The configurations of topics, by topic and key.
-    configs: BTreeMap<(String, String), String>,
+    configs: BTreeMap<String, BTreeMap<String, String>>,
     /// Whether a metadata transaction is open. Only an activation writes one.
     in_transaction: bool,
 }
@@ -123,7 +123,7 @@ impl AnswersAreTrue {
             // A topic that exists cannot be created, and an unknown one cannot be deleted.
             Wish::CreateTopic(_) | Wish::DeleteTopic(_) => false,
             Wish::SetTopicConfig(topic, key, value) => {
-                let known = self.configs.get(&(topic.clone(), key.clone()));
+                let known = self.configs.get(topic).and_then(|configs| configs.get(key));
                 known == Some(value)
             }
         }
@@ -165,16 +165,17 @@ impl AnswersAreTrue {
                     let Some(name) = self.topics.remove(&record.topic_id) else {
                         return Ok(());
                     };
-                    self.configs.retain(|(topic, _), _| *topic != name);
+                    self.configs.remove(&name);
                     self.changed(&Wish::DeleteTopic(name))
                 }
                 MetadataRecord::Config(record) if record.resource_type == TOPIC => {
                     let at = (record.resource_name.clone(), record.name.clone());
+                    let configs = self.configs.entry(at.0.clone()).or_default();
                     let Some(value) = record.value.clone() else {
-                        self.configs.remove(&at);
+                        configs.remove(&at.1);
                         return Ok(());
                     };
-                    self.configs.insert(at.clone(), value.clone());
+                    configs.insert(at.1.clone(), value.clone());
                     self.changed(&Wish::SetTopicConfig(at.0, at.1, value))
                 }
                 _ => Ok(()),

@@ -9,6 +9,7 @@ use super::invariant::{Invariant, OwnInvariant};
 use super::judged::JUDGED;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
+use super::shared_batches::SharedBatches;
 use super::violation::Violation;
 use super::{
     acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, callback_contract,
@@ -107,17 +108,7 @@ impl Invariants {
         let known = self.logs.observe(seen);
         let node = seen.node;
         let mut broken = |invariant: &dyn Invariant, what| {
-            let id = invariant.id();
-            if self.violations.iter().all(|known| known.id != id) {
-                self.violations.push(Violation {
-                    id,
-                    at: now,
-                    node: Some(node),
-                    what,
-                    sentence: invariant.sentence(),
-                    source: invariant.source(),
-                });
-            }
+            record(&mut self.violations, now, node, invariant, what);
         };
         let mut tell = |seen: &Observation<'_>| {
             self.checkers.observe(&self.logs, seen, &mut broken);
@@ -133,6 +124,50 @@ impl Invariants {
             tell(&Observation { node, what });
         }
         self.violations.len() - before
+    }
+
+    /// Has the effect of an [`Observed::Appended`] for each of the batches. Returns the number of new violations.
+    pub(crate) fn observe_shared(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        batches: &SharedBatches,
+    ) -> usize {
+        // It is unknown which batches an invariant of the caller needs.
+        if !self.own.is_empty() {
+            let observe = |batch| {
+                self.observe(
+                    now,
+                    &Observation {
+                        node,
+                        what: Observed::Appended(&batch),
+                    },
+                )
+            };
+            return batches.scan().map(observe).sum();
+        }
+        let before = self.violations.len();
+        self.logs.append_shared(node, batches);
+        // No other built-in invariant looks at appended batches.
+        let Checkers {
+            log_matching,
+            one_voter_change,
+            ..
+        } = &mut self.checkers;
+        if let Err(what) = log_matching.observe_shared(&self.logs, node) {
+            record(&mut self.violations, now, node, log_matching, what);
+        }
+        for what in batches.quorum_changes().map(Observed::Appended) {
+            if let Err(what) = one_voter_change.observe(&self.logs, &Observation { node, what }) {
+                record(&mut self.violations, now, node, one_voter_change, what);
+            }
+        }
+        self.violations.len() - before
+    }
+
+    /// Whether any invariant can look at the records of an [`Observed::CheckpointContent`].
+    pub(crate) fn needs_checkpoint_records(&self) -> bool {
+        !self.own.is_empty() || self.logs.begins_at_zero()
     }
 
     /// If the content of every disk was replaced from outside, all earlier promises are void. A new cluster begins,
@@ -207,6 +242,27 @@ impl Invariants {
         let mut all: Vec<_> = watching.chain(judged).collect();
         all.sort_unstable();
         all
+    }
+}
+
+/// Adds a violation, if it is the first of its invariant.
+fn record(
+    violations: &mut Vec<Violation>,
+    at: Time,
+    node: NodeId,
+    invariant: &dyn Invariant,
+    what: String,
+) {
+    let id = invariant.id();
+    if violations.iter().all(|known| known.id != id) {
+        violations.push(Violation {
+            id,
+            at,
+            node: Some(node),
+            what,
+            sentence: invariant.sentence(),
+            source: invariant.source(),
+        });
     }
 }
 

@@ -76,6 +76,17 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String>
     };
     let mut offset = from;
     while offset < end {
+        if let Some(range) = logs.committed_range_at(offset) {
+            // Before the start of the log, a snapshot covers the batches.
+            let covered = || {
+                Some(range.prefix(log.start_offset())?.last().next_offset())
+                    .filter(|end| *end > offset)
+            };
+            if let Some(next) = log.common_end(range, offset).or_else(covered) {
+                offset = next;
+                continue;
+            }
+        }
         if let Some(epoch) = logs.forgotten_epoch_at(offset) {
             if let Some(held) = log.batch_at(offset)
                 && (held.batch.leader_epoch() != epoch || !is_no_op(&held.batch))

@@ -3,6 +3,7 @@
 use std::ops::Deref;
 use std::sync::Arc;
 
+use determinism::Digest;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::feature::METADATA_VERSION;
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -73,4 +74,14 @@ pub(crate) fn sets_metadata_version(record: &VersionedRecord) -> bool {
 pub(crate) fn is_no_op(batch: &Batch) -> bool {
     let mut no_ops = decoded(batch).map(|one| matches!(one.record, MetadataRecord::NoOp(_)));
     !batch.is_control() && no_ops.next() == Some(true) && no_ops.all(|no_op| no_op)
+}
+
+/// A hash of the position, the epoch and the content of a batch. Equal batches have the same value.
+pub fn identity(batch: &Batch) -> u64 {
+    let mut digest = Digest::new();
+    digest.write_i64(batch.base_offset());
+    digest.write_i64(batch.last_offset());
+    digest.write_i64(i64::from(batch.leader_epoch()));
+    digest.write_u64(u64::from(batch.stored_checksum()));
+    digest.value()
 }

@@ -101,7 +101,7 @@ fn checkpoint(logs: &Logs, end_offset: i64, records: &[VersionedRecord]) -> Resu
     if !is_known(logs, end_offset - 1) {
         return Ok(());
     }
-    let expected = plain.state(plain.number_at(end_offset - 1));
+    let expected = plain.state(logs.committed(), plain.number_at(end_offset - 1));
     let difference = expected.difference(&PlainState::of_records(records));
     difference.map_or(Ok(()), |what| {
         Err(format!("in the snapshot that ends at {end_offset}, {what}"))

@@ -1,6 +1,7 @@
 //! Replays of the committed records, for comparison with the metadata of the nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use image::{Delta, Dialect, MetadataImage};
 use records::metadata::MetadataRecord;
@@ -10,6 +11,7 @@ use super::by_offset::ByOffset;
 use super::content::{CommittedBatch, from_offset};
 use super::observation::{KnownUpTo, Observed};
 use super::plain_state::PlainHistory;
+use super::shared_batches::SharedBatches;
 
 /// The result of the replay at an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +46,8 @@ struct Ladder {
     before: Option<MetadataImage>,
     /// The hash of the image after each record.
     rungs: ByOffset<u64>,
+    /// The replays of shared batches, with the rungs at their offsets.
+    shared: Vec<Arc<Ladder>>,
     /// The offset after the last replayed batch.
     folded: i64,
     /// Whether a replayed config is one that some releases drop.
@@ -58,6 +62,12 @@ impl Ladders {
             .get(known.rules.release.name())
             .filter(|_| !self.off)?;
         let hash = ladder.rungs.at(known.offset);
+        let hash = hash.or_else(|| {
+            ladder
+                .shared
+                .iter()
+                .find_map(|part| part.rungs.at(known.offset))
+        });
         Some(hash.map_or(Rung::InsideTransaction, Rung::Hash))
     }
 
@@ -72,23 +82,29 @@ impl Ladders {
     }
 
     /// Handles an observation, with all committed batches so far.
-    pub(super) fn observe(&mut self, committed: &[CommittedBatch], what: &Observed<'_>) {
+    pub(super) fn observe(
+        &mut self,
+        committed: &[CommittedBatch],
+        ranges: &[SharedBatches],
+        what: &Observed<'_>,
+    ) {
+        let shared_end = ranges.last().map_or(0, |range| range.last().next_offset());
         match what {
             Observed::RecordsFromZeroCheckpoint => self.off = true,
             Observed::Image(known) | Observed::Stable(known) => {
                 let ladder = self.of.entry(known.rules.release.name()).or_default();
-                ladder.climb(committed, &Dialect::of(known.rules));
+                ladder.climb(committed, ranges, &Dialect::of(known.rules));
                 self.off |= ladder.has_unsupported_config;
-                self.plain.follow(committed);
-                self.compare_plainly(known);
+                self.plain.follow(committed, shared_end);
+                self.compare_plainly(committed, known);
             }
-            Observed::CheckpointContent { .. } => self.plain.follow(committed),
+            Observed::CheckpointContent { .. } => self.plain.follow(committed, shared_end),
             _ => {}
         }
     }
 
     /// Compares an image with the plain state, if the other replay has the same hash there.
-    fn compare_plainly(&mut self, known: &KnownUpTo<'_>) {
+    fn compare_plainly(&mut self, committed: &[CommittedBatch], known: &KnownUpTo<'_>) {
         self.difference = None;
         if self.rung(known) != Some(Rung::Hash(known.hash)) {
             return;
@@ -97,7 +113,10 @@ impl Ladders {
         if self.agreed.contains(&(known.hash, number)) {
             return;
         }
-        self.difference = self.plain.state(number).difference_of_image(known.image);
+        self.difference = self
+            .plain
+            .state(committed, number)
+            .difference_of_image(known.image);
         if self.difference.is_none() {
             self.agreed.insert((known.hash, number));
         }
@@ -106,11 +125,46 @@ impl Ladders {
 
 impl Ladder {
     /// Replays the new committed batches.
-    fn climb(&mut self, committed: &[CommittedBatch], dialect: &Dialect) {
+    fn climb(&mut self, committed: &[CommittedBatch], ranges: &[SharedBatches], dialect: &Dialect) {
+        for range in &ranges[self.shared.len()..] {
+            let before = committed
+                .partition_point(|batch| batch.base_offset() < range.first().base_offset());
+            self.fold_all(&committed[..before], dialect);
+            self.fold_shared(range, dialect);
+        }
+        self.fold_all(committed, dialect);
+    }
+
+    fn fold_all(&mut self, committed: &[CommittedBatch], dialect: &Dialect) {
         for batch in from_offset(committed, self.folded) {
             self.fold(batch, dialect);
             self.folded = batch.next_offset();
         }
+    }
+
+    /// Replays shared batches, once for all runs. The result is not shared with the nodes, which it must check.
+    fn fold_shared(&mut self, range: &SharedBatches, dialect: &Dialect) {
+        let state = (
+            self.image.hash(),
+            self.before.as_ref().map(MetadataImage::hash),
+        );
+        let part = range
+            .memo()
+            .get_or_compute((range.in_file(), *dialect, state), || {
+                let mut part = Ladder {
+                    image: self.image.clone(),
+                    before: self.before.clone(),
+                    ..Ladder::default()
+                };
+                for batch in range.scan() {
+                    part.fold(&CommittedBatch::new(batch, None), dialect);
+                }
+                part
+            });
+        (self.image, self.before) = (part.image.clone(), part.before.clone());
+        self.folded = range.last().next_offset();
+        self.has_unsupported_config |= part.has_unsupported_config;
+        self.shared.push(part);
     }
 
     fn fold(&mut self, batch: &CommittedBatch, dialect: &Dialect) {

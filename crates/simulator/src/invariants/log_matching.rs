@@ -3,7 +3,9 @@
 use raft_log::batch::partition_point_near_end;
 use records::NodeId;
 
-use super::logs::Logs;
+use super::logs::{Held, Logs, identity};
+use super::replica_log::HeldRange;
+use super::shared_batches::SharedBatches;
 use super::{Invariant, Observation, Observed};
 
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
@@ -14,6 +16,16 @@ use super::{Invariant, Observation, Observed};
 pub struct LogMatching {
     /// In ascending order of the places. A log grows at its end, so most new places belong at the end of this list.
     seen: Vec<SeenBatch>,
+    /// Shared batches, in the order of their observation. A place that is in `seen` too was there first.
+    ranges: Vec<SeenRange>,
+}
+
+#[derive(Clone, Debug)]
+struct SeenRange {
+    node: NodeId,
+    held: HeldRange,
+    /// Whether the log begins at offset 0.
+    is_whole: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -27,15 +39,126 @@ struct SeenBatch {
     prefix: u64,
 }
 
+impl SeenBatch {
+    fn of(node: NodeId, held: &Held, is_whole: bool) -> Self {
+        SeenBatch {
+            place: (held.batch.last_offset(), held.batch.leader_epoch()),
+            node,
+            identity: identity(&held.batch),
+            prefix: if is_whole { held.prefix } else { 0 },
+        }
+    }
+}
+
+impl SeenRange {
+    fn at(&self, offset: i64) -> Option<SeenBatch> {
+        Some(SeenBatch::of(
+            self.node,
+            self.held.batch_at(offset)?,
+            self.is_whole,
+        ))
+    }
+}
+
 impl LogMatching {
     /// The first batch at the same place, which can be this one.
     fn first(&mut self, new: SeenBatch) -> SeenBatch {
         let at = partition_point_near_end(&self.seen, |batch| batch.place < new.place);
-        if self.seen.get(at).is_none_or(|next| next.place != new.place) {
-            self.seen.insert(at, new);
-        }
-        self.seen[at]
+        let shared = self.ranges.iter().filter_map(|range| range.at(new.place.0));
+        let mut known = self.seen.get(at).copied().into_iter().chain(shared);
+        known
+            .find(|batch| batch.place == new.place)
+            .unwrap_or_else(|| {
+                self.seen.insert(at, new);
+                new
+            })
     }
+
+    fn compare(&mut self, logs: &Logs, new: SeenBatch) -> Result<(), String> {
+        let is_forgotten = |batch: &SeenBatch| batch.place.0 < logs.forgotten_before();
+        if self.seen.first().is_some_and(is_forgotten) {
+            self.seen.retain(|batch| !is_forgotten(batch));
+        }
+        if is_forgotten(&new) {
+            return Ok(());
+        }
+        let first = self.first(new);
+        let prefixes_differ = new.prefix != 0 && first.prefix != 0 && new.prefix != first.prefix;
+        if first.identity == new.identity && !prefixes_differ {
+            return Ok(());
+        }
+        Err(format!(
+            "the logs of nodes {} and {} both hold offset {} in epoch {}, and differ {}",
+            first.node,
+            new.node,
+            new.place.0,
+            new.place.1,
+            if first.identity == new.identity {
+                "before it"
+            } else {
+                "there"
+            }
+        ))
+    }
+
+    /// Handles the shared batches that were just appended to the log of a node. Only those are compared at which a difference can begin.
+    pub(super) fn observe_shared(&mut self, logs: &Logs, node: NodeId) -> Result<(), String> {
+        let Some((log, held)) = logs
+            .of(node)
+            .and_then(|log| Some((log, log.ranges.last()?)))
+        else {
+            return Ok(());
+        };
+        let new = SeenRange {
+            node,
+            held: held.clone(),
+            is_whole: log.is_whole(),
+        };
+        if self
+            .ranges
+            .iter()
+            .any(|known| known.held.is_same(held) && known.is_whole == new.is_whole)
+        {
+            return Ok(());
+        }
+        let mut offsets: Vec<i64> = self.seen.iter().map(|batch| batch.place.0).collect();
+        for known in &self.ranges {
+            offsets.extend(meeting_points(
+                &held.batches,
+                &known.held.batches,
+                logs.forgotten_before(),
+            ));
+        }
+        offsets.sort_unstable();
+        let outcome = offsets
+            .into_iter()
+            .filter_map(|offset| new.at(offset))
+            .try_for_each(|batch| self.compare(logs, batch));
+        self.ranges.push(new);
+        outcome
+    }
+}
+
+/// Among the places that both have from `offset` on: the first of each row of equal batches, and the first with different batches.
+fn meeting_points(one: &SharedBatches, other: &SharedBatches, mut offset: i64) -> Vec<i64> {
+    let mut points = Vec::new();
+    while let (Some(one), Some(other)) = (one.suffix(offset), other.suffix(offset)) {
+        let (a, b) = (one.first(), other.first());
+        if a.leader_epoch() != b.leader_epoch() {
+            let epoch_end =
+                |range: &SharedBatches| range.batch(range.epoch_end(0) - 1).next_offset();
+            offset = epoch_end(&one).min(epoch_end(&other));
+        } else if a.last_offset() == b.last_offset() {
+            points.push(a.last_offset());
+            let Some(end) = one.common_end(&other, a.last_offset()) else {
+                break;
+            };
+            offset = end;
+        } else {
+            offset = a.last_offset().max(b.last_offset());
+        }
+    }
+    points
 }
 
 impl Invariant for LogMatching {
@@ -53,7 +176,7 @@ impl Invariant for LogMatching {
 
     #[inline]
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        let Observed::Appended(batch) = seen.what else {
+        let Observed::Appended(_) = seen.what else {
             return Ok(());
         };
         let Some(log) = logs.of(seen.node) else {
@@ -62,38 +185,7 @@ impl Invariant for LogMatching {
         let Some(held) = log.last() else {
             return Ok(());
         };
-        let is_forgotten = |batch: &SeenBatch| batch.place.0 < logs.forgotten_before();
-        if self.seen.first().is_some_and(is_forgotten) {
-            self.seen.retain(|batch| !is_forgotten(batch));
-        }
-        if batch.last_offset() < logs.forgotten_before() {
-            return Ok(());
-        }
-        let prefix = if log.is_whole() { held.prefix } else { 0 };
-        let place = (batch.last_offset(), batch.leader_epoch());
-        let identity = super::logs::identity(batch);
-        let first = self.first(SeenBatch {
-            place,
-            node: seen.node,
-            identity,
-            prefix,
-        });
-        let prefixes_differ = prefix != 0 && first.prefix != 0 && prefix != first.prefix;
-        if first.identity == identity && !prefixes_differ {
-            return Ok(());
-        }
-        Err(format!(
-            "the logs of nodes {} and {} both hold offset {} in epoch {}, and differ {}",
-            first.node,
-            seen.node,
-            place.0,
-            place.1,
-            if first.identity == identity {
-                "before it"
-            } else {
-                "there"
-            }
-        ))
+        self.compare(logs, SeenBatch::of(seen.node, held, log.is_whole()))
     }
 }
 

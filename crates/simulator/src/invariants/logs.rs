@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use determinism::Digest;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
@@ -15,118 +14,21 @@ use super::by_offset::ByOffset;
 use super::content::{CommittedBatch, from_offset, is_no_op};
 use super::ladders::Ladders;
 use super::observation::{Observation, Observed};
+use super::shared_batches::SharedBatches;
+
+pub use super::content::identity;
+pub use super::replica_log::{Held, ReplicaLog};
 
 /// At least this many records before the latest checkpoints are not forgotten.
 const KEPT_RECORDS: i64 = 1_000;
-
-/// A batch in the log of a replica.
-#[derive(Clone, Debug)]
-pub struct Held {
-    /// The batch. It shares its bytes with the disk.
-    pub batch: Batch,
-    /// Digest of this batch and of all earlier ones in the log.
-    pub prefix: u64,
-}
-
-/// The part of a replica's log that invariants need.
-#[derive(Clone, Debug, Default)]
-pub struct ReplicaLog {
-    start: i64,
-    held: Vec<Held>,
-    high_watermark: Option<i64>,
-    /// The end of the latest durable checkpoint, or 0; `None` if no process has opened the log.
-    checkpoint_end: Option<i64>,
-    forgotten_before: i64,
-}
-
-impl ReplicaLog {
-    /// The offset after the last batch.
-    pub fn end_offset(&self) -> i64 {
-        self.held
-            .last()
-            .map_or(self.start, |held| held.batch.next_offset())
-    }
-
-    /// The start offset. A checkpoint covers the earlier records.
-    pub fn start_offset(&self) -> i64 {
-        self.start
-    }
-
-    /// The batch that contains `offset`. See also [`Logs::forgotten_before`].
-    pub fn batch_at(&self, offset: i64) -> Option<&Held> {
-        let at = partition_point_near_end(&self.held, |held| held.batch.last_offset() < offset);
-        self.held
-            .get(at)
-            .filter(|held| held.batch.base_offset() <= offset)
-    }
-
-    /// The offset after the last batch for which `is_one` returns false.
-    pub fn end_before(&self, is_one: impl Fn(&Batch) -> bool) -> i64 {
-        let last = self.held.iter().rev().find(|held| !is_one(&held.batch));
-        last.map_or(self.start, |held| held.batch.next_offset())
-    }
-
-    /// Whether the log contains offset 0.
-    pub(super) fn is_whole(&self) -> bool {
-        self.held
-            .first()
-            .is_some_and(|first| first.batch.base_offset() == 0)
-    }
-
-    /// The last batch.
-    pub fn last(&self) -> Option<&Held> {
-        self.held.last()
-    }
-
-    /// The high watermark of the process.
-    pub fn high_watermark(&self) -> Option<i64> {
-        self.high_watermark
-    }
-
-    fn append(&mut self, batch: &Batch) {
-        if self.held.is_empty() {
-            self.start = batch.base_offset();
-        }
-        let mut digest = Digest::new();
-        digest.write_u64(self.held.last().map_or(0, |held| held.prefix));
-        digest.write_u64(identity(batch));
-        self.held.push(Held {
-            batch: batch.clone(),
-            prefix: digest.value(),
-        });
-    }
-
-    fn truncate(&mut self, end: i64) {
-        let keep = self
-            .held
-            .partition_point(|held| held.batch.last_offset() < end);
-        self.held.truncate(keep);
-    }
-
-    fn advance_start(&mut self, start: i64) {
-        let gone = self
-            .held
-            .partition_point(|held| held.batch.last_offset() < start);
-        self.held.drain(..gone);
-        self.start = start;
-    }
-}
-
-/// A hash of the position, the epoch and the content of a batch. Equal batches have the same value.
-pub fn identity(batch: &Batch) -> u64 {
-    let mut digest = Digest::new();
-    digest.write_i64(batch.base_offset());
-    digest.write_i64(batch.last_offset());
-    digest.write_i64(i64::from(batch.leader_epoch()));
-    digest.write_u64(u64::from(batch.stored_checksum()));
-    digest.value()
-}
 
 /// The logs of all replicas, and the committed batches.
 #[derive(Clone, Debug, Default)]
 pub struct Logs {
     replicas: BTreeMap<NodeId, ReplicaLog>,
     committed: Vec<CommittedBatch>,
+    /// The committed parts of long given logs. Their significant batches are in `committed` too.
+    committed_ranges: Vec<SharedBatches>,
     /// The epochs of the forgotten no-op records.
     forgotten: ByOffset<i32>,
     forgotten_before: i64,
@@ -140,15 +42,36 @@ impl Logs {
         self.replicas.get(&node)
     }
 
-    /// The batches below any high watermark so far, in the order of their offsets.
+    /// The batches below any high watermark so far, in the order of their offsets. Of a long given log, repeated no-op records
+    /// and partition changes are left out, unless the run has an invariant of the caller. [`Self::committed_at`] finds them.
     pub fn committed(&self) -> &[CommittedBatch] {
         &self.committed
     }
 
     /// The committed batch that contains `offset`.
     pub fn committed_at(&self, offset: i64) -> Option<&Batch> {
-        let next = from_offset(&self.committed, offset).first()?;
-        (next.base_offset() <= offset).then_some(next)
+        match from_offset(&self.committed, offset).first() {
+            Some(next) if next.base_offset() <= offset => Some(next),
+            _ => {
+                let range = self.committed_range_at(offset)?;
+                Some(range.batch(range.find(offset)?))
+            }
+        }
+    }
+
+    /// The committed shared batches around `offset`.
+    pub(super) fn committed_range_at(&self, offset: i64) -> Option<&SharedBatches> {
+        let ranges = &self.committed_ranges;
+        let range =
+            ranges.get(ranges.partition_point(|range| range.last().last_offset() < offset))?;
+        (range.first().base_offset() <= offset).then_some(range)
+    }
+
+    pub(super) fn append_shared(&mut self, node: NodeId, batches: &SharedBatches) {
+        self.replicas
+            .entry(node)
+            .or_default()
+            .append_shared(batches);
     }
 
     /// Whether the committed log is known from its beginning.
@@ -195,6 +118,13 @@ impl Logs {
                     let batch = CommittedBatch::new(held.batch.clone(), self.committed.last());
                     self.committed.push(batch);
                 }
+                for range in &log.ranges {
+                    if let Some(new) = between(&range.batches, self.committed_end..offset) {
+                        self.committed.extend(new.significant());
+                        self.committed[known..].sort_by_key(|batch| batch.base_offset());
+                        self.committed_ranges.push(new);
+                    }
+                }
                 self.committed_end = self.committed_end.max(offset);
                 return known;
             }
@@ -202,7 +132,11 @@ impl Logs {
                 log.checkpoint_end = Some(begin.latest.map_or(0, |id| id.offset));
                 self.forget_no_ops();
             }
-            what => self.ladders.observe(&self.committed, &what),
+            // Without the beginning of the log, a replay cannot be compared with anything.
+            _ if !self.begins_at_zero() => {}
+            what => self
+                .ladders
+                .observe(&self.committed, &self.committed_ranges, &what),
         }
         self.committed.len()
     }
@@ -229,6 +163,13 @@ impl Logs {
             forget(&mut log.held, |held| &held.batch, from..end);
         }
     }
+}
+
+/// The batches that lie completely within these offsets.
+fn between(batches: &SharedBatches, offsets: Range<i64>) -> Option<SharedBatches> {
+    let later = batches.suffix(offsets.start)?;
+    let first = usize::from(later.first().base_offset() < offsets.start);
+    later.slice(first..later.index_at(offsets.end))
 }
 
 /// Takes out the batches of no-op records at these offsets. The first batch and the last one stay, because they say where the

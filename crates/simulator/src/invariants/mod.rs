@@ -36,7 +36,7 @@
 //! `simulations/quorum/unsynced-tail-*` shows the effect of a power loss in this situation.
 //!
 //! Reading order: [`observation`] (the possible observations), [`logs`] (the logs of all replicas and the committed
-//! batches), and then one file for each invariant.
+//! batches), `shared_batches` (a long given log as one observation), and then one file for each invariant.
 
 pub mod acknowledged_is_durable;
 pub mod answers_are_true;
@@ -63,6 +63,8 @@ pub mod monotonic_epoch;
 pub mod observation;
 pub mod one_voter_change;
 mod plain_state;
+mod replica_log;
+mod shared_batches;
 pub mod single_leader;
 mod source_kind;
 #[cfg(test)]
@@ -77,5 +79,6 @@ pub(crate) use content::{is_no_op, records, sets_metadata_version};
 pub use invariant::{Invariant, OwnInvariant};
 pub use judged::{JUDGED, Judged};
 pub use observation::{Observation, Observed, ObservedActivation};
+pub(crate) use shared_batches::SharedBatches;
 pub use source_kind::SourceKind;
 pub use violation::Violation;

@@ -179,7 +179,17 @@ impl PlainState {
             Key::Config(TOPIC, owner, _) => *owner == topic,
             _ => false,
         };
-        let gone: Vec<Key> = self.0.keys().filter(|key| belongs(key)).cloned().collect();
+        let firsts = [
+            Key::Partition(id, i32::MIN),
+            Key::Config(TOPIC, topic.clone(), "".into()),
+        ];
+        let row = |first: Key| {
+            self.0
+                .range(first..)
+                .map(|(key, _)| key.clone())
+                .take_while(belongs)
+        };
+        let gone: Vec<Key> = firsts.into_iter().flat_map(row).collect();
         for key in gone {
             self.0.remove(&key);
         }
@@ -263,12 +273,14 @@ impl PlainState {
     }
 }
 
+/// In a long given log, only one of this many states is kept. Nodes stop at few of these offsets.
+const STATE_INTERVAL: usize = 4096;
+
 /// The state at every offset of the committed log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PlainHistory {
-    /// The states, each with the offset of the record that led to it.
-    states: Vec<(i64, PlainState)>,
-    empty: PlainState,
+    /// The states, each with the offset of the record that led to it; `None` if it is not kept.
+    states: Vec<(i64, Option<PlainState>)>,
     now: PlainState,
     /// The state before the open transaction.
     before: Option<PlainState>,
@@ -277,19 +289,25 @@ pub(super) struct PlainHistory {
 }
 
 impl PlainHistory {
-    /// Replays the new committed batches.
-    pub(super) fn follow(&mut self, committed: &[CommittedBatch]) {
+    /// Replays the new committed batches. Few states before `shared_end` are kept.
+    pub(super) fn follow(&mut self, committed: &[CommittedBatch], shared_end: i64) {
         for batch in from_offset(committed, self.folded) {
             for (offset, record) in batch.with_offsets() {
-                self.replay(offset, &record.record);
+                if self.replay(&record.record) {
+                    let is_kept =
+                        offset >= shared_end || self.states.len().is_multiple_of(STATE_INTERVAL);
+                    self.states
+                        .push((offset, is_kept.then(|| self.now.clone())));
+                }
             }
             self.folded = batch.next_offset();
         }
     }
 
-    fn replay(&mut self, offset: i64, record: &MetadataRecord) {
+    /// Returns whether the record leads to a new state.
+    fn replay(&mut self, record: &MetadataRecord) -> bool {
         match record {
-            MetadataRecord::NoOp(_) => return,
+            MetadataRecord::NoOp(_) => return false,
             MetadataRecord::BeginTransaction(_) => self.before = Some(self.now.clone()),
             MetadataRecord::EndTransaction(_) => self.before = None,
             MetadataRecord::AbortTransaction(_) => {
@@ -297,9 +315,7 @@ impl PlainHistory {
             }
             record => self.now.apply(record),
         }
-        if self.before.is_none() {
-            self.states.push((offset, self.now.clone()));
-        }
+        self.before.is_none()
     }
 
     /// The number of the state after the record at `offset`. Records of an open transaction have no effect.
@@ -308,9 +324,28 @@ impl PlainHistory {
     }
 
     /// The state with this number; number 0 is the state before all records.
-    pub(super) fn state(&self, number: usize) -> &PlainState {
-        let before = number.checked_sub(1);
-        before.map_or(&self.empty, |at| &self.states[at].1)
+    pub(super) fn state(&self, committed: &[CommittedBatch], number: usize) -> PlainState {
+        let states = &self.states[..number];
+        let kept = states
+            .iter()
+            .rev()
+            .find_map(|(offset, state)| Some((*offset, state.clone()?)));
+        let (Some((kept_at, now)), Some((last, _))) = (kept, states.last()) else {
+            return PlainState::default();
+        };
+        let mut history = PlainHistory {
+            now,
+            ..PlainHistory::default()
+        };
+        let records = from_offset(committed, kept_at)
+            .iter()
+            .flat_map(CommittedBatch::with_offsets);
+        for (offset, record) in records.take_while(|(offset, _)| offset <= last) {
+            if offset > kept_at {
+                history.replay(&record.record);
+            }
+        }
+        history.now
     }
 }
 

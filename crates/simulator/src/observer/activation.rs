@@ -1,7 +1,7 @@
 //! Describes an activation for the journal, for tables and for the invariants.
 
 use bytes::Bytes;
-use disk::path;
+use disk::{Disk, path};
 use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
 use raft_log::batch::read_batches;
 use raft_log::checkpoint::{self, Checkpoint};
@@ -12,7 +12,8 @@ use records::{NodeId, OffsetAndEpoch};
 use releases::Release;
 
 use crate::Machine;
-use crate::invariants::{self, SourceKind};
+use crate::invariants::observation::SnapshotContent;
+use crate::invariants::{self, SourceKind, sets_metadata_version};
 
 /// An activation as a row of a table.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -95,7 +96,7 @@ pub(super) fn observed(
         SourceKind::LegacyFile => Some(legacy_records(machine)),
         SourceKind::ZeroCheckpoint => {
             let file = disk.look(&path::join(machine.partition_dir(), &zero));
-            file.map(|file| data_records(&file))
+            file.map(|file| data_records(&file).collect())
         }
         SourceKind::Default | SourceKind::Configured | SourceKind::None => None,
     };
@@ -121,24 +122,49 @@ pub(crate) fn checkpoint_content(
     machine: &Machine,
     id: OffsetAndEpoch,
 ) -> (Option<VotersRecord>, Vec<VersionedRecord>) {
-    let path = path::join(machine.partition_dir(), &checkpoint::snapshot_file_name(id));
-    let file = machine.disk().look(&path).unwrap_or_default();
-    let records = data_records(&file);
-    let control = Checkpoint::new(&path, id, file).control_records();
-    let mut control = control.unwrap_or_default().into_iter();
-    let voters = control.find_map(|record| match record {
-        ControlRecord::KRaftVoters(voters) => Some(voters),
+    let records = data_records(&checkpoint_file(machine, id)).collect();
+    (checkpoint_voters(machine, id), records)
+}
+
+pub(super) fn checkpoint_voters(machine: &Machine, id: OffsetAndEpoch) -> Option<VotersRecord> {
+    let file = checkpoint_file(machine, id);
+    let read = || {
+        Checkpoint::new("", id, file.clone())
+            .control_records()
+            .unwrap_or_default()
+    };
+    let control = machine.disk().shared_files().cached(&file, (), read);
+    control.iter().find_map(|record| match record {
+        ControlRecord::KRaftVoters(voters) => Some(voters.clone()),
         _ => None,
-    });
-    (voters, records)
+    })
+}
+
+/// Whether a checkpoint on the disk sets metadata.version, and whether it has any metadata records.
+pub(super) fn loaded_content(machine: &Machine, id: OffsetAndEpoch) -> (SnapshotContent, bool) {
+    let file = checkpoint_file(machine, id);
+    *machine.disk().shared_files().cached(&file, (), || {
+        if data_records(&file).any(|record| sets_metadata_version(&record)) {
+            (SnapshotContent::WithMetadataVersion, true)
+        } else {
+            (
+                SnapshotContent::WithoutMetadataVersion,
+                data_records(&file).next().is_some(),
+            )
+        }
+    })
+}
+
+fn checkpoint_file(machine: &Machine, id: OffsetAndEpoch) -> Bytes {
+    let path = path::join(machine.partition_dir(), &checkpoint::snapshot_file_name(id));
+    machine.disk().look(&path).unwrap_or_default()
 }
 
 /// The metadata records of a checkpoint file, up to the first error.
-pub(super) fn data_records(file: &Bytes) -> Vec<VersionedRecord> {
+fn data_records(file: &Bytes) -> impl Iterator<Item = VersionedRecord> + use<> {
     let batches = read_batches("", file, 0).map_while(Result::ok);
     let data = batches.filter(|batch| !batch.is_control());
     data.flat_map(|batch| batch.records().map_while(Result::ok))
         .filter_map(|record| record.value)
         .filter_map(|value| VersionedRecord::decode(&value).ok())
-        .collect()
 }

@@ -208,7 +208,11 @@ impl Look<'_> {
     }
 
     fn checkpoint_content(&mut self, id: OffsetAndEpoch) {
-        let (voters, records) = activation::checkpoint_content(self.machine, id);
+        let (voters, records) = if self.notes.invariants.needs_checkpoint_records() {
+            activation::checkpoint_content(self.machine, id)
+        } else {
+            (activation::checkpoint_voters(self.machine, id), Vec::new())
+        };
         self.check(Observed::CheckpointContent {
             id,
             voters: voters.as_ref(),

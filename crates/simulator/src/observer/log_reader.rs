@@ -1,9 +1,11 @@
 //! [`LogReader`]: follows the metadata log on a disk, and reads only the new parts.
 
-use bytes::Bytes;
-use raft_log::batch::{Batch, read_batches};
+use raft_log::batch::Batch;
 use raft_log::log::check_offsets;
 
+use super::log_batches::{LogBatches, LogPart, read_parts};
+use crate::disk::FileSight;
+use crate::invariants::SharedBatches;
 use crate::invariants::logs::identity;
 use crate::{Machine, SimDisk};
 
@@ -24,7 +26,7 @@ pub struct LogReader {
     sum: u64,
 }
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 struct KnownUpTo {
     segment: i64,
     position: u64,
@@ -32,6 +34,8 @@ struct KnownUpTo {
     /// The number of batches since the previous entry, and the sum of their hashes.
     batches: usize,
     identity: u64,
+    /// The batches, if they are shared. A truncation can then keep some of them.
+    shared: Option<Box<SharedBatches>>,
 }
 
 /// The content of a log in a form that can be compared: equal logs have equal values. It is updated with every batch,
@@ -44,13 +48,13 @@ pub(crate) struct LogContent {
 
 /// A difference between two readings of a log.
 #[derive(Clone, Debug)]
-pub enum LogChange {
+pub(crate) enum LogChange {
     /// The log begins at this offset.
     Start(i64),
     /// The log was truncated to this offset.
     Truncated(i64),
-    /// This batch was appended.
-    Appended(Batch),
+    /// These batches were appended.
+    Appended(LogPart),
 }
 
 impl LogReader {
@@ -77,7 +81,7 @@ impl LogReader {
     }
 
     /// The changes since the last call, in order.
-    pub fn read(&mut self, machine: &Machine) -> Vec<LogChange> {
+    pub(crate) fn read(&mut self, machine: &Machine) -> Vec<LogChange> {
         let mut changes = Vec::new();
         let (disk, folder) = (machine.disk(), machine.partition_dir());
         let segments = segments(disk, folder);
@@ -109,9 +113,9 @@ impl LogReader {
                 (from, position) = (*base, 0);
             }
             if position < *size
-                && let Some(bytes) = disk.look_at(&segment_path(folder, *base), position)
+                && let Some(file) = disk.file(&segment_path(folder, *base))
             {
-                self.append(&bytes, (*base, position), &mut changes);
+                self.append(&file, (*base, position), &mut changes);
             }
         }
         changes
@@ -120,14 +124,15 @@ impl LogReader {
     /// Reads only the end of the last segment, if nothing else has changed `since` the disk had this many operations, and the
     /// segment is durable. The time for this does not depend on the number of files.
     pub(super) fn read_appended(&mut self, disk: &SimDisk, since: u64) -> Option<Vec<LogChange>> {
-        let last = *self
+        let last = self
             .known
             .last()
             .filter(|last| last.segment == self.last_segment)?;
-        let file = disk.only_appended_to(&self.last_path, since)?;
-        let bytes = file.is_kept().then(|| file.content_from(last.position))?;
+        let file = disk
+            .only_appended_to(&self.last_path, since)
+            .filter(FileSight::is_kept)?;
         let mut changes = Vec::new();
-        self.append(&bytes, (last.segment, last.position), &mut changes);
+        self.append(&file, (last.segment, last.position), &mut changes);
         Some(changes)
     }
 
@@ -142,6 +147,7 @@ impl LogReader {
                 *earlier = KnownUpTo {
                     batches: earlier.batches + later.batches,
                     identity: earlier.identity.wrapping_add(later.identity),
+                    shared: None,
                     ..*later
                 };
             }
@@ -151,15 +157,24 @@ impl LogReader {
 
     /// Removes batches that do not exist any more. Returns whether any of them were at the end.
     fn cut(&mut self, segments: &[(i64, u64)]) -> bool {
-        let before = self.known.len();
-        while let Some(last) = self.known.last() {
-            let size = segments.iter().find(|(base, _)| *base == last.segment);
-            if size.is_some_and(|(_, size)| *size >= last.position) {
-                break;
-            }
+        let mut was_cut = false;
+        let size = |known: &KnownUpTo| {
+            segments
+                .iter()
+                .find(|(base, _)| *base == known.segment)
+                .map(|(_, size)| *size)
+        };
+        while let Some(last) = self.known.pop_if(|last| size(last) < Some(last.position)) {
+            was_cut = true;
             self.sum = self.sum.wrapping_sub(last.identity);
             self.batches -= last.batches;
-            self.known.pop();
+            if let (Some(shared), Some(size)) = (&last.shared, size(&last)) {
+                let start = last.position - shared.size();
+                if let Some(kept) = shared.slice(0..shared.count_within(size.saturating_sub(start)))
+                {
+                    self.push(last.segment, start, &LogPart::Shared(kept));
+                }
+            }
         }
         if let Some((first, _)) = segments.first() {
             let gone = self
@@ -173,32 +188,55 @@ impl LogReader {
             }
             if gone > 0 {
                 self.start = *first;
-                return self.known.len() + gone < before;
             }
         }
-        self.known.len() < before
+        was_cut
     }
 
-    fn append(&mut self, bytes: &Bytes, (segment, from): (i64, u64), changes: &mut Vec<LogChange>) {
-        let mut batches = read_batches("", bytes, 0);
-        while let Some(Ok(batch)) = batches.next() {
+    fn append(
+        &mut self,
+        file: &FileSight<'_>,
+        (segment, mut position): (i64, u64),
+        changes: &mut Vec<LogChange>,
+    ) {
+        for part in read_parts(file, "", position, segment).map_while(Result::ok) {
             // A server does not start if a batch does not continue the previous one.
-            let offsets = (segment, self.end_of_batches());
-            if check_offsets("", from, offsets, &batch).is_err() {
+            if check_offsets(
+                "",
+                position,
+                (segment, self.end_of_batches()),
+                part.batch(0),
+            )
+            .is_err()
+            {
                 return;
             }
-            let identity = identity(&batch);
-            self.sum = self.sum.wrapping_add(identity);
-            self.batches += 1;
-            self.known.push(KnownUpTo {
-                segment,
-                position: from + batches.position(),
-                next_offset: batch.next_offset(),
-                batches: 1,
-                identity,
-            });
-            changes.push(LogChange::Appended(batch));
+            position = self.push(segment, position, &part);
+            changes.push(LogChange::Appended(part));
         }
+    }
+
+    /// Adds the batches at byte `start` of a segment, and returns the position after them.
+    fn push(&mut self, segment: i64, start: u64, part: &LogPart) -> u64 {
+        let (size, identity, shared) = match part {
+            LogPart::Single(batch) => (batch.size() as u64, identity(batch), None),
+            LogPart::Shared(all) => (
+                all.size(),
+                all.sum(all.count()),
+                Some(Box::new(all.clone())),
+            ),
+        };
+        self.sum = self.sum.wrapping_add(identity);
+        self.batches += part.count();
+        self.known.push(KnownUpTo {
+            segment,
+            position: start + size,
+            next_offset: part.last().next_offset(),
+            batches: part.count(),
+            identity,
+            shared,
+        });
+        start + size
     }
 }
 
@@ -228,13 +266,16 @@ pub(crate) fn content(machine: &Machine) -> LogContent {
 
 /// All readable batches of the metadata log on a machine's disk.
 pub fn batches(machine: &Machine) -> Vec<Batch> {
-    let mut reader = LogReader::default();
-    let changes = reader.read(machine);
-    changes
-        .into_iter()
-        .filter_map(|change| match change {
-            LogChange::Appended(batch) => Some(batch),
-            LogChange::Start(_) | LogChange::Truncated(_) => None,
-        })
-        .collect()
+    log(machine).scan().collect()
+}
+
+/// The same batches, without visiting those of given files.
+pub(crate) fn log(machine: &Machine) -> LogBatches {
+    let mut log = LogBatches::default();
+    for change in LogReader::default().read(machine) {
+        if let LogChange::Appended(part) = change {
+            log.push(part);
+        }
+    }
+    log
 }

@@ -5,12 +5,14 @@
 //! the changes. It never changes the world.
 //!
 //! Reading order: [`Observer`], [`JournalEntry`] and [`Happening`] (the journal), `deep_look` (durability,
-//! checkpoints, known metadata), `log_reader` (follows a log), [`ActivationRow`] (an activation).
+//! checkpoints, known metadata), `log_reader` (follows a log), [`LogBatches`] (a log at one moment),
+//! [`ActivationRow`] (an activation).
 
 mod activation;
 mod callback_orders;
 mod deep_look;
 mod journal;
+mod log_batches;
 pub(crate) mod log_reader;
 mod notes;
 #[expect(
@@ -21,6 +23,7 @@ mod observer;
 
 pub use activation::ActivationRow;
 pub use journal::{Happening, JournalEntry, Weight};
+pub use log_batches::LogBatches;
 pub use log_reader::batches;
 pub use observer::Observer;
 

@@ -6,7 +6,10 @@ use records::{NodeId, Uuid};
 use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
 use super::journal::{Happening, JournalEntry};
-use crate::invariants::{Invariants, Observation, Observed};
+use crate::invariants::{Invariants, Observation, Observed, SharedBatches};
+
+/// The journal has only this many batches of a long given segment, the last ones.
+const MAX_JOURNALED_BATCHES: usize = 50;
 
 /// The results of the observations: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
@@ -32,6 +35,23 @@ impl Notes {
     /// Reports a change on a node to the invariants, and records any violation.
     pub(super) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
         let new = self.invariants.observe(now, &Observation { node, what });
+        self.note_violations(now, node, new);
+    }
+
+    /// Records and checks shared batches that were appended to a log.
+    pub(super) fn appended_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) {
+        for index in batches.count().saturating_sub(MAX_JOURNALED_BATCHES)..batches.count() {
+            self.note(
+                now,
+                Some(node),
+                Happening::Appended(batches.batch(index).clone()),
+            );
+        }
+        let new = self.invariants.observe_shared(now, node, batches);
+        self.note_violations(now, node, new);
+    }
+
+    fn note_violations(&mut self, now: Time, node: NodeId, new: usize) {
         let violations = self.invariants.violations();
         for at in violations.len() - new..violations.len() {
             let violation = &self.invariants.violations()[at];

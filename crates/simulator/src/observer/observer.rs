@@ -6,7 +6,6 @@ use bytes::Bytes;
 use determinism::Time;
 use disk::path;
 use node::{Heard, Hearer, Node};
-use raft_log::checkpoint;
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::{NodeId, Uuid};
 use releases::Behaviours as _;
@@ -15,10 +14,9 @@ use super::activation::{self, ActivationRow};
 use super::callback_orders::LastCallbacks;
 use super::deep_look::SeenDeep;
 use super::journal::{Happening, JournalEntry};
+use super::log_batches::LogPart;
 use super::log_reader::{self, LogChange, LogContent, LogReader};
 use super::notes::Notes;
-use crate::invariants::observation::SnapshotContent;
-use crate::invariants::sets_metadata_version;
 use crate::invariants::{Invariants, Observed, OwnInvariant};
 use crate::world::Machine;
 
@@ -253,22 +251,10 @@ impl Look<'_> {
             if *listener == Hearer::Controller
                 && let Heard::LoadSnapshot(id) = heard
             {
-                let name = checkpoint::snapshot_file_name(*id);
-                let file = self
-                    .machine
-                    .disk()
-                    .look(&path::join(self.machine.partition_dir(), &name));
-                let records = file
-                    .map(|file| activation::data_records(&file))
-                    .unwrap_or_default();
-                let content = if records.iter().any(sets_metadata_version) {
-                    SnapshotContent::WithMetadataVersion
-                } else {
-                    SnapshotContent::WithoutMetadataVersion
-                };
+                let (content, has_records) = activation::loaded_content(self.machine, *id);
                 self.check(Observed::SnapshotLoaded(content));
                 seen.deep.loaded = Some(*id);
-                if id.offset == 0 && !records.is_empty() {
+                if id.offset == 0 && has_records {
                     self.check(Observed::RecordsFromZeroCheckpoint);
                 }
             }
@@ -320,7 +306,10 @@ impl Look<'_> {
                     seen.bootstrap_end = seen.bootstrap_end.filter(|end| end <= to);
                     self.check(Observed::Truncated(*to));
                 }
-                LogChange::Appended(batch) => {
+                LogChange::Appended(LogPart::Shared(batches)) => {
+                    self.notes.appended_shared(self.now, self.id, batches);
+                }
+                LogChange::Appended(LogPart::Single(batch)) => {
                     self.note(Happening::Appended(batch.clone()));
                     self.check(Observed::Appended(batch));
                 }

@@ -399,7 +399,7 @@ impl<'a> Journey<'a> {
     /// What every node's log holds now.
     pub(super) fn logs(&self) -> LogsHeld {
         let machines = self.run().world().machines();
-        let held = |machine: &Machine| (machine.id(), log_reader::batches(machine));
+        let held = |machine: &Machine| (machine.id(), log_reader::log(machine));
         machines.map(held).collect()
     }
 }

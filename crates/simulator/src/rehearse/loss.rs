@@ -7,9 +7,9 @@ use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use crate::invariants::is_no_op;
-use crate::invariants::logs::{ReplicaLog, identity};
+use crate::invariants::logs::ReplicaLog;
 use crate::invariants::records;
+use crate::observer::LogBatches;
 use crate::run::Run;
 
 /// Records that some log held before a phase, and that the cluster does not have after it.
@@ -37,7 +37,7 @@ pub enum LossCause {
 }
 
 /// The logs of all nodes at one moment.
-pub(super) type LogsHeld = BTreeMap<NodeId, Vec<Batch>>;
+pub(super) type LogsHeld = BTreeMap<NodeId, LogBatches>;
 
 /// The losses since `before`.
 pub(super) fn losses(before: &LogsHeld, run: &Run, leader: Option<NodeId>) -> Vec<Loss> {
@@ -48,16 +48,13 @@ pub(super) fn losses(before: &LogsHeld, run: &Run, leader: Option<NodeId>) -> Ve
             Some(leader) => (leader, LossCause::NotOnLeader(leader)),
             None => (*node, LossCause::Cut),
         };
-        let Some(offsets) = logs
-            .of(judge)
-            .and_then(|log| gone(batches, log, logs.forgotten_before()))
-        else {
+        let Some((first, last)) = logs.of(judge).and_then(|log| gone(batches, log)) else {
             continue;
         };
-        let epoch = batches
-            .iter()
-            .find(|batch| batch.last_offset() >= offsets.0);
-        let epoch = epoch.map_or(0, Batch::leader_epoch);
+        let (offsets, epoch) = (
+            (first.base_offset(), last.last_offset()),
+            first.leader_epoch(),
+        );
         let same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
         match losses.iter_mut().find(same) {
             Some(known) => known.held_by.push(*node),
@@ -72,26 +69,16 @@ pub(super) fn losses(before: &LogsHeld, run: &Run, leader: Option<NodeId>) -> Ve
     losses
 }
 
-/// From the first offset that `log` does not hold to the end, where something that matters is among them.
-fn gone(batches: &[Batch], log: &ReplicaLog, forgotten_before: i64) -> Option<(i64, i64)> {
-    let is_there = |batch: &Batch| {
-        // A checkpoint stands for what lies before the log.
-        let held = log.batch_at(batch.base_offset());
-        batch.last_offset() < log.start_offset()
-            || held.is_some_and(|held| identity(&held.batch) == identity(batch))
-    };
-    let (old, new) =
-        batches.split_at(batches.partition_point(|batch| batch.last_offset() < forgotten_before));
-    let first = old
-        .iter()
-        .position(|batch| !is_there(batch) && !is_no_op(batch));
-    // Where a batch is there, everything before it is.
-    let first = first.unwrap_or_else(|| old.len() + new.partition_point(is_there));
-    let rest = &batches[first..];
-    let last = rest.iter().rfind(|batch| !is_no_op(batch))?;
-    rest.iter()
-        .any(matters)
-        .then(|| (rest[0].base_offset(), last.last_offset()))
+/// The first batch that `log` does not hold and the last batch, if something that matters is among them. No-op records around them
+/// do not count.
+fn gone<'a>(batches: &'a LogBatches, log: &ReplicaLog) -> Option<(&'a Batch, &'a Batch)> {
+    let first = batches.first_missing_in(log)?;
+    let last = batches.without_no_ops().next_back()?;
+    let mut lost = batches
+        .without_no_ops()
+        .rev()
+        .take_while(|batch| batch.base_offset() >= first.base_offset());
+    lost.any(matters).then_some((first, last))
 }
 
 /// Whether anything follows from a batch that the next start does not write again.

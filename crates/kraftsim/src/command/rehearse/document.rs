@@ -8,7 +8,7 @@ use simulator::rehearse::{
 
 use super::timings::Runs;
 use super::words;
-use crate::given::standing::{StandingFile, files, log};
+use crate::given::standing::{indexed_log, list, shown_batches};
 use crate::given::subject::Subject;
 use crate::json::{self, Secrets};
 
@@ -80,7 +80,7 @@ fn way_back(way: &WayBack) -> Value {
 fn found(subject: &Subject) -> Value {
     json!({
         "config": subject.config_path,
-        "files": subject.found.iter().map(file).collect::<Vec<_>>(),
+        "files": subject.found.iter().map(|one| file(&one.name, one.content.len() as u64, one.text())).collect::<Vec<_>>(),
         "notes": subject.loaded.notes,
     })
 }
@@ -107,12 +107,17 @@ fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Value 
         "reasons": gathered(&phase.findings).iter().map(ToString::to_string).collect::<Vec<_>>(),
         "nodes": each(&|_, node| node_summary(node)),
         "log": each(&|subject, node| {
-            let batches = log(&mut node.disk.clone(), subject.server());
-            batches.iter().map(|batch| json::batch(batch, secrets)).collect()
+            let log = indexed_log(&node.disk, subject.server());
+            shown_batches(&log, 0).into_iter().map(|batch| json::batch(batch, secrets)).collect()
+        }),
+        "log_omitted_batches": each(&|subject, node| {
+            let log = indexed_log(&node.disk, subject.server());
+            (log.len() - shown_batches(&log, 0).len()).into()
         }),
         "files": each(&|subject, node| {
-            let files = files(&mut node.disk.clone(), subject.server(), &subject.config_path);
-            files.iter().map(file).collect()
+            let mut disk = node.disk.clone();
+            let files = list(&mut disk, subject.server(), &subject.config_path);
+            files.iter().map(|one| file(&one.name, one.size, one.text(&mut disk).as_deref())).collect()
         }),
     })
 }
@@ -147,9 +152,9 @@ fn node_summary(node: &NodeOutcome) -> Value {
     })
 }
 
-fn file(file: &StandingFile) -> Value {
-    let mut entry = json!({ "name": file.name, "size": file.content.len() });
-    if let Some(text) = file.text() {
+fn file(name: &str, size: u64, text: Option<&str>) -> Value {
+    let mut entry = json!({ "name": name, "size": size });
+    if let Some(text) = text {
         entry["text"] = Value::from(text);
     }
     entry

@@ -2,27 +2,19 @@
 
 use std::io;
 
-use raft_log::batch::Batch;
 use simulator::describe;
+use simulator::observer::LogBatches;
 use simulator::rehearse::PhaseOutcome;
 
 use crate::Console;
-use crate::given::standing::log;
+use crate::given::standing::{indexed_log, shown_batches};
 use crate::given::subject::Subject;
 
 /// A node's log at the end of a phase, and what it was before.
 struct Log<'a> {
     subject: &'a Subject,
-    batches: Vec<Batch>,
-    before: Vec<Batch>,
-}
-
-/// How many batches two logs have in common at their beginning.
-fn common(a: &[Batch], b: &[Batch]) -> usize {
-    a.iter()
-        .zip(b)
-        .take_while(|(a, b)| a.bytes() == b.bytes())
-        .count()
+    batches: LogBatches,
+    before: LogBatches,
 }
 
 fn logs<'a>(
@@ -35,10 +27,10 @@ fn logs<'a>(
         let earlier = before.and_then(|before| before.nodes.get(&id));
         Some(Log {
             subject,
-            batches: log(&mut phase.nodes.get(&id)?.disk.clone(), subject.server()),
+            batches: indexed_log(&phase.nodes.get(&id)?.disk, subject.server()),
             before: match earlier {
-                Some(earlier) => log(&mut earlier.disk.clone(), subject.server()),
-                None => log(&mut subject.loaded.disk.clone(), subject.server()),
+                Some(earlier) => indexed_log(&earlier.disk, subject.server()),
+                None => indexed_log(&subject.loaded.disk, subject.server()),
             },
         })
     };
@@ -64,7 +56,7 @@ pub fn print(
         .iter()
         .filter(|log| log.subject.node() != shown.subject.node())
     {
-        let same = common(&other.batches, &shown.batches);
+        let same = other.batches.common_len(0, &shown.batches, 0);
         if same < other.batches.len() {
             print_one(console, other)?;
             continue;
@@ -89,9 +81,11 @@ fn print_one(console: &mut Console, log: &Log) -> io::Result<()> {
         batches,
         before,
     } = log;
-    let same = common(batches, before);
+    let same = batches.common_len(0, before, 0);
     let node = subject.node();
-    let old = same.checked_sub(1).map(|last| batches[last].last_offset());
+    let old = same
+        .checked_sub(1)
+        .and_then(|last| Some(batches.get(last)?.last_offset()));
     match old {
         None if batches.is_empty() => writeln!(console.out, "  log of node {node}: empty")?,
         None => writeln!(console.out, "  log of node {node}")?,
@@ -114,7 +108,12 @@ fn print_one(console: &mut Console, log: &Log) -> io::Result<()> {
             last.leader_epoch()
         )?;
     }
-    for batch in &batches[same..] {
+    let shown = shown_batches(batches, same);
+    let omitted = batches.len() - same - shown.len();
+    if omitted > 0 {
+        writeln!(console.out, "    earlier batches not shown: {omitted}")?;
+    }
+    for batch in shown {
         let mut epoch = format!("epoch {}", batch.leader_epoch());
         for line in describe::batch_lines(batch) {
             writeln!(

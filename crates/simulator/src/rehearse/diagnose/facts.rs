@@ -2,7 +2,7 @@
 
 use config::meta_properties::{self, MetaProperties};
 use config::properties::Properties;
-use disk::path;
+use disk::{Disk, path};
 use node::NodeConfig;
 use raft_log::batch::{Batch, read_batches};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
@@ -14,8 +14,8 @@ use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
-use crate::invariants::logs::identity;
 use crate::invariants::records;
+use crate::observer::LogBatches;
 use crate::rehearse::plan::PlannedNode;
 use crate::{Machine, SimDisk};
 
@@ -48,8 +48,7 @@ pub struct NodeFacts {
     pub holds_metadata: bool,
     /// Files that a controller cannot use, with the reason.
     pub damage: Vec<(Place, String)>,
-    /// What identifies each batch of the log, with its last offset.
-    pub(super) batches: Vec<(i64, u64)>,
+    pub(super) batches: LogBatches,
 }
 
 /// A place on a disk.
@@ -208,7 +207,7 @@ impl NodeFacts {
             match parse_name(name) {
                 Ok(Some(parsed)) if snapshot_file_name(parsed.id) == name => {
                     let bytes = sight.content();
-                    self.batches_of(&file, &bytes, Holder::Checkpoint);
+                    self.checkpoint(disk, &file, &bytes);
                 }
                 Ok(_) => self.damaged(&file, Position::Whole, "its name is no checkpoint's, but begins like one, and a start takes it for one"),
                 Err(error) => self.damaged(&file, Position::Whole, error.to_string()),
@@ -235,63 +234,78 @@ impl NodeFacts {
                 self.damaged(&file, Position::Whole, why);
                 continue;
             }
-            let bytes = disk.look(&file).unwrap_or_default();
-            self.batches_of(&file, &bytes, Holder::Log);
+            self.segment(disk, &file);
         }
     }
 
     fn legacy(&mut self, disk: &SimDisk, file: &str) {
         if let Some(bytes) = disk.look(file) {
-            self.batches_of(file, &bytes, Holder::Legacy);
+            self.checkpoint(disk, file, &bytes);
         }
     }
 
-    fn batches_of(&mut self, file: &str, bytes: &bytes::Bytes, holder: Holder) {
-        for batch in read_batches(file, bytes, 0) {
-            match batch {
-                Ok(batch) => self.batch(file, &batch, holder),
-                Err(corrupt) => return self.corrupt(&corrupt),
-            }
+    fn segment(&mut self, disk: &SimDisk, file: &str) {
+        let mut batches = LogBatches::default();
+        if let Some(corrupt) = disk.file(file).and_then(|file| batches.push_segment(&file)) {
+            self.corrupt(&Corrupt {
+                file: file.to_owned(),
+                ..corrupt
+            });
+        }
+        if let Some(last) = batches.last() {
+            self.log.1 = last.next_offset();
+            self.last_epoch = Some(last.leader_epoch());
+        }
+        self.holds_metadata |= batches
+            .scan()
+            .any(|batch| !batch.is_control() && !records(&batch).is_empty());
+        let mut changes = QuorumChanges::default();
+        batches
+            .quorum_changes()
+            .for_each(|batch| changes.add(batch));
+        self.apply(file, &changes);
+        self.batches.append(batches);
+    }
+
+    fn checkpoint(&mut self, disk: &SimDisk, file: &str, bytes: &bytes::Bytes) {
+        let read = disk.shared_files().cached(bytes, (), || {
+            let mut changes = QuorumChanges::default();
+            let damage = read_batches("", bytes, 0)
+                .try_for_each(|batch| batch.map(|batch| changes.add(&batch)))
+                .err();
+            (changes, damage)
+        });
+        let (changes, damage) = &*read;
+        self.apply(file, changes);
+        if let Some(corrupt) = damage {
+            self.corrupt(&Corrupt {
+                file: file.to_owned(),
+                ..corrupt.clone()
+            });
         }
     }
 
-    fn batch(&mut self, file: &str, batch: &Batch, holder: Holder) {
+    fn apply(&mut self, file: &str, changes: &QuorumChanges) {
         let place = |offset: i64| Place {
             file: file.to_owned(),
             at: Position::Offset(offset),
         };
-        if holder == Holder::Log {
-            self.log.1 = batch.next_offset();
-            self.last_epoch = Some(batch.leader_epoch());
-            self.batches.push((batch.last_offset(), identity(batch)));
-        }
-        if batch.is_control() {
-            for record in batch.control_records().unwrap_or_default() {
-                match record {
-                    ControlRecord::LeaderChange(change) => {
-                        let voters = change.voters.iter();
-                        self.led_voters = voters.map(|voter| NodeId(voter.voter_id)).collect();
-                    }
-                    ControlRecord::KRaftVersion(version) => {
-                        self.kraft_version = version.kraft_version;
-                    }
-                    ControlRecord::KRaftVoters(voters) => {
-                        self.voters = Some((place(batch.base_offset()), voters.voters));
-                    }
-                    _ => {}
+        for (offset, record) in &changes.control {
+            match record {
+                ControlRecord::LeaderChange(change) => {
+                    let voters = change.voters.iter();
+                    self.led_voters = voters.map(|voter| NodeId(voter.voter_id)).collect();
                 }
-            }
-            return;
-        }
-        for (offset, record) in (batch.base_offset()..).zip(records(batch)) {
-            self.holds_metadata |= holder == Holder::Log;
-            if let MetadataRecord::FeatureLevel(level) = &record.record
-                && level.name == METADATA_VERSION
-            {
-                self.metadata_versions
-                    .push((place(offset), level.feature_level));
+                ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
+                ControlRecord::KRaftVoters(voters) => {
+                    self.voters = Some((place(*offset), voters.voters.clone()));
+                }
+                _ => {}
             }
         }
+        let versions = changes.metadata_versions.iter();
+        self.metadata_versions
+            .extend(versions.map(|(offset, level)| (place(*offset), *level)));
     }
 }
 
@@ -300,9 +314,29 @@ pub(super) fn is_legacy(place: &Place) -> bool {
     path::file_name(&place.file) == legacy::FILE_NAME
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Holder {
-    Log,
-    Checkpoint,
-    Legacy,
+/// The records of a file that concern the facts.
+#[derive(Default)]
+struct QuorumChanges {
+    /// Each with the base offset of its batch.
+    control: Vec<(i64, ControlRecord)>,
+    /// The offsets and the levels.
+    metadata_versions: Vec<(i64, i16)>,
+}
+
+impl QuorumChanges {
+    fn add(&mut self, batch: &Batch) {
+        if batch.is_control() {
+            let records = batch.control_records().unwrap_or_default().into_iter();
+            return self
+                .control
+                .extend(records.map(|record| (batch.base_offset(), record)));
+        }
+        for (offset, record) in (batch.base_offset()..).zip(records(batch)) {
+            if let MetadataRecord::FeatureLevel(level) = &record.record
+                && level.name == METADATA_VERSION
+            {
+                self.metadata_versions.push((offset, level.feature_level));
+            }
+        }
+    }
 }

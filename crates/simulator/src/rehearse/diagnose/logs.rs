@@ -15,13 +15,15 @@ use crate::rehearse::plan::{Edit, Plan};
 pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
     let voters = nodes.iter().map(|node| node.voter_ids().len()).max();
     let needed = voters.filter(|count| *count > 0).unwrap_or(nodes.len()) / 2 + 1;
-    let batches = nodes.iter().flat_map(|node| &node.batches);
-    let is_held = |batch: &&(i64, u64)| {
-        let holders = nodes.iter().filter(|node| node.batches.contains(batch));
-        holders.count() >= needed
+    let held_by_majority = |node: &NodeFacts| {
+        let mut ends: Vec<i64> = nodes
+            .iter()
+            .filter_map(|other| node.batches.common_end(&other.batches))
+            .collect();
+        ends.sort_unstable();
+        ends.into_iter().nth_back(needed - 1)
     };
-    let held = batches.filter(is_held).map(|(last, _)| last + 1);
-    held.max().unwrap_or(0)
+    nodes.iter().filter_map(held_by_majority).max().unwrap_or(0)
 }
 
 /// What some logs hold and others do not. Where a voter has nothing at all, the longest log can be copied there: otherwise its

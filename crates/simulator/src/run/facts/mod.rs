@@ -291,14 +291,16 @@ impl Run {
             found.say(|| "nothing is committed".to_owned());
             return false;
         };
-        let batches = log_reader::batches(machine);
+        let batches = log_reader::log(machine);
         let committed = batches
-            .iter()
+            .scan()
             .filter(|batch| batch.last_offset() < end && !batch.is_control());
-        let of_name = committed.flat_map(records).filter(|record| {
-            let kind = record.record.kind();
-            kind.name() == name || kind.type_name() == name
-        });
+        let of_name = committed
+            .flat_map(|batch| records(&batch))
+            .filter(|record| {
+                let kind = record.record.kind();
+                kind.name() == name || kind.type_name() == name
+            });
         number(name, count, Some(of_name.count() as i64), found)
     }
 

@@ -1,0 +1,54 @@
+//! [`Memo`]: results that are computed once.
+
+use std::any::Any;
+use std::fmt;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+/// The results of pure functions of one immutable input, by their other arguments.
+///
+/// A caller cannot tell whether a result was computed or found, so runs stay deterministic even if they share a memo across
+/// threads. It is meant for a few expensive results: a lookup is linear, and nothing is evicted.
+#[derive(Default)]
+pub struct Memo {
+    entries: Mutex<Vec<Arc<dyn Any + Send + Sync>>>,
+}
+
+struct Entry<K, V> {
+    key: K,
+    value: OnceLock<Arc<V>>,
+}
+
+impl Memo {
+    /// The result for `key`, which must hold all other inputs of `compute`. The types of the key and of the result identify the
+    /// function. A second thread that needs the same result waits for the first.
+    pub fn get_or_compute<K, V>(&self, key: K, compute: impl FnOnce() -> V) -> Arc<V>
+    where
+        K: PartialEq + Send + Sync + 'static,
+        V: Send + Sync + 'static,
+    {
+        let entry = {
+            let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+            let known = entries.iter().find(|entry| {
+                entry
+                    .downcast_ref::<Entry<K, V>>()
+                    .is_some_and(|entry| entry.key == key)
+            });
+            let known = known.and_then(|entry| entry.clone().downcast().ok());
+            known.unwrap_or_else(|| {
+                let entry = Arc::new(Entry {
+                    key,
+                    value: OnceLock::<Arc<V>>::new(),
+                });
+                entries.push(entry.clone());
+                entry
+            })
+        };
+        entry.value.get_or_init(|| Arc::new(compute())).clone()
+    }
+}
+
+impl fmt::Debug for Memo {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Memo").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,143 @@
+//! [`SharedFiles`]: immutable file contents, with everything that was derived from them.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use crate::Memo;
+
+/// The contents of the files that were given to a simulation. Each has a [`Memo`] for its index and its decoded forms.
+///
+/// Bytes are recognized by their place in memory. A slice of a given file therefore finds the memo after any clone, rename or
+/// fetch, and changed bytes never do, because they are a copy.
+#[derive(Clone, Default)]
+pub struct SharedFiles {
+    by_address: Arc<BTreeMap<usize, Arc<SharedFile>>>,
+}
+
+struct SharedFile {
+    content: Bytes,
+    memo: Memo,
+}
+
+/// The place of some bytes in a shared file.
+#[non_exhaustive]
+pub struct SharedRange<'a> {
+    /// The whole file.
+    pub content: &'a Bytes,
+    /// The results that were derived from the file.
+    pub memo: &'a Memo,
+    pub range: Range<usize>,
+}
+
+impl SharedFiles {
+    /// Adds a file, unless it is part of a known one.
+    pub fn insert(&mut self, content: &Bytes) {
+        self.insert_file(&Arc::new(SharedFile {
+            content: content.clone(),
+            memo: Memo::default(),
+        }));
+    }
+
+    /// Adds the files of `other`, and shares their memos.
+    pub fn extend(&mut self, other: &SharedFiles) {
+        if !Arc::ptr_eq(&self.by_address, &other.by_address) {
+            for file in other.by_address.values() {
+                self.insert_file(file);
+            }
+        }
+    }
+
+    fn insert_file(&mut self, file: &Arc<SharedFile>) {
+        if !file.content.is_empty() && self.find(&file.content).is_none() {
+            Arc::make_mut(&mut self.by_address).insert(file.content.as_ptr().addr(), file.clone());
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.by_address.is_empty()
+    }
+
+    /// The file of which `bytes` is a non-empty slice.
+    pub fn find(&self, bytes: &[u8]) -> Option<SharedRange<'_>> {
+        let address = bytes.as_ptr().addr();
+        let (start, file) = self.by_address.range(..=address).next_back()?;
+        let range = address - start..address - start + bytes.len();
+        (!range.is_empty() && range.end <= file.content.len()).then_some(SharedRange {
+            content: &file.content,
+            memo: &file.memo,
+            range,
+        })
+    }
+
+    /// The first of `parts` that follow each other in one shared file: their number, and their bytes as one slice.
+    pub fn join<'a>(&self, parts: impl IntoIterator<Item = &'a Bytes>) -> Option<(usize, Bytes)> {
+        let mut parts = parts.into_iter();
+        let SharedRange {
+            content, mut range, ..
+        } = self.find(parts.next()?)?;
+        let mut count = 1;
+        for part in parts {
+            let rest = &content[range.end..];
+            if part.as_ptr() != rest.as_ptr() || part.len() > rest.len() {
+                break;
+            }
+            range.end += part.len();
+            count += 1;
+        }
+        Some((count, content.slice(range)))
+    }
+
+    /// The result of `compute`, a pure function of `bytes` and `key`. For a slice of a shared file, it is computed only once.
+    /// The result must not contain a `SharedFiles`, or the file is never freed.
+    pub fn cached<K, V>(&self, bytes: &[u8], key: K, compute: impl FnOnce() -> V) -> Arc<V>
+    where
+        K: PartialEq + Send + Sync + 'static,
+        V: Send + Sync + 'static,
+    {
+        match self.find(bytes) {
+            Some(found) => found.memo.get_or_compute((found.range, key), compute),
+            None => Arc::new(compute()),
+        }
+    }
+}
+
+impl fmt::Debug for SharedFiles {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "SharedFiles({})", self.by_address.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_result_is_reused_only_for_the_same_bytes_and_key() {
+        let content = Bytes::from(b"abcdef".to_vec());
+        let (mut first, mut files) = (SharedFiles::default(), SharedFiles::default());
+        first.insert(&content);
+        files.extend(&first);
+        assert_eq!(*first.cached(&content, 'a', || 1), 1);
+        assert_eq!(*files.cached(&content, 'a', || 2), 1);
+        assert_eq!(*files.cached(&content, 'b', || 3), 3);
+        assert_eq!(*files.cached(&content[..5], 'a', || 4), 4);
+        let copy = content.to_vec();
+        assert_eq!(*files.cached(&copy, 'a', || 5), 5);
+        assert_eq!(*files.cached(&copy, 'a', || 6), 6);
+    }
+
+    #[test]
+    fn only_adjacent_slices_of_the_file_are_joined() {
+        let memory = Bytes::from(b"abcdef".to_vec());
+        let mut files = SharedFiles::default();
+        files.insert(&memory.slice(..5));
+        let join = |ranges: [Range<usize>; 3]| files.join(&ranges.map(|range| memory.slice(range)));
+        assert_eq!(join([0..1, 1..3, 4..5]), Some((2, memory.slice(..3))));
+        assert_eq!(join([1..2, 2..5, 5..6]), Some((2, memory.slice(1..5))));
+        assert_eq!(join([4..6, 0..1, 1..2]), None);
+    }
+}

@@ -1,0 +1,101 @@
+//! [`DecodedCheckpoint`]: a shared checkpoint, decoded once for all releases.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use raft_log::SharedFiles;
+use raft_log::checkpoint::Checkpoint;
+use records::metadata::{MetadataRecord, VersionedRecord};
+use records::{OffsetAndEpoch, Uuid};
+
+use crate::{Delta, Dialect, MetadataImage, metadata_records};
+
+/// An undamaged checkpoint as Kafka writes them: it names each topic, partition and access control entry once, and has no records
+/// that change or remove them. Its bulk is then independent of its other records, and of the release.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct DecodedCheckpoint {
+    /// The topics with their partitions, and the access control entries.
+    pub bulk: MetadataImage,
+    /// The partitions, in the order of the file.
+    pub partitions: Vec<(Uuid, i32)>,
+    /// All other records, in order.
+    pub other_records: Vec<VersionedRecord>,
+    pub(crate) log_time_ms: i64,
+    bulk_delta: Delta,
+}
+
+/// The image of a checkpoint file; `None` if it is no [`DecodedCheckpoint`], or if the release refuses a record. The images of a
+/// shared file share their bulk with each other and with the nodes.
+pub fn checkpoint_image(
+    shared: &SharedFiles,
+    content: &Bytes,
+    dialect: &Dialect,
+) -> Option<MetadataImage> {
+    let (image, _) = DecodedCheckpoint::of(shared, content)?.image(dialect)?;
+    Some(image)
+}
+
+impl DecodedCheckpoint {
+    /// Decodes a checkpoint file; `None` if it must be replayed record by record.
+    pub fn of(shared: &SharedFiles, content: &Bytes) -> Option<Arc<Self>> {
+        Arc::unwrap_or_clone(shared.cached(content, (), || Self::decode(content).map(Arc::new)))
+    }
+
+    fn decode(content: &Bytes) -> Option<Self> {
+        let mut decoded = DecodedCheckpoint::default();
+        let mut batches = Checkpoint::new("", OffsetAndEpoch::new(0, 0), content.clone()).batches();
+        for batch in batches.by_ref() {
+            for record in metadata_records(&batch.ok()?.1).ok()? {
+                decoded.add(record)?;
+            }
+        }
+        decoded.log_time_ms = batches.header()?.last_contained_log_timestamp;
+        batches.torn().is_none().then_some(decoded)
+    }
+
+    fn add(&mut self, record: VersionedRecord) -> Option<()> {
+        let topics = self.bulk.topics();
+        let is_regular = match &record.record {
+            MetadataRecord::Topic(topic) => {
+                topics.with_id(topic.topic_id).is_none() && topics.named(&topic.name).is_none()
+            }
+            MetadataRecord::Partition(partition) => {
+                self.partitions
+                    .push((partition.topic_id, partition.partition_id));
+                topics
+                    .with_id(partition.topic_id)?
+                    .partition(partition.partition_id)
+                    .is_none()
+            }
+            MetadataRecord::AccessControlEntry(entry) => self.bulk.acls().get(entry.id).is_none(),
+            MetadataRecord::FeatureLevel(_)
+            | MetadataRecord::ZkMigrationState(_)
+            | MetadataRecord::RegisterBroker(_)
+            | MetadataRecord::RegisterController(_)
+            | MetadataRecord::Config(_)
+            | MetadataRecord::ClientQuota(_)
+            | MetadataRecord::ProducerIds(_)
+            | MetadataRecord::UserScramCredential(_)
+            | MetadataRecord::DelegationToken(_) => true,
+            _ => false,
+        };
+        if !self
+            .bulk
+            .apply_bulk(&record.record, &mut self.bulk_delta)
+            .ok()?
+        {
+            self.other_records.push(record);
+        }
+        is_regular.then_some(())
+    }
+
+    /// The image and its changes from the empty one; `None` if the release refuses a record.
+    pub(crate) fn image(&self, dialect: &Dialect) -> Option<(MetadataImage, Delta)> {
+        let (mut image, mut delta) = (self.bulk.clone(), self.bulk_delta.clone());
+        for record in &self.other_records {
+            image.apply(record, dialect, &mut delta).ok()?;
+        }
+        Some((image, delta))
+    }
+}

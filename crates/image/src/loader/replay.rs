@@ -1,0 +1,125 @@
+//! The work of the loader that depends only on its state and its input, so that a [`crate::ReplayCache`] can share it.
+
+use listener::SnapshotReader;
+use raft_log::SharedFiles;
+use raft_log::batch::Batch;
+use releases::SafeguardRules;
+
+use super::batch_loader::BatchLoader;
+use super::fault::{FaultPolicy, LoadingFault};
+use super::publication::Publication;
+use crate::{DecodedCheckpoint, Delta, Dialect, MetadataImage, SnapshotRecords, metadata_records};
+
+/// The error text for a checkpoint without batches.
+const NO_HEADER: &str = "it holds no batch, and so no header";
+
+/// The result of reading a checkpoint.
+#[derive(Clone)]
+pub(super) struct LoadedSnapshot {
+    pub(super) image: MetadataImage,
+    pub(super) delta: Delta,
+    /// The faults after which the loader continued.
+    pub(super) logged: Vec<LoadingFault>,
+    /// The time in the header, or the fault that ended the reading.
+    pub(super) log_time_ms: Result<i64, LoadingFault>,
+}
+
+impl LoadedSnapshot {
+    /// The same as [`Self::read`] on the empty image, if that has no fault.
+    pub(super) fn decoded(
+        reader: &SnapshotReader,
+        files: &SharedFiles,
+        dialect: &Dialect,
+    ) -> Option<Self> {
+        let decoded = DecodedCheckpoint::of(files, &reader.bytes)?;
+        let (image, delta) = decoded.image(dialect)?;
+        Some(LoadedSnapshot {
+            image,
+            delta,
+            logged: Vec::new(),
+            log_time_ms: Ok(decoded.log_time_ms),
+        })
+    }
+
+    /// Applies the records of a checkpoint to `image`.
+    pub(super) fn read(
+        reader: &SnapshotReader,
+        mut image: MetadataImage,
+        dialect: &Dialect,
+        safeguards: &SafeguardRules,
+        policy: FaultPolicy,
+    ) -> Self {
+        let last_contained_offset = reader.last_contained_log_offset();
+        let unreadable = |reason| LoadingFault::UnreadableSnapshot {
+            last_contained_offset,
+            reason,
+        };
+        let (mut delta, mut logged) = (Delta::default(), Vec::new());
+        let mut apply_all = || {
+            let mut index = 0;
+            let mut batches = SnapshotRecords::of(reader, safeguards);
+            for batch in batches.by_ref() {
+                let (_, records) = batch.map_err(|error| unreadable(error.to_string()))?;
+                for record in records {
+                    if let Err(reason) = image.apply(&record, dialect, &mut delta) {
+                        let fault = LoadingFault::SnapshotRecord {
+                            index,
+                            last_contained_offset,
+                            reason,
+                        };
+                        match policy {
+                            FaultPolicy::EndsProcess => return Err(fault),
+                            FaultPolicy::Logged => logged.push(fault),
+                        }
+                    }
+                    index += 1;
+                }
+            }
+            batches
+                .last_contained_log_time_ms()
+                .ok_or_else(|| unreadable(NO_HEADER.to_owned()))
+        };
+        let log_time_ms = apply_all();
+        LoadedSnapshot {
+            image,
+            delta,
+            logged,
+            log_time_ms,
+        }
+    }
+}
+
+/// The result of loading batches up to the first one with a fault.
+#[derive(Clone)]
+pub(super) struct LoadedBatches {
+    pub(super) count: usize,
+    pub(super) loader: BatchLoader,
+    /// The images before transactions, each with [`BatchLoader::has_seen_record`] at that point.
+    pub(super) publications: Vec<(bool, Publication)>,
+}
+
+impl LoadedBatches {
+    pub(super) fn of(before: &BatchLoader, batches: &[Batch], dialect: &Dialect) -> Self {
+        let (mut loader, mut publications) = (before.clone(), Vec::new());
+        let mut publish = |loader: &BatchLoader, publication| {
+            publications.push((loader.has_seen_record(), publication));
+            Ok(())
+        };
+        let faulty = batches.iter().position(|batch| {
+            !metadata_records(batch).is_ok_and(|records| {
+                loader
+                    .load_batch(batch, &records, dialect, &mut Err, &mut publish)
+                    .is_ok()
+            })
+        });
+        match faulty {
+            // A part of that batch has been applied.
+            Some(count) => Self::of(before, &batches[..count], dialect),
+            None => LoadedBatches {
+                count: batches.len(),
+                loader,
+                publications,
+            },
+        }
+    }
+}

@@ -1,0 +1,115 @@
+//! [`ReplayCache`]: listeners that replay the same shared bytes share the resulting state.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use bytes::Bytes;
+use raft_log::batch::Batch;
+use raft_log::{Memo, SharedFiles};
+
+/// The most states that are extended after one first step. A follower that catches up receives other commits under each seed, and
+/// the memory must not grow with the number of seeds.
+const MAX_STATES: usize = 64;
+
+/// The position of a listener in the tree of states that result from shared files alone.
+///
+/// A new listener is at the root. Each checkpoint or commit from a shared file leads to a child, which only the first listener
+/// computes. After any other input, the listener must [`detach`](Self::detach).
+#[derive(Clone, Debug, Default)]
+pub struct ReplayCache {
+    files: SharedFiles,
+    position: Position,
+}
+
+#[derive(Clone, Debug, Default)]
+enum Position {
+    Root,
+    At(Arc<State>),
+    #[default]
+    Detached,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    children: Memo,
+    /// The number of states that descend from the same first step.
+    tree_size: Arc<AtomicUsize>,
+}
+
+/// Bytes that are compared by their place in memory. Holding them keeps the place from being reused.
+struct SameBytes(Bytes);
+
+impl PartialEq for SameBytes {
+    fn eq(&self, other: &Self) -> bool {
+        std::ptr::eq::<[u8]>(self.0.as_ref(), other.0.as_ref())
+    }
+}
+
+impl ReplayCache {
+    /// The position of a listener that has not received anything.
+    pub fn new(files: SharedFiles) -> Self {
+        ReplayCache {
+            files,
+            position: Position::Root,
+        }
+    }
+
+    pub fn files(&self) -> &SharedFiles {
+        &self.files
+    }
+
+    /// Whether the listener is in its initial state, and `bytes` is shared.
+    pub fn begins_with(&self, bytes: &[u8]) -> bool {
+        matches!(self.position, Position::Root) && self.files.find(bytes).is_some()
+    }
+
+    /// The state of the listener now depends on something other than shared files.
+    pub fn detach(&mut self) {
+        self.position = Position::Detached;
+    }
+
+    /// The number and the bytes of the first batches, if they can be one [`step`](Self::step).
+    pub fn shared_prefix(&self, batches: &[Batch]) -> Option<(usize, Bytes)> {
+        match self.position {
+            Position::Detached => None,
+            Position::Root | Position::At(_) => self.files.join(batches.iter().map(Batch::bytes)),
+        }
+    }
+
+    /// The result of `replay`, a pure function of the listener's state, `bytes` and `key`.
+    pub fn step<K, V>(&mut self, bytes: &Bytes, key: K, replay: impl FnOnce() -> V) -> V
+    where
+        K: PartialEq + Send + Sync + 'static,
+        V: Clone + Send + Sync + 'static,
+    {
+        let position = std::mem::take(&mut self.position);
+        if self.files.find(bytes).is_none() {
+            return replay();
+        }
+        let step = match position {
+            Position::Detached => return replay(),
+            Position::Root => self
+                .files
+                .cached(bytes, key, || (replay(), Position::At(Arc::default()))),
+            Position::At(state) => state
+                .children
+                .get_or_compute((SameBytes(bytes.clone()), key), || {
+                    (replay(), state.child())
+                }),
+        };
+        self.position = step.1.clone();
+        step.0.clone()
+    }
+}
+
+impl State {
+    fn child(&self) -> Position {
+        if self.tree_size.fetch_add(1, Ordering::Relaxed) >= MAX_STATES {
+            return Position::Detached;
+        }
+        Position::At(Arc::new(State {
+            children: Memo::default(),
+            tree_size: self.tree_size.clone(),
+        }))
+    }
+}

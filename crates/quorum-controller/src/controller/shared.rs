@@ -1,0 +1,233 @@
+//! Standby controllers that replay the same shared files share the resulting state.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use determinism::Time;
+use image::{DecodedCheckpoint, ReplayCache};
+use listener::SnapshotReader;
+use raft_log::SharedFiles;
+use raft_log::batch::Batch;
+use releases::Rules;
+
+use super::Controller;
+use super::listener_events::CommitOutcome;
+use crate::bootstrap::BootstrapMetadata;
+use crate::config::ControllerConfig;
+use crate::control_state::ControlState;
+use crate::fault::FatalFault;
+
+impl Controller {
+    /// Like [`Self::new`], but the controller shares the states that it builds from these files with other controllers.
+    pub fn with_shared_files(
+        config: ControllerConfig,
+        rules: impl Into<Arc<Rules>>,
+        bootstrap: BootstrapMetadata,
+        files: SharedFiles,
+    ) -> Self {
+        Controller {
+            cache: ReplayCache::new(files),
+            ..Controller::new(config, rules, bootstrap)
+        }
+    }
+
+    pub(super) fn commit_through_cache(
+        &mut self,
+        now: Time,
+        mut batches: &[Batch],
+    ) -> CommitOutcome {
+        while let Some((count, bytes)) = self.cache.shared_prefix(batches) {
+            let (shared, rest) = batches.split_at(count);
+            if let Err(counted) =
+                self.cached(&bytes, (), |this| this.commit_batches(now, shared))?
+            {
+                return Ok(Err(counted));
+            }
+            batches = rest;
+        }
+        if !batches.is_empty() {
+            self.cache.detach();
+        }
+        self.commit_batches(now, batches)
+    }
+
+    pub(super) fn load_through_cache(
+        &mut self,
+        now: Time,
+        reader: &SnapshotReader,
+    ) -> Result<(), FatalFault> {
+        let files = self
+            .cache
+            .begins_with(&reader.bytes)
+            .then(|| self.cache.files().clone());
+        self.cached(
+            &reader.bytes,
+            (reader.snapshot_id, reader.file.clone()),
+            |this| {
+                match files.and_then(|files| this.clone().with_decoded(now, reader, &files)) {
+                    Some(loaded) => *this = loaded,
+                    None => this.replay_snapshot(now, reader)?,
+                }
+                Ok(())
+            },
+        )
+    }
+
+    /// A new controller after [`Self::replay_snapshot`], if that has no fault.
+    fn with_decoded(
+        mut self,
+        now: Time,
+        reader: &SnapshotReader,
+        files: &SharedFiles,
+    ) -> Option<Self> {
+        let decoded = DecodedCheckpoint::of(files, &reader.bytes)?;
+        let hash = self.rules.replication.partition_hash;
+        // Only the tables with partitions as keys differ between releases.
+        let common = files.cached(&reader.bytes, (), || ControlState::of_bulk(&decoded));
+        let state = files.cached(&reader.bytes, hash, || {
+            common.with_partition_tables(&decoded, hash)
+        });
+        self.offsets.begin_load_snapshot(reader.snapshot_id).ok()?;
+        self.offsets.state_mut().clone_from(&state);
+        self.has_ever_replayed = !decoded.bulk.is_empty();
+        for record in &decoded.other_records {
+            self.replay(now, record, reader.last_contained_log_offset())
+                .ok()?;
+        }
+        self.offsets
+            .end_load_snapshot(self.rules.controller.checkpoint_state)
+            .ok()?;
+        Some(self)
+    }
+
+    /// Runs `replay`, or takes its effects from the cache. The key lists all that the replay of a standby reads, and the value all
+    /// that it writes.
+    fn cached<K, V>(&mut self, bytes: &Bytes, input: K, replay: impl FnOnce(&mut Self) -> V) -> V
+    where
+        K: PartialEq + Send + Sync + 'static,
+        V: Clone + Send + Sync + 'static,
+    {
+        let key = (
+            input,
+            self.dialect,
+            self.rules.controller.clone(),
+            self.rules.replication.clone(),
+            self.rules.safeguards.clone(),
+            self.config.unstable_feature_versions,
+        );
+        let mut cache = self.cache.clone();
+        let outcome;
+        (outcome, self.offsets, self.has_ever_replayed) = cache.step(bytes, key, || {
+            (replay(self), self.offsets.clone(), self.has_ever_replayed)
+        });
+        self.cache = cache;
+        outcome
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use determinism::Rng;
+    use listener::ListenerId;
+    use raft_log::checkpoint::{CheckpointWriter, KRaftRecords};
+    use records::metadata::{
+        AccessControlEntryRecord, PartitionRecord, TopicRecord, VersionedRecord,
+    };
+    use records::{NodeId, OffsetAndEpoch, Uuid};
+    use releases::Release;
+
+    use super::*;
+
+    fn directory(broker: i32) -> Uuid {
+        Uuid::from_bytes([broker as u8; 16])
+    }
+
+    fn checkpoint() -> SnapshotReader {
+        let mut rng = Rng::from_seed(1);
+        let mut records = vec![image::feature_record("metadata.version", 21)];
+        for number in 0..40 {
+            let (name, topic_id) = (format!("topic.{number}"), Uuid::from_bytes(rng.bytes16()));
+            records.push(VersionedRecord::new(
+                0,
+                AccessControlEntryRecord {
+                    id: topic_id,
+                    resource_name: name.clone(),
+                    ..Default::default()
+                },
+            ));
+            records.push(VersionedRecord::new(
+                0,
+                TopicRecord {
+                    name,
+                    topic_id,
+                    ..Default::default()
+                },
+            ));
+            for partition_id in [3, 0, 2, 1] {
+                let replicas: Vec<i32> = (0..3).map(|_| 1 + rng.below(5) as i32).collect();
+                records.push(VersionedRecord::new(
+                    2,
+                    PartitionRecord {
+                        partition_id,
+                        topic_id,
+                        leader: [replicas[0], replicas[1], -1][rng.below(3) as usize],
+                        isr: replicas[..2].to_vec(),
+                        eligible_leader_replicas: Some(replicas[2..].to_vec()),
+                        directories: replicas.iter().copied().map(directory).collect(),
+                        replicas,
+                        ..Default::default()
+                    },
+                ));
+            }
+        }
+        let snapshot_id = OffsetAndEpoch::new(500, 1);
+        let mut writer = CheckpointWriter::new(snapshot_id, 0, KRaftRecords::Absent, 0).unwrap();
+        let mut batches = writer.append(&records, 0).unwrap();
+        batches.extend(writer.finish(0).unwrap());
+        let bytes = batches
+            .iter()
+            .flat_map(|batch| batch.bytes().to_vec())
+            .collect();
+        SnapshotReader {
+            snapshot_id,
+            file: "checkpoint".into(),
+            bytes,
+        }
+    }
+
+    #[test]
+    fn a_decoded_checkpoint_gives_the_tables_of_a_replay_in_the_same_order() {
+        let (reader, mut files) = (checkpoint(), SharedFiles::default());
+        files.insert(&reader.bytes);
+        for release in [Release::V3_9_2, Release::V4_4_0] {
+            let rules = release.rules();
+            let bootstrap = BootstrapMetadata::at_start(&rules, None, None).unwrap();
+            let config = ControllerConfig::new(NodeId(1), ListenerId(1), vec![NodeId(1)]);
+            let mut replayed = Controller::new(config, rules, bootstrap);
+            let decoded = replayed
+                .clone()
+                .with_decoded(Time::ZERO, &reader, &files)
+                .unwrap();
+            replayed.replay_snapshot(Time::ZERO, &reader).unwrap();
+            let [found, expected] = [&decoded, &replayed].map(|controller| {
+                let state = controller.offsets.state();
+                let of_broker = |id| {
+                    (
+                        state.in_sync.of(id),
+                        state.in_sync.leads(id),
+                        state.eligible.of(id),
+                        state.in_directory(directory(id)),
+                    )
+                };
+                (
+                    &state.image,
+                    &state.acls,
+                    &state.ambiguous_names,
+                    state.imbalanced.in_order(),
+                    [-1, 1, 2, 3, 4, 5].map(of_broker),
+                )
+            });
+            assert_eq!(found, expected);
+        }
+    }
+}

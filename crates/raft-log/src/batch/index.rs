@@ -1,0 +1,114 @@
+//! [`SegmentIndex`]: the result of checking a shared segment once.
+
+use std::sync::OnceLock;
+
+use bytes::Bytes;
+use disk::Memo;
+
+use super::{Batch, Checksum, read_batches, read_batches_with};
+
+/// Number of batches for each entry of the index. A full segment has 15 million no-op batches, and a run reads few of them.
+const CHUNK_BATCHES: usize = 64;
+
+/// A sparse index of the batches at the start of a file that are valid and have ascending offsets.
+pub(super) struct SegmentIndex {
+    /// The indexed part of the file.
+    pub(super) content: Bytes,
+    pub(super) len: usize,
+    chunks: Vec<Chunk>,
+    /// The indexes of the batches that have another epoch than the batch before them.
+    pub(super) epoch_starts: Vec<usize>,
+    pub(super) memo: Memo,
+}
+
+struct Chunk {
+    position: usize,
+    base_offset: i64,
+    batches: OnceLock<Box<[Batch]>>,
+}
+
+impl SegmentIndex {
+    pub(super) fn of(content: &Bytes) -> Self {
+        let (mut chunks, mut epoch_starts) = (Vec::new(), Vec::new());
+        let (mut len, mut position, mut next_offset, mut epoch) = (0, 0, 0, None);
+        for batch in read_batches("", content, 0).map_while(Result::ok) {
+            let base_offset = batch.base_offset();
+            if base_offset < next_offset || batch.next_offset() <= base_offset {
+                break;
+            }
+            if len % CHUNK_BATCHES == 0 {
+                chunks.push(Chunk {
+                    position,
+                    base_offset,
+                    batches: OnceLock::new(),
+                });
+            }
+            if epoch.replace(batch.leader_epoch()) != epoch {
+                epoch_starts.push(len);
+            }
+            len += 1;
+            position += batch.size();
+            next_offset = batch.next_offset();
+        }
+        SegmentIndex {
+            content: content.slice(..position),
+            len,
+            chunks,
+            epoch_starts,
+            memo: Memo::default(),
+        }
+    }
+
+    /// The batches from a byte position on. They are not kept.
+    pub(super) fn scan(&self, position: usize) -> impl Iterator<Item = Batch> + use<> {
+        read_batches_with("", &self.content, position as u64, Checksum::Ignore)
+            .map_while(Result::ok)
+    }
+
+    fn chunk(&self, number: usize) -> &[Batch] {
+        let chunk = &self.chunks[number];
+        chunk
+            .batches
+            .get_or_init(|| self.scan(chunk.position).take(CHUNK_BATCHES).collect())
+    }
+
+    pub(super) fn batch(&self, index: usize) -> &Batch {
+        &self.chunk(index / CHUNK_BATCHES)[index % CHUNK_BATCHES]
+    }
+
+    /// The byte position of a batch, or the end of the last one.
+    pub(super) fn position(&self, index: usize) -> usize {
+        if index == self.len {
+            self.content.len()
+        } else {
+            self.position_of(self.batch(index))
+        }
+    }
+
+    fn position_of(&self, batch: &Batch) -> usize {
+        batch.bytes().as_ptr().addr() - self.content.as_ptr().addr()
+    }
+
+    /// The number of batches that end before `offset`.
+    pub(super) fn index_at(&self, offset: i64) -> usize {
+        self.count(
+            |chunk| chunk.base_offset <= offset,
+            |batch| batch.last_offset() < offset,
+        )
+    }
+
+    /// The number of whole batches in the first `size` bytes.
+    pub(super) fn count_within(&self, size: usize) -> usize {
+        self.count(
+            |chunk| chunk.position <= size,
+            |batch| self.position_of(batch) + batch.size() <= size,
+        )
+    }
+
+    fn count(&self, is_reached: impl Fn(&Chunk) -> bool, counts: impl Fn(&Batch) -> bool) -> usize {
+        let last = self.chunks.partition_point(is_reached).checked_sub(1);
+        last.map_or(0, |last| {
+            last * CHUNK_BATCHES + self.chunk(last).partition_point(counts)
+        })
+    }
+}

@@ -1,0 +1,172 @@
+//! [`BatchRange`]: batches of a shared file that need no further check.
+
+use std::fmt;
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use disk::{Memo, SharedFiles};
+
+use super::index::SegmentIndex;
+use super::{Batch, BatchReader, read_batches};
+
+/// One or more consecutive batches of a shared file. Their checksums are valid and their offsets ascend. A clone is cheap, whatever
+/// their number. Indexes count from the first batch of the range.
+#[derive(Clone)]
+pub struct BatchRange {
+    index: Arc<SegmentIndex>,
+    batches: Range<usize>,
+}
+
+/// Reads a segment that consists of `extents`. Returns the ranges of shared batches at its start, as long as `accept` agrees, and a
+/// reader for the rest. Together they have the batches, positions and errors of [`read_batches`].
+pub fn read_segment(
+    file: &str,
+    extents: &[Bytes],
+    shared: &SharedFiles,
+    mut accept: impl FnMut(&BatchRange) -> bool,
+) -> (Vec<BatchRange>, BatchReader) {
+    let (mut ranges, mut origin) = (Vec::new(), 0);
+    let (mut extents, mut skipped) = (extents, 0);
+    while skipped == 0
+        && let Some((extent, later)) = extents.split_first()
+        && let Some(range) = BatchRange::at_start_of(extent, shared).filter(&mut accept)
+    {
+        let size = range.size() as usize;
+        origin += size;
+        ranges.push(range);
+        if size == extent.len() {
+            extents = later;
+        } else {
+            skipped = size;
+        }
+    }
+    let rest = match extents {
+        [only] => only.slice(skipped..),
+        several => Bytes::from(several.concat()).slice(skipped..),
+    };
+    (ranges, read_batches(file, &rest, 0).with_origin(origin))
+}
+
+impl BatchRange {
+    fn at_start_of(bytes: &Bytes, shared: &SharedFiles) -> Option<Self> {
+        let found = shared.find(bytes)?;
+        let index = found
+            .memo
+            .get_or_compute((), || SegmentIndex::of(found.content));
+        let batches = index.count_within(found.range.start)..index.count_within(found.range.end);
+        let is_aligned = !batches.is_empty() && index.position(batches.start) == found.range.start;
+        is_aligned.then_some(BatchRange { index, batches })
+    }
+
+    /// The number of batches.
+    pub fn count(&self) -> usize {
+        self.batches.len()
+    }
+
+    /// Size in bytes.
+    pub fn size(&self) -> u64 {
+        self.position(self.count())
+    }
+
+    /// The size of the batches before `index`, in bytes.
+    pub fn position(&self, index: usize) -> u64 {
+        let start = self.batches.start;
+        (self.index.position(start + index) - self.index.position(start)) as u64
+    }
+
+    pub fn batch(&self, index: usize) -> &Batch {
+        assert!(index < self.count(), "the batch is in the range");
+        self.index.batch(self.batches.start + index)
+    }
+
+    pub fn first(&self) -> &Batch {
+        self.batch(0)
+    }
+
+    pub fn last(&self) -> &Batch {
+        self.batch(self.count() - 1)
+    }
+
+    /// The batches. Those that are visited stay in memory, so use [`Self::scan`] to visit all.
+    pub fn batches(&self) -> impl DoubleEndedIterator<Item = &Batch> {
+        self.batches.clone().map(|index| self.index.batch(index))
+    }
+
+    /// The batches, without keeping them in memory.
+    pub fn scan(&self) -> impl Iterator<Item = Batch> + use<> {
+        self.index
+            .scan(self.index.position(self.batches.start))
+            .take(self.count())
+    }
+
+    /// The number of batches that end before `offset`.
+    pub fn index_at(&self, offset: i64) -> usize {
+        if offset > self.last().last_offset() {
+            return self.count();
+        }
+        self.index
+            .index_at(offset)
+            .saturating_sub(self.batches.start)
+    }
+
+    /// The number of whole batches in the first `size` bytes.
+    pub fn count_within(&self, size: u64) -> usize {
+        let end = self.index.position(self.batches.start) + size.min(self.size()) as usize;
+        self.index.count_within(end) - self.batches.start
+    }
+
+    /// The batches with these indexes; `None` if there are none.
+    pub fn slice(&self, indexes: Range<usize>) -> Option<Self> {
+        let start = self.batches.start;
+        let batches = start + indexes.start..start + indexes.end.min(self.count());
+        (!batches.is_empty()).then(|| BatchRange {
+            index: self.index.clone(),
+            batches,
+        })
+    }
+
+    /// The index of the next batch with another epoch than the one at `index`, or the number of batches.
+    pub fn epoch_end(&self, index: usize) -> usize {
+        let (starts, Range { start, end }) = (&self.index.epoch_starts, self.batches.clone());
+        let next = starts.get(starts.partition_point(|at| *at <= start + index));
+        next.map_or(end, |next| end.min(*next)) - start
+    }
+
+    /// The indexes of the first batch, and of each batch with another epoch than the one before it.
+    pub fn epoch_starts(&self) -> impl Iterator<Item = usize> {
+        std::iter::successors(Some(0), |index| {
+            Some(self.epoch_end(*index)).filter(|next| *next < self.count())
+        })
+    }
+
+    /// All indexed batches of the file.
+    #[must_use]
+    pub fn whole_file(&self) -> Self {
+        BatchRange {
+            index: self.index.clone(),
+            batches: 0..self.index.len,
+        }
+    }
+
+    /// The indexes of these batches in [`Self::whole_file`].
+    pub fn in_file(&self) -> Range<usize> {
+        self.batches.clone()
+    }
+
+    /// The results that were derived from [`Self::whole_file`]. They must not contain a range, or the file is never freed.
+    pub fn memo(&self) -> &Memo {
+        &self.index.memo
+    }
+}
+
+impl fmt::Debug for BatchRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "BatchRange({}..={})",
+            self.first().base_offset(),
+            self.last().last_offset()
+        )
+    }
+}
