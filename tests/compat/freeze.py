@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Records what a release reads, writes and accepts: freeze.py CHECKOUT PROGRAM NEW.tar.xz (see README.md)."""
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+import tomllib
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+
+def run(program: Path, work: Path, line: str) -> subprocess.CompletedProcess[str]:
+    line, _, output = line.partition(" > ")
+    line, _, source = line.partition(" < ")
+    stdin = (work / source).read_text() if source else ""
+    done = subprocess.run([program, *line.split()], cwd=work, input=stdin, capture_output=True, text=True)
+    if not done.stdout:
+        sys.exit(f"{line}: {done.stderr}")
+    if output:
+        (work / output).write_text(done.stdout)
+    return done
+
+
+def flags(program: Path, work: Path) -> Iterator[str]:
+    """One line for each fact of `-h`, in the form that the test derives from clap."""
+    for command in re.findall(r"^  (?!help)([a-z][a-z-]+) ", run(program, work, "-h").stdout, re.M):
+        yield command
+        text, position = run(program, work, f"{command} -h").stdout, 0
+        for entry in re.findall(r"^(?:  -\w, |  (?=[<\[])|      (?=--)).*(?:\n {7,}.*)*", text, re.M):
+            entry = " ".join(entry.split())
+            if option := re.match(r"(?:(-\w), )?(--[\w-]+)( <| ?\[=?<)?", entry):
+                name = f"{command} {option[2]}"
+                if option[1]:
+                    yield f"{name} is {option[1]}"
+                if option[3]:
+                    yield f"{name} with a value"
+                if option[3] != " <":
+                    yield f"{name} without a value"
+            else:
+                position += 1
+                name = f"{command} #{position}"
+                yield f"{name} with a value"
+            for default in re.findall(r"\[default: (.*?)\]", entry):
+                yield f"{name} defaults to {default}"
+            for values in re.findall(r"\[possible values: (.*?)\]", entry):
+                yield from (f"{name} accepts {value}" for value in values.split(", "))
+
+
+def copy_inputs(checkout: Path, work: Path, plan: dict[str, Any]) -> None:
+    for folder in ("simulations", "crates/kraftsim/profiles", "oracle/schedules"):
+        shutil.copytree(checkout / folder, work / Path(folder).name, ignore=shutil.ignore_patterns("answers"))
+    scenarios = "".join(path.read_text() for path in work.rglob("*.scenario"))
+    for name in set(re.findall(r"\.\./(tests/\S+\.(?:json|gz|xz))", scenarios)):
+        (work / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(checkout / name, work / name)
+    for name, text in plan["files"].items():
+        (work / name).parent.mkdir(parents=True, exist_ok=True)
+        (work / name).write_text(text)
+    for name, (archive, folder) in plan["nodes"].items():
+        with tarfile.open(checkout / archive) as tar, tempfile.TemporaryDirectory() as unpacked:
+            tar.extractall(unpacked, filter="data")
+            shutil.copytree(Path(unpacked, folder), work / name)
+        config = work / name / "server.properties"
+        config.write_text(config.read_text().replace("@WORK@/node-1", name))
+
+
+def answers(program: Path, work: Path, plan: dict[str, Any]) -> Iterator[dict[str, object]]:
+    for group in dict.fromkeys(case["group"] for case in plan["case"]):
+        with tempfile.TemporaryDirectory() as copy:
+            shutil.copytree(work, copy, dirs_exist_ok=True)
+            for case in (case for case in plan["case"] if case["group"] == group):
+                for line in case["commands"]:
+                    line += "" if line.startswith("drive ") else " --json"
+                    done = run(program, Path(copy), line)
+                    yield {"group": group, "line": line, "same": case["same"], "status": done.returncode, "out": done.stdout}
+
+
+def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:
+    return member.replace(mtime=0, uid=0, gid=0, uname="", gname="", deep=False)
+
+
+def main() -> None:
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    checkout, program, archive = (Path(argument).resolve() for argument in sys.argv[1:])
+    if archive.exists():
+        sys.exit(f"{archive} exists: a release is frozen once")
+    plan = tomllib.loads(Path(__file__).with_name("cases.toml").read_text())
+    with tempfile.TemporaryDirectory() as folder:
+        work = Path(folder)
+        copy_inputs(checkout, work, plan)
+        for line in plan["setup"]:
+            run(program, work, line)
+        (work / "answers.json").write_text(json.dumps(list(answers(program, work, plan)), indent=1))
+        (work / "flags.txt").write_text("\n".join(flags(program, work)) + "\n")
+        with tarfile.open(archive, "x:xz") as tar:
+            tar.add(work, ".", filter=anonymous)
+
+
+if __name__ == "__main__":
+    main()
