@@ -65,8 +65,14 @@ fn what_helped_real_kafka_is_proposed_and_helps_here() {
             diagnosis.ways_out
         );
         let then = of_phase(&kraftsim, &unpacked, at + 1, after).unwrap();
+        // The failed start left a producer snapshot for offset 100. That is also the trace of deleted segments.
+        let leftovers = usize::from(cell.id() == "w-segment-behind-a-gap-4.4.0");
         assert!(
-            then.findings.is_empty(),
+            then.findings.len() == leftovers
+                && then
+                    .findings
+                    .iter()
+                    .all(|one| one.sentence.contains("100.snapshot shows")),
             "{}: {:?}",
             cell.id(),
             then.findings

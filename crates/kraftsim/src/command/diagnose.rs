@@ -55,7 +55,13 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let timings = &runs.timings[0];
     let now = Trial::of(timings);
     let mut found = diagnose::before_start(plan, &given.inventory);
-    if now.has_losses() {
+    let logs_agree = found.is_empty() && given.inventory.differences().is_empty();
+    let mut verdict = Verdict::of(&given, plan, timings);
+    // Without a leader no run shows a loss, but a procedure that brings one back can cause it.
+    if now.has_losses()
+        || verdict.has(|kind| matches!(kind, Kind::MajorityBehind(_)))
+        || (!logs_agree && !now.always_leads() && !given.inventory.is_new_cluster())
+    {
         found.extend(diagnose::causes_of_loss(plan, &given.inventory));
     }
     found.splice(0..0, findings_of(timings).cloned());
@@ -64,9 +70,10 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         plan,
         now: &now,
         seeds,
+        logs_agree,
     }
     .remedies(&found);
-    let mut verdict = Verdict::of(&given, plan, timings);
+
     verdict.fails_from = Status::Unhealthy;
     verdict.add(runner.finish().then_some(Kind::Interrupted.into()));
     let facts: Vec<NodeFacts> = plan.nodes.iter().map(NodeFacts::of_planned).collect();

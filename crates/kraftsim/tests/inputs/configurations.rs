@@ -180,7 +180,10 @@ fn a_bad_line_of_a_schedule_is_bad_input() {
         case.write("s.jsonl", format!("{init}{bad}"));
         case.expect(drive, 2, &["in 1 of its lines", "line 3:"]);
     }
-    case.write("s.jsonl", format!("{init}{}", r#"{"cmd":"start","node":1}"#));
+    case.write(
+        "s.jsonl",
+        format!("{init}{}", r#"{"cmd":"start","node":1}"#),
+    );
     case.expect(drive, 0, &[r#""ok":false"#]);
 }
 

@@ -59,6 +59,17 @@ impl Inventory {
         }
         sentences
     }
+
+    /// The voters whose logs lack records of another node, if they are a majority: they can elect a leader without those records.
+    pub fn majority_behind(&self, voters: &[NodeId]) -> Option<Vec<NodeId>> {
+        let best = self.configured().max_by_key(|log| log.position())?;
+        let lacks = |log: &&Source| {
+            first_that_matters(best, log.conflict(best).unwrap_or(log.end)).is_some()
+        };
+        let behind = self.configured().filter(lacks).map(|log| log.node);
+        let behind: Vec<NodeId> = behind.filter(|id| voters.contains(id)).collect();
+        (behind.len() > voters.len() / 2).then_some(behind)
+    }
 }
 
 /// One after the last offset that holds more than a no-op record.

@@ -13,7 +13,7 @@ use records::NodeId;
 use super::journey::Journey;
 use super::plan::{Edit, Plan, PlannedNode};
 use crate::SimDisk;
-use crate::run::action::DiskAction;
+use crate::run::action::{DiskAction, Format, Nodes};
 
 pub(super) const NODE_ID: &str = "node.id";
 
@@ -84,7 +84,18 @@ impl Journey<'_> {
                 Edit::Remove { node, file } => self.edit(*node, |disk| remove(disk, file)),
                 Edit::Move { node, from, to } => self.edit(*node, |disk| rename(disk, from, to)),
                 Edit::Format(format) => {
-                    self.cluster.act(DiskAction::Format(format.clone()));
+                    let nodes =
+                        Nodes::some(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
+                    // A selector such as `all` needs no translation.
+                    let nodes = if nodes.0.len() == format.nodes.0.len() {
+                        nodes
+                    } else {
+                        format.nodes.clone()
+                    };
+                    self.cluster.act(DiskAction::Format(Format {
+                        nodes,
+                        ..format.clone()
+                    }));
                     self.cluster.run_for(Time::ZERO);
                 }
             }
@@ -93,7 +104,9 @@ impl Journey<'_> {
 
     fn copy_log(&mut self, from: NodeId, to: NodeId) {
         let world = self.run().world();
-        let (Some(source), Some(target)) = (world.machine(from), world.machine(to)) else {
+        let [Some(source), Some(target)] =
+            [from, to].map(|id| world.machine(self.plan.renumbered(id)))
+        else {
             return;
         };
         let [dir, into] = [source, target]
@@ -117,7 +130,12 @@ impl Journey<'_> {
     }
 
     fn edit(&mut self, id: NodeId, edit: impl FnOnce(&mut SimDisk)) {
-        if let Some(disk) = self.cluster.run.world_mut().disk_mut(id) {
+        if let Some(disk) = self
+            .cluster
+            .run
+            .world_mut()
+            .disk_mut(self.plan.renumbered(id))
+        {
             edit(disk);
             disk.settle();
         }

@@ -125,7 +125,11 @@ impl<'a> Journey<'a> {
 
     fn first_start(&mut self) {
         self.prepare();
-        let is_last = |id: &NodeId| self.plan.edits.contains(&Edit::StartLast(*id));
+        let is_last = |id: &NodeId| {
+            self.plan.edits.iter().any(
+                |edit| matches!(edit, Edit::StartLast(node) if self.plan.renumbered(*node) == *id),
+            )
+        };
         let (last, first): (Vec<NodeId>, Vec<NodeId>) =
             self.cluster.ids().into_iter().partition(is_last);
         self.start(&first, &self.plan.order);

@@ -129,9 +129,9 @@ fn live_copies() {
     // The option does not excuse logs that are gone.
     site.shell("rm -r node-[12]/data/__cluster_metadata-0");
     assert_says(
-        &site.run("rehearse --on 4.4.0 --seeds 8 --live-copies"),
+        &site.run("rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy"),
         1,
-        &["LOSS"],
+        &["--live-copies changes nothing"],
     );
 }
 
@@ -153,7 +153,7 @@ fn two_voters() {
 #[test]
 fn way_out_kills_nodes() {
     let site = Site::case("way-out-kills-nodes");
-    let answer = site.run("diagnose --on 3.9.1 --verbose");
+    let answer = site.run("diagnose --on 3.9.1 --verbose --seeds 32");
     assert_says(
         &answer,
         1,

@@ -21,8 +21,9 @@ fn recorded_clusters_lose_nothing() {
         "l6-interrupted-4.4.0",
     ] {
         let release = name.rsplit('-').next().unwrap();
-        let answer = Site::lived(name, "final")
-            .run(&format!("rehearse --on {release} --then 4.4.0 --seeds 1"));
+        let answer = Site::lived(name, "final").run(&format!(
+            "rehearse --on {release} --then {release} --seeds 1"
+        ));
         assert_says(&answer, 0, &["nothing is lost"]);
     }
 }
@@ -144,4 +145,16 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
         }
         assert_says(&site.run("rehearse --on 4.4.0 --seeds 8"), code, &[said]);
     }
+}
+
+#[test]
+fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
+    let site = Site::case("way-out-kills-nodes");
+    let lucky = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
+    assert_says(&site.run(lucky), 1, &["loss is possible: nodes 2 and 3"]);
+    assert_says(
+        &site.run(&format!("{lucky} --start-order 1,2,+20s,3")),
+        0,
+        &["nothing is lost"],
+    );
 }

@@ -10,7 +10,7 @@ use std::path::Path;
 use determinism::Rng;
 use image::{Delta, Dialect, MetadataImage, metadata_records};
 use raft_log::batch::read_batches;
-use rayon::prelude::*;
+
 use releases::Release;
 use serde_json::Value;
 
@@ -236,7 +236,7 @@ fn check(seed: u64) -> Vec<String> {
 #[test]
 fn a_claim_of_no_loss_is_true() {
     let count = std::env::var("KRAFTSIM_MISTAKES").map_or(60, |count| count.parse().unwrap());
-    let seen: BTreeSet<String> = (0..count).into_par_iter().flat_map(check).collect();
+    let seen: BTreeSet<String> = (0..count).flat_map(check).collect();
     // The oracle has seen real losses, and the property is not met by claiming nothing.
     for needed in [
         "whole false, claimed false",

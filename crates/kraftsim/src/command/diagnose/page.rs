@@ -100,7 +100,7 @@ fn leaders(trial: &Trial) -> String {
             others.join(", ")
         ),
     }];
-    if !trial.left_out.is_empty() && !trial.led_by.is_empty() {
+    if !trial.left_out.is_empty() && trial.always_leads() {
         let out: Vec<_> = trial.left_out.iter().copied().collect();
         let verb = if out.len() == 1 { "stays" } else { "stay" };
         parts.push(format!("{} {verb} without a leader", words::nodes(&out)));

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use simulator::rehearse::diagnose::{Finding, ProcedureKind, Trial, WayOut};
-use simulator::rehearse::{Plan, Timings};
+use simulator::rehearse::{Edit, Plan, Timings};
 
 use crate::command::rehearse::timings::Runner;
+use crate::command::rehearse::words::GRANTED;
 
 /// A procedure for several faults has at most so many parts.
 const MAX_PARTS: usize = 12;
@@ -26,6 +27,8 @@ pub(super) struct Search<'a> {
     /// The cluster without any procedure.
     pub(super) now: &'a Trial,
     pub(super) seeds: u64,
+    /// Whether all nodes have the same undamaged log, so that it does not matter which of them elect the leader.
+    pub(super) logs_agree: bool,
 }
 
 /// What is wrong at the end of any run.
@@ -82,7 +85,8 @@ impl Search<'_> {
 
     /// What comes of a procedure, if it helps. A single run sorts most of those out that do not.
     fn tried(&self, way: &WayOut) -> Option<Remedy> {
-        self.works(way, 1)?;
+        self.run(way, 1)
+            .filter(|one| Trial::of(one).always_leads())?;
         let trial = self.works(way, self.seeds)?;
         // A cluster that has a leader and all its metadata is not helped by losing some of it.
         let is_worse = self.now.always_leads()
@@ -98,7 +102,7 @@ impl Search<'_> {
 
     fn works(&self, way: &WayOut, seeds: u64) -> Option<Trial> {
         let (timings, touched) = (self.run(way, seeds)?, way.touched(self.plan));
-        let trial = Trial::of(&timings);
+        let mut trial = Trial::of(&timings);
         let mut last = timings
             .endings
             .iter()
@@ -112,9 +116,16 @@ impl Search<'_> {
             .flat_map(|ending| &ending.example.phases);
         let mut responses = phases.filter_map(|phase| phase.answers.last());
         let works = is_healthy
-            && responses.all(|(_, code)| code == crate::command::rehearse::words::GRANTED)
+            && responses.all(|(_, code)| code == GRANTED)
             && trial.left_out.is_disjoint(&touched)
             && trial.left_out.is_subset(&self.now.left_out);
+        if works && !self.logs_agree && !trial.has_losses() {
+            for plan in way.with_each_majority_first(self.plan) {
+                let worst = Trial::of(&self.runner.trial(&plan, 1)?);
+                trial.losses.extend(worst.losses);
+                trial.missing.extend(worst.missing);
+            }
+        }
         works.then_some(trial)
     }
 
@@ -166,7 +177,7 @@ impl Search<'_> {
             let waits = way
                 .edits
                 .iter()
-                .any(|edit| matches!(edit, simulator::rehearse::Edit::StartLast(_)));
+                .any(|edit| matches!(edit, Edit::StartLast(_)));
             let is_gone = !left.iter().any(|one| one.sentence == finding.sentence)
                 && (!waits || Trial::of(&timings).always_leads());
             is_gone.then(|| (way.clone(), left))

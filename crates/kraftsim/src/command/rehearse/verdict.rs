@@ -1,67 +1,26 @@
 //! The one verdict of `rehearse` and `diagnose`. Text, JSON, `JUnit`, Markdown, the HTML report and the exit status show it.
 
+mod given;
 mod problem;
+mod status;
 mod unchecked;
 
 use std::cmp::Reverse;
 
 use serde_json::{Value, json};
-use simulator::rehearse::{Entity, Inventory, Plan, Timings};
+use simulator::rehearse::{Entity, Plan, Timings};
 
+pub(in crate::command) use self::given::Given;
 pub(in crate::command) use self::problem::{Kind, Problem};
+pub(in crate::command) use self::status::Status;
 use self::unchecked::Unchecked;
 use super::args::Requirement;
 use super::words;
 use crate::Exit;
-use crate::console::Tone;
-use crate::given::Subject;
 
 /// Printed once below all counts.
 pub(in crate::command) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";
-
-/// How bad a result is, ascending.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::command) enum Status {
-    Passed,
-    Warning,
-    /// Some runs were not made.
-    Incomplete,
-    /// The cluster does not do what was asked. For `rehearse` that is a result, unless `--require` says otherwise.
-    Unhealthy,
-    /// Loss, corruption, a violated invariant or an unmet requirement.
-    Failed,
-}
-
-impl Status {
-    pub(in crate::command) fn name(self) -> &'static str {
-        match self {
-            Status::Passed => "passed",
-            Status::Warning => "warning",
-            Status::Incomplete => "incomplete",
-            Status::Unhealthy => "unhealthy",
-            Status::Failed => "failed",
-        }
-    }
-
-    pub(in crate::command) fn tone(self) -> Tone {
-        match self {
-            Status::Passed => Tone::Good,
-            Status::Warning | Status::Incomplete => Tone::Warning,
-            Status::Unhealthy | Status::Failed => Tone::Bad,
-        }
-    }
-}
-
-/// The input of a command, read once.
-pub(in crate::command) struct Given {
-    pub(in crate::command) subjects: Vec<Subject>,
-    /// One plan, or one for each order of a roll. All have the same nodes.
-    pub(in crate::command) plans: Vec<Plan>,
-    pub(in crate::command) inventory: Inventory,
-    /// Whether the nodes of the plans have caught up, by `--live-copies`.
-    pub(in crate::command) is_live: bool,
-}
 
 /// What the runs of one plan come to.
 pub(in crate::command) struct Verdict<'a> {
@@ -88,6 +47,9 @@ impl<'a> Verdict<'a> {
         };
         verdict.add(problem::of_runs(plan, timings));
         verdict.add(problem::of_input(given).into_iter().map(Problem::from));
+        if verdict.is_lossless() {
+            verdict.add(problem::majority_behind(given, timings).map(Problem::from));
+        }
         verdict
     }
 
@@ -113,8 +75,11 @@ impl<'a> Verdict<'a> {
     }
 
     fn hides_loss(&self, problem: &Problem) -> bool {
-        matches!(problem.kind, Kind::NoController | Kind::NotCompared)
-            && problem.step == Some(self.plan.steps.len())
+        match problem.kind {
+            Kind::NoController | Kind::NotCompared => problem.step == Some(self.plan.steps.len()),
+            Kind::MajorityBehind(_) => true,
+            _ => false,
+        }
     }
 
     pub(in crate::command) fn status(&self) -> Status {

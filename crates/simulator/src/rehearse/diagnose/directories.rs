@@ -12,7 +12,7 @@ use records::feature::METADATA_VERSION;
 use records::{NodeId, Uuid};
 
 use super::finding::WayOut;
-use super::leaderless::VOTERS;
+
 use super::quorum::{Quorum, formatted_level, stored, stored_in};
 use super::remedies::supports;
 use crate::describe::nodes;
@@ -23,6 +23,7 @@ use crate::run::action::{Format, FormatVoters, Formatted};
 use crate::world::Machine;
 
 const METADATA_LOG_DIR: &str = "metadata.log.dir";
+pub(super) const VOTERS: &str = "controller.quorum.voters";
 const LOG_DIRS: &str = "log.dirs";
 
 pub(super) fn set(node: NodeId, key: &str, value: Option<String>) -> Edit {

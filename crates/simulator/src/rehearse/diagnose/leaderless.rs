@@ -11,7 +11,7 @@ use releases::raft::KRaftVersionUpgrade;
 
 use super::cause::Cause;
 use super::created::moved;
-use super::directories::{reformat, replace_voter, resync, set, start_last};
+use super::directories::{VOTERS, reformat, replace_voter, resync, set, start_last};
 use super::finding::{Finding, WayOut, restart_with};
 use super::logs::copied;
 use super::lost_voters::made_anew;
@@ -21,8 +21,6 @@ use crate::describe::nodes;
 use crate::rehearse::plan::{Edit, Exchange, Step};
 use crate::run::action::Change;
 use crate::world::{Machine, World};
-
-pub(super) const VOTERS: &str = "controller.quorum.voters";
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
     let lost = quorum

@@ -7,10 +7,13 @@ use disk::path;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
+use super::directories::VOTERS;
 use super::finding::WayOut;
-use super::leaderless::VOTERS;
-use crate::rehearse::plan::{Edit, Plan, Step};
+use crate::rehearse::plan::{Beat, Edit, Plan, StartOrder, Step};
 use crate::run::action::{Format, NodeSelector};
+
+/// Nine nodes have 126 majorities.
+const MAX_PERMUTED_NODES: usize = 9;
 
 /// The kinds of recovery procedures, from the least destructive to the most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -125,17 +128,45 @@ impl WayOut {
         ids.map(|id| plan.renumbered(id)).collect()
     }
 
+    /// The procedure once for each largest minority of the nodes, which starts after the others have had time for an election.
+    /// Random timings can miss the one majority that lacks records.
+    pub fn with_each_majority_first(&self, plan: &Plan) -> Vec<Plan> {
+        let plan = self.tried_on(plan);
+        let ids: Vec<NodeId> = plan
+            .configured()
+            .nodes
+            .iter()
+            .map(|node| node.config.node_id())
+            .collect();
+        let sets = (0..1_u32 << ids.len().min(MAX_PERMUTED_NODES))
+            .filter(|late| late.count_ones() as usize == ids.len().saturating_sub(1) / 2);
+        let orders = sets.map(|late| {
+            let first = (0..)
+                .zip(&ids)
+                .filter(|(at, _)| late.unbounded_shr(*at) & 1 == 0);
+            first
+                .map(|(_, id)| Beat::Start(*id))
+                .chain([Beat::Wait(plan.phase_limit)])
+                .collect()
+        });
+        orders
+            .map(|beats| Plan {
+                order: StartOrder::Given(beats),
+                ..plan.clone()
+            })
+            .collect()
+    }
+
     /// Whether every release accepts its edited configuration, and no part of the procedure contradicts another.
     pub fn is_possible_on(&self, plan: &Plan) -> bool {
         let plan = self.tried_on(plan);
         let given = || plan.nodes.iter().map(|node| node.config.node_id());
         let ids: BTreeSet<NodeId> = given().map(|id| plan.renumbered(id)).collect();
         let stays = |id: &NodeId| {
-            ids.contains(id)
-                && plan.renumbered(*id) == *id
-                && !self.edits.contains(&Edit::KeepStopped(*id))
+            given().any(|one| one == *id) && !self.edits.contains(&Edit::KeepStopped(*id))
         };
         ids.len() == plan.nodes.len()
+            && (self.steps.is_empty() || given().all(|id| plan.renumbered(id) == id))
             && plan
                 .nodes
                 .iter()

@@ -9,13 +9,14 @@ use releases::Release;
 use simulator::invariants::Violation;
 use simulator::rehearse::diagnose::Cause;
 use simulator::rehearse::{
-    DamageKind, Entity, FileDamage, OldBroker, PhaseOutcome, Plan, Rehearsal, Step, Timings,
-    entity_list, level_name, sequence,
+    DamageKind, Entity, FileDamage, OldBroker, PhaseOutcome, Plan, Rehearsal, StartOrder, Step,
+    Timings, entity_list, level_name, sequence,
 };
 
 use super::super::args::Requirement;
 use super::super::words::{self, GRANTED, LostRange};
-use super::{Given, Status};
+use super::given::Given;
+use super::status::Status;
 use crate::given::EntryPointExit;
 
 /// Something that is wrong in the input, or in some of the runs.
@@ -40,6 +41,8 @@ pub(in crate::command) enum Kind {
     /// With the headline of the problem that breaks it.
     Unmet(Requirement, String),
     NoController,
+    /// No run lost anything, but other timings can.
+    MajorityBehind(Vec<NodeId>),
     NoMetadataVersion,
     RollStopped,
     NodesDown(Vec<NodeId>),
@@ -83,6 +86,7 @@ impl Kind {
             Kind::Violation(_) => ("violation", Status::Failed, 2),
             Kind::Unmet(..) => ("unmet-requirement", Status::Failed, 3),
             Kind::NoController => ("no-controller", Status::Unhealthy, 0),
+            Kind::MajorityBehind(_) => ("majority-behind", Status::Unhealthy, 0),
             Kind::NoMetadataVersion => ("no-metadata-version", Status::Unhealthy, 1),
             Kind::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
             Kind::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
@@ -212,6 +216,10 @@ impl Problem {
             Kind::NoMetadataVersion => {
                 format!("the leader knows no metadata.version {when}{times}")
             }
+            Kind::MajorityBehind(ids) => format!(
+                "loss is possible: {} can elect a leader without another node's records",
+                words::nodes(ids)
+            ),
             Kind::RollStopped => format!("a rolling restart stops halfway{times}"),
             Kind::NodesDown(ids) => {
                 let verb = if ids.len() == 1 { "is" } else { "are" };
@@ -276,6 +284,18 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
         }
     }
     ignored
+}
+
+/// With `--start-order`, the user has chosen the majority.
+pub(super) fn majority_behind(given: &Given, timings: &Timings) -> Option<Kind> {
+    let facts = timings.endings.first()?.example.phases[0].facts.as_ref()?;
+    let mut behind = given.inventory.majority_behind(&facts.voters)?;
+    if let Some(skew) = given.inventory.skew().filter(|_| given.is_live) {
+        behind.retain(|id| !skew.behind.contains(id));
+    }
+    let is_open =
+        given.plans[0].order == StartOrder::ByChance && behind.len() > facts.voters.len() / 2;
+    is_open.then_some(Kind::MajorityBehind(behind))
 }
 
 pub(super) fn of_runs(plan: &Plan, timings: &Timings) -> Vec<Problem> {

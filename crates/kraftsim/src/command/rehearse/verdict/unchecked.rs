@@ -7,7 +7,7 @@ use records::NodeId;
 use simulator::rehearse::{Step, Timings, sequence};
 
 use super::super::words;
-use super::Given;
+use super::given::Given;
 
 /// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;
@@ -89,21 +89,7 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
         .into_iter()
         .filter(is_absent)
         .collect();
-    let brokers = match brokers.len() {
-        0 => None,
-        1 => Some(format!(
-            "the release, configuration and disks of broker {}",
-            brokers[0]
-        )),
-        ..=MAX_NAMED_BROKERS => Some(format!(
-            "the releases, configurations and disks of brokers {}",
-            sequence(&brokers)
-        )),
-        count => Some(format!(
-            "the releases, configurations and disks of {count} brokers"
-        )),
-    };
-    if let Some(what) = brokers {
+    if let Some(what) = of_brokers(&brokers) {
         add("brokers", what, None);
     }
     if given.inventory.is_new_cluster() {
@@ -116,4 +102,21 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
         None,
     );
     all
+}
+
+fn of_brokers(brokers: &[NodeId]) -> Option<String> {
+    match brokers.len() {
+        0 => None,
+        1 => Some(format!(
+            "the release, configuration and disks of broker {}",
+            brokers[0]
+        )),
+        ..=MAX_NAMED_BROKERS => Some(format!(
+            "the releases, configurations and disks of brokers {}",
+            sequence(brokers)
+        )),
+        count => Some(format!(
+            "the releases, configurations and disks of {count} brokers"
+        )),
+    }
 }
