@@ -181,8 +181,8 @@ pub(super) fn prepare(
     console: &mut Console,
 ) -> Result<Given, CommandError> {
     let releases = rules_named(copies, steps)?;
-    let subjects = copies.nodes.read(&releases, console)?;
-    let mut plans = plan::plans(copies, steps, &subjects, &releases)?;
+    let mut subjects = copies.nodes.read(&releases, console)?;
+    let mut plans = plan::plans(copies, steps, &mut subjects, &releases)?;
     let inventory = Inventory::of(&plans[0]);
     if let (true, [first, others @ ..]) = (copies.live_copies, plans.as_mut_slice()) {
         catch_up(first, &inventory);

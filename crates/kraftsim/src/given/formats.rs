@@ -141,6 +141,7 @@ fn controllers(
             _ => nodes.push(node),
         }
     }
+    check_one_cluster(file, &nodes)?;
     let Some(first) = nodes.first_mut() else {
         let unreadable = unreadable.into_iter().next();
         return Err(unreadable.map_or_else(
@@ -167,6 +168,38 @@ fn controllers(
         ));
     }
     Ok(nodes)
+}
+
+/// Another cluster id alone, or other voters alone, may be the mistake that the user is looking for.
+fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> {
+    fn cluster_id(node: &NodeSource) -> Option<&str> {
+        let container = node.container.as_ref()?;
+        let mut names = container.image.cluster_id_variables().iter();
+        names.find_map(|name| container.service.environment.get(name))
+    }
+    let pairs = nodes
+        .iter()
+        .enumerate()
+        .flat_map(|(at, b)| nodes[..at].iter().map(move |a| (a, b)));
+    for (a, b) in pairs {
+        let same = |key| a.lines.get(key) == b.lines.get(key);
+        let why = if same("node.id") && a.lines.get("node.id").is_some() {
+            "the same node.id"
+        } else if cluster_id(a) != cluster_id(b) && !same("controller.quorum.voters") {
+            "different cluster ids and voters"
+        } else {
+            continue;
+        };
+        let [a, b] = [a, b].map(|node| {
+            node.service()
+                .and_then(|one| one.name.as_deref())
+                .unwrap_or_default()
+        });
+        return Err(Diagnosis::new(format!("services {a} and {b} have {why}"))
+            .at(file)
+            .advice("if the file has several clusters, select the controllers of one, each with -c FILE#SERVICE"));
+    }
+    Ok(())
 }
 
 fn no_controller(

@@ -92,9 +92,10 @@ impl Subject {
         }
     }
 
-    /// Reads the configuration with which this node restarts later. At least one of `releases` must accept it.
+    /// Reads the configuration with which this node restarts later. At least one of `releases` must accept it. Its
+    /// notes and unchecked parts are added to those of the node.
     pub(crate) fn next_configuration(
-        &self,
+        &mut self,
         file: &str,
         image: Option<Image>,
         releases: &[Rules],
@@ -109,11 +110,16 @@ impl Subject {
         if config.node_id != self.node() {
             return Ok(config);
         }
+        // Only the checks of the entry point apply here. A later step formats nothing.
+        let notes = std::mem::take(&mut source.notes);
         if let Some(exit) = entry_point::run(&mut source, &config, &mut self.loaded.disk.clone(), 0)
         {
             let error = Diagnosis::new(format!("the configuration cannot be used: {exit}"));
             return Err(error.at(file).advice(exit.advice()));
         }
+        self.notes.extend(validation::typos(&source));
+        self.notes.extend(notes);
+        self.not_checked.append(&mut source.not_checked);
         let is_service = source
             .service()
             .is_some_and(|service| service.name.is_some());

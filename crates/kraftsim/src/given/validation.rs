@@ -144,7 +144,7 @@ pub(super) fn typos(source: &NodeSource) -> Vec<String> {
     let mut unknown: Vec<_> = source
         .lines
         .settings()
-        .filter(|(key, _)| !is_known_key(key) && key.is_ascii())
+        .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_of_vendor(key))
         .collect();
     unknown.sort_by_key(|(_, setting)| setting.line);
     let warnings = unknown.into_iter().take(MOST_LISTED).filter_map(|(key, setting)| {
@@ -157,6 +157,14 @@ pub(super) fn typos(source: &NodeSource) -> Vec<String> {
         Some(format!("{place}: Kafka ignores `{name}`, which is not a property of any release; did you mean `{near}`?"))
     });
     warnings.collect()
+}
+
+/// Whether a key is meant for Confluent's server or for the scripts of an image.
+fn is_of_vendor(key: &str) -> bool {
+    let (first, last) = (key.split('.').next(), key.rsplit('.').next());
+    matches!(first, Some("confluent" | "rest" | "jmx"))
+        || key.starts_with("kafka.rest.")
+        || matches!(last, Some("filename" | "credentials"))
 }
 
 /// The error for a configuration that cannot be used, with the wrong line, if it is known.

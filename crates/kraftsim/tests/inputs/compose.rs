@@ -105,6 +105,23 @@ fn the_environment_wins_over_dot_env_and_nothing_is_guessed() {
 }
 
 #[test]
+fn two_clusters_are_not_rehearsed_as_one() {
+    let case = cluster();
+    let other =
+        "KAFKA_NODE_ID=2\n      - CLUSTER_ID=b\n      - KAFKA_CONTROLLER_QUORUM_VOTERS=2@two:9093";
+    for (line, said) in [
+        ("KAFKA_NODE_ID=1", "the same node.id"),
+        (other, "different cluster ids"),
+    ] {
+        case.write(
+            "project/compose.yml",
+            CLUSTER.replace("KAFKA_NODE_ID=2", line),
+        );
+        case.rehearse("-c project/compose.yml", 2, &["services one and two", said]);
+    }
+}
+
+#[test]
 fn a_later_file_cannot_change_the_volume() {
     let case = cluster();
     let options = "-c project/compose.yml --data 3=data-3 --then-config 2=project/next.yml";

@@ -52,6 +52,14 @@ fn no_line_of_an_environment_is_dropped() {
             .rehearse("-c all.env", 0, &["KAFKA_OPTS"])
             .contains("-Dsecret")
     );
+    case.sh("printf 'KAFKA_SSL_KEYSTORE_FILENAME=k\\nKAFKA_NUM_IO_THREDS=1\\n' | cat all.env - > typo.env");
+    let text = case.rehearse("-c typo.env", 0, &["did you mean `KAFKA_NUM_IO_THREADS`"]);
+    assert_eq!(text.matches("did you mean").count(), 1);
+    case.rehearse(
+        "-c all.env --then-config 1=typo.env",
+        0,
+        &["KAFKA_NUM_IO_THREDS"],
+    );
     case.sh("echo source more.env >> all.env");
     case.rehearse("-c all.env", 2, &["all.env:8"]);
 }

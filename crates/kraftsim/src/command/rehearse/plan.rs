@@ -24,7 +24,7 @@ const MOST_PERMUTED: usize = 5;
 pub(super) fn plans(
     args: &CopiesArgs,
     typed: &[TypedStep],
-    subjects: &[Subject],
+    subjects: &mut [Subject],
     rules: &[Rules],
 ) -> Result<Vec<Plan>, Diagnosis> {
     let nodes = distinct(subjects)?;
@@ -118,7 +118,7 @@ fn planned(
 /// Typed steps on their way to a plan's.
 struct Steps<'a> {
     nodes: &'a [NodeId],
-    subjects: &'a [Subject],
+    subjects: &'a mut [Subject],
     image: Option<Image>,
     rules: &'a [Rules],
     /// What each node runs after the steps so far.
@@ -152,7 +152,7 @@ impl Steps<'_> {
             }
             TypedStep::RollOrder(order) => return self.roll_order(order),
             TypedStep::Config(id, file) => {
-                let subject = self.subjects.iter().find(|one| one.node() == *id);
+                let subject = self.subjects.iter_mut().find(|one| one.node() == *id);
                 let subject = subject.ok_or_else(|| no_such_node(self.nodes, *id))?;
                 let config = subject.next_configuration(file, self.image, self.rules)?;
                 if config.node_id != *id {

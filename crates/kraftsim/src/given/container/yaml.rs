@@ -3,9 +3,10 @@
 //! The tree is built from the parser's events, so that scalars keep their text and aliases share their nodes.
 
 use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
-use saphyr_parser::{Event, Parser, ScalarStyle, StrInput};
+use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
 
 use crate::Diagnosis;
 use crate::limits::{MAX_CONFIG_DEPTH, MOST_CONFIG_BYTES};
@@ -69,9 +70,14 @@ impl Node {
 
 /// Parses a file with one document.
 pub(super) fn parse(file: &str, text: &str) -> Result<Node, Diagnosis> {
+    // The parser needs a line end behind a block scalar.
+    let text = format!("{text}\n");
+    let mut events = Parser::new();
+    events.set_input(text.as_bytes());
     let mut loader = Loader {
         file,
-        events: Parser::new_from_str(text),
+        events,
+        line: 1,
         anchors: BTreeMap::new(),
         merged: 0,
     };
@@ -89,8 +95,10 @@ pub(super) fn parse(file: &str, text: &str) -> Result<Node, Diagnosis> {
 
 struct Loader<'a> {
     file: &'a str,
-    events: Parser<'a, StrInput<'a>>,
-    anchors: BTreeMap<usize, Node>,
+    events: Parser<&'a [u8]>,
+    /// The line of the last event.
+    line: usize,
+    anchors: BTreeMap<String, Node>,
     /// Entries that merge keys have copied.
     merged: u64,
 }
@@ -109,41 +117,62 @@ impl Loader<'_> {
         Ok(())
     }
 
+    fn event(&mut self) -> Result<Option<Event>, Diagnosis> {
+        // The parser panics if a comma follows a tag, as in `[!a, b]`.
+        let next = catch_unwind(AssertUnwindSafe(|| self.events.next()));
+        let next = next
+            .map_err(|_| self.error(self.line, "invalid YAML; quote values that begin with `!`"))?;
+        next.transpose().map_err(|error| {
+            let line = error
+                .problem_mark()
+                .map_or(self.line, |mark| mark.line as usize + 1);
+            self.error(line, error.problem())
+                .expected("YAML, indented with spaces")
+        })
+    }
+
     /// The next node; `None` at the end of a collection or of the file.
     fn node(&mut self, depth: usize) -> Result<Option<Node>, Diagnosis> {
-        while let Some(next) = self.events.next() {
-            let (event, span) =
-                next.map_err(|error| self.error(error.marker().line(), error.info()))?;
-            let line = span.start.line();
+        while let Some(event) = self.event()? {
+            let line = event.start_mark.line as usize + 1;
+            self.line = line;
             self.check_depth(line, depth)?;
-            let (value, anchor) = match event {
-                Event::Scalar(.., Some(tag))
-                | Event::SequenceStart(_, Some(tag))
-                | Event::MappingStart(_, Some(tag))
-                    if tag.handle == "!" =>
+            let (value, anchor) = match event.data {
+                EventData::Scalar { tag: Some(tag), .. }
+                | EventData::SequenceStart { tag: Some(tag), .. }
+                | EventData::MappingStart { tag: Some(tag), .. }
+                    if tag.starts_with('!') =>
                 {
-                    let error =
-                        self.error(line, &format!("the tag !{} is not supported", tag.suffix));
+                    let error = self.error(line, "tags such as !reset are not supported");
                     return Err(error.advice("give the output of `docker compose config`"));
                 }
-                Event::Scalar(text, ScalarStyle::Plain, anchor, _)
-                    if matches!(&*text, "" | "~" | "null" | "Null" | "NULL") =>
-                {
-                    (Value::Null, anchor)
-                }
-                Event::Scalar(text, _, anchor, _) => (Value::Text(text.into()), anchor),
-                Event::SequenceStart(anchor, _) => {
+                EventData::Scalar {
+                    value,
+                    style,
+                    anchor,
+                    ..
+                } => match (style, value.as_str()) {
+                    (ScalarStyle::Plain, "" | "~" | "null" | "Null" | "NULL") => {
+                        (Value::Null, anchor)
+                    }
+                    _ => (Value::Text(value.into()), anchor),
+                },
+                EventData::SequenceStart { anchor, .. } => {
                     let items = std::iter::from_fn(|| self.node(depth + 1).transpose());
                     (Value::List(items.collect::<Result<_, _>>()?), anchor)
                 }
-                Event::MappingStart(anchor, _) => (self.map(depth + 1)?, anchor),
-                Event::Alias(anchor) => {
-                    let node = self.anchors.get(&anchor).cloned();
-                    return node
+                EventData::MappingStart { anchor, .. } => (self.map(depth + 1)?, anchor),
+                EventData::Alias { anchor } => {
+                    let unknown =
+                        || self.error(line, "an alias refers to itself, or to no earlier anchor");
+                    return self
+                        .anchors
+                        .get(&anchor)
+                        .cloned()
                         .map(Some)
-                        .ok_or_else(|| self.error(line, "an anchor refers to itself"));
+                        .ok_or_else(unknown);
                 }
-                Event::SequenceEnd | Event::MappingEnd | Event::StreamEnd => break,
+                EventData::SequenceEnd | EventData::MappingEnd | EventData::StreamEnd => break,
                 _ => continue,
             };
             let below = match &value {
@@ -158,7 +187,7 @@ impl Loader<'_> {
                 value,
                 height,
             };
-            self.anchors.insert(anchor, node.clone());
+            self.anchors.extend(anchor.map(|name| (name, node.clone())));
             return Ok(Some(node));
         }
         Ok(None)
@@ -223,12 +252,23 @@ mod tests {
     }
 
     #[test]
+    fn brackets_and_quotes_may_close_in_the_column_of_their_key() {
+        let root = parse(
+            "f",
+            "s:\n  a: [\n    '1',\n  ]\n  b: \"x\n  \"\n  c: |\n    y",
+        )
+        .unwrap();
+        assert_eq!(root.get("s").unwrap().entries().len(), 3);
+    }
+
+    #[test]
     fn ambiguous_and_endless_documents_are_refused() {
         for (text, why) in [
             ("a: 1\na: 2", "already set in line 1"),
             ("a: &a [*a]", "refers to itself"),
             ("a: 1\n---\nb: 2", "second document"),
             ("a: !reset []", "!reset"),
+            ("a: [!b, c]", "f:1"),
             ("<<: 1", "only maps"),
             (&"- ".repeat(100), "the limit"),
         ] {
