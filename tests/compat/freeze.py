@@ -58,15 +58,15 @@ def copy_inputs(checkout: Path, work: Path, plan: dict[str, Any]) -> None:
     for name in set(re.findall(r"\.\./(tests/\S+\.(?:json|gz|xz))", scenarios)):
         (work / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(checkout / name, work / name)
-    for name, text in plan["files"].items():
-        (work / name).parent.mkdir(parents=True, exist_ok=True)
-        (work / name).write_text(text)
     for name, (archive, folder) in plan["nodes"].items():
         with tarfile.open(checkout / archive) as tar, tempfile.TemporaryDirectory() as unpacked:
             tar.extractall(unpacked, filter="data")
             shutil.copytree(Path(unpacked, folder), work / name)
         config = work / name / "server.properties"
-        config.write_text(config.read_text().replace("@WORK@/node-1", name))
+        config.write_text(config.read_text().replace(f"@WORK@/{Path(folder).name}", name))
+    for name, text in plan["files"].items():
+        (work / name).parent.mkdir(parents=True, exist_ok=True)
+        (work / name).write_text(text)
 
 
 def answers(program: Path, work: Path, plan: dict[str, Any]) -> Iterator[dict[str, object]]:

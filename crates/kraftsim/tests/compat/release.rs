@@ -20,7 +20,7 @@ const SHA256: [(&str, &str); 2] = [
     ),
     (
         "files.tar.xz",
-        "04e145f0a975ba3677b8405ba786deee1ac2902aca7eb46d38ed859a516fb405",
+        "97e698237aa2267064c21eb6bb094e9f050c05f9bdab3fdee518469bf7f8d087",
     ),
 ];
 
