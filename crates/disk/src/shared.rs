@@ -57,8 +57,9 @@ impl SharedFiles {
         }
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.by_address.is_empty()
+    /// The memo of one file, the same for all clones. It can hold a result that depends on several files, if the key identifies them.
+    pub fn any_memo(&self) -> Option<&Memo> {
+        self.by_address.values().next().map(|file| &file.memo)
     }
 
     /// The file of which `bytes` is a non-empty slice.

@@ -173,7 +173,10 @@ pub(crate) fn report_with(
 ) -> Result<RunReport, problems::LocatedProblem> {
     let said = |problem| problems::LocatedProblem::new(&source, problem);
     let scenario = parse(&source.text).map_err(said)?;
-    let outcome = simulated::run(&scenario, options, &mut |path| load.load(path)).map_err(said)?;
+    let shared = load.shared.clone();
+    let outcome =
+        simulated::run_with_shared_files(&scenario, options, &mut |path| load.load(path), shared)
+            .map_err(said)?;
     let cause = match outcome.unexpected_violations().next() {
         Some(_) => cause(&scenario, options, &load.loaded),
         None => Vec::new(),

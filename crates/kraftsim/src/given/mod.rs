@@ -15,6 +15,7 @@ mod metadata_logs;
 mod node_source;
 mod not_checked;
 mod setting;
+mod sharing;
 pub mod standing;
 pub(crate) mod subject;
 mod validation;
@@ -148,12 +149,13 @@ impl NodesArgs {
         let read = |(source, config, directories)| {
             Subject::read(source, config, &directories, &mut budget, self.clock_ms())
         };
-        let subjects: Vec<Subject> = nodes.into_iter().map(read).collect();
+        let mut subjects: Vec<Subject> = nodes.into_iter().map(read).collect();
         let not_read = subjects
             .iter()
             .map(|one| (one.node(), one.loaded.not_read.as_slice()));
         check_whole(&not_read.collect::<Vec<_>>())?;
         check_there(&self.unformatted, &subjects)?;
+        sharing::share_files(&mut subjects);
         Ok(subjects)
     }
 

@@ -58,6 +58,11 @@ impl SimDisk {
         disk
     }
 
+    /// Whether one disk is a clone of the other, and no file has changed on either.
+    pub(crate) fn is_unchanged_clone_of(&self, other: &SimDisk) -> bool {
+        self.names.ptr_eq(&other.names) && self.files.ptr_eq(&other.files)
+    }
+
     /// Recognizes these files too, when their bytes are copied or fetched to this disk.
     pub(crate) fn add_shared_files(&mut self, files: &SharedFiles) {
         self.shared.extend(files);

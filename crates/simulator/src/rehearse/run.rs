@@ -22,7 +22,7 @@ use crate::world::{Down, Machine, World};
 
 /// Runs the plan under its seed: the first start, then each step; after each, waits until the cluster is quiet, and looks.
 pub fn rehearse(plan: &Plan) -> Rehearsal {
-    rehearse_against(plan, &Inventory::of(plan))
+    rehearse_against(plan, &Inventory::cached(plan))
 }
 
 /// Like [`rehearse`], for many runs over the same directories: their inventory is read once.

@@ -28,6 +28,7 @@ mod run;
 mod said;
 mod select;
 pub(crate) mod setting;
+mod sharing;
 mod span;
 mod stopping;
 mod wishes;

@@ -47,6 +47,8 @@ pub struct Run {
     pub(super) backups: BTreeMap<String, SimDisk>,
     /// The files for the paths in actions.
     pub(super) given: BTreeMap<String, Files>,
+    /// The shared files of all disks. A node can receive those of any other.
+    pub(crate) shared: disk::SharedFiles,
     /// Number of formatting tools that have run. Each of them draws its own ids.
     pub(super) formats: u32,
     /// Planned crashes at disk operations: the node, the operation, and the position in the text.
@@ -82,6 +84,7 @@ impl Run {
         let mut roles = Roles::default();
         roles.cluster(super::setting::CLUSTER_ID);
         Run {
+            shared: super::sharing::pool(&mut world),
             world,
             observer: Observer::new(),
             setting,

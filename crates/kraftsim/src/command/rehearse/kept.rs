@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use disk::Disk;
 use records::NodeId;
 use simulator::rehearse::{Ending, Plan, PlannedNode, Rehearsal};
 use simulator::run::Spanned;
@@ -202,7 +203,10 @@ fn reports(plans: &[Plan], runs: &Runs) -> Result<Vec<RunReport>, Diagnosis> {
             name,
             text: as_scenario(&plans[0], &ending.example, &loads),
         };
-        let loader = Loader::of_files(&source.path, found.clone());
+        let mut loader = Loader::of_files(&source.path, found.clone());
+        for node in &plans[0].nodes {
+            loader.shared.extend(&node.disk.shared_files());
+        }
         run_again(source, loader, &ending.example)
     });
     reports.collect()

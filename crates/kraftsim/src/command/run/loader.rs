@@ -23,6 +23,8 @@ pub(crate) struct Loader {
     directory: PathBuf,
     budget: Budget,
     pub(crate) loaded: BTreeMap<String, Files>,
+    /// The loaded files that earlier runs have indexed.
+    pub(crate) shared: disk::SharedFiles,
 }
 
 impl Loader {
@@ -33,6 +35,7 @@ impl Loader {
             directory,
             budget: Budget::default(),
             loaded: BTreeMap::new(),
+            shared: disk::SharedFiles::default(),
         }
     }
 

@@ -8,6 +8,7 @@
 
 mod audit;
 mod bootstrap;
+mod cached;
 mod contents;
 mod entity;
 mod folders;

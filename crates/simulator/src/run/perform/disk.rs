@@ -354,6 +354,7 @@ impl Run {
             let below = the_metadata_directory(&files, path)?;
             (SimDisk::new(), folder.to_owned(), below)
         };
+        disk.add_shared_files(&self.shared);
         let mut count = 0;
         for (name, content) in &files {
             if let Some(inside) = name.strip_prefix(below.as_str()) {
@@ -361,6 +362,7 @@ impl Run {
                 count += 1;
             }
         }
+        self.shared.extend(&disk::Disk::shared_files(&disk));
         self.replace_disk(id, disk, span)?;
         self.say(format!("node {id}: {count} files"));
         Ok(())

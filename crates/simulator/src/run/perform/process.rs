@@ -115,20 +115,6 @@ impl Run {
         up
     }
 
-    /// A node can fetch the given files of every other node.
-    fn share_files_with(&mut self, id: NodeId) {
-        let all = self
-            .world()
-            .machines()
-            .map(|machine| disk::Disk::shared_files(machine.disk()));
-        let all: Vec<_> = all.filter(|files| !files.is_empty()).collect();
-        for files in all {
-            if let Some(disk) = self.world_mut().disk_mut(id) {
-                disk.add_shared_files(&files);
-            }
-        }
-    }
-
     /// Starts a process with the given release, or else with the release that ran there before.
     fn start(&mut self, id: NodeId, release: Option<Release>) {
         let machine = self.world().machine(id);
@@ -137,7 +123,11 @@ impl Run {
         let release = self.setting().process_release(release.or(before));
         let rules = self.setting().rules(release);
         self.world_mut().set_rules(id, rules);
-        self.share_files_with(id);
+        // The disk may be a new one.
+        let shared = self.shared.clone();
+        if let Some(disk) = self.world_mut().disk_mut(id) {
+            disk.add_shared_files(&shared);
+        }
         self.world_mut().start(id);
         self.learn_ids(id);
         self.look(id);

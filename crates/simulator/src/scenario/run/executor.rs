@@ -1,5 +1,6 @@
 //! Executes the statements of a scenario one after the other.
 
+use disk::SharedFiles;
 use releases::{Release, Variation};
 
 use super::keeper::{Keeper, Occasion};
@@ -59,7 +60,17 @@ pub fn run(
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<ScenarioOutcome, Problem> {
-    run_with(scenario, options, load, None).map(|(outcome, _)| outcome)
+    run_with_shared_files(scenario, options, load, SharedFiles::default())
+}
+
+/// Like [`run`]. Loaded files that are among `shared` are not checked and decoded again.
+pub fn run_with_shared_files(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+    shared: SharedFiles,
+) -> Result<ScenarioOutcome, Problem> {
+    run_with(scenario, options, load, None, shared).map(|(outcome, _)| outcome)
 }
 
 /// Runs a scenario with a keeper, and returns the keeper.
@@ -68,10 +79,12 @@ pub(super) fn run_with(
     options: &Options,
     load: &mut LoadFiles<'_>,
     keeper: Option<Box<Keeper>>,
+    shared: SharedFiles,
 ) -> Result<(ScenarioOutcome, Option<Box<Keeper>>), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.stage.keeper = keeper;
+    executor.run.shared = shared;
     let (mut began, mut printed) = (Vec::new(), Vec::new());
     for (number, statement) in scenario.statements().enumerate() {
         if let Some(keeper) = &mut executor.stage.keeper {

@@ -46,7 +46,13 @@ impl History {
             ..Options::default()
         };
         let keeper = Some(Box::new(Keeper::new()));
-        let (outcome, keeper) = run_with(scenario, &options, load, keeper)?;
+        let (outcome, keeper) = run_with(
+            scenario,
+            &options,
+            load,
+            keeper,
+            disk::SharedFiles::default(),
+        )?;
         let keeper = keeper.expect("the stage returns its keeper");
         Ok(History {
             outcome,

@@ -22,7 +22,7 @@ mod timing;
 mod trial;
 mod write;
 
-pub use executor::{LoadFiles, Options, States, run};
+pub use executor::{LoadFiles, Options, States, run, run_with_shared_files};
 pub use history::History;
 pub use keeper::Stop;
 pub use looking::look;
