@@ -39,6 +39,7 @@ MISTAKES = {
     "older-release": Mistake("change-release", SINGLE, "true", release="4.0.2"),
     "added-log-dir": Mistake("format-missing", OLD_SINGLE, "mkdir extra-1 && sed -i 's/^log.dirs=.*/&,extra-1/' 1.properties"),
     "lost-disk": Mistake("format-missing", DYNAMIC, "rm -r data-3 && mkdir data-3"),
+    "lost-disk-static": Mistake("format-missing", STATIC, "rm -r data-3 && mkdir data-3"),
     "no-cluster-id": Mistake("rewrite-meta-properties", SINGLE, "sed -i /^cluster.id/d data-1/meta.properties"),
     "garbage-quorum-state": Mistake("move-aside", OLD_SINGLE, f"echo garbage > {LOG_1}/quorum-state"),
     "corrupt-segment": Mistake("copy-log", STATIC, corrupt(f"{LOG_3}/*.log", 400)),

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from . import home
-from .combined import Cluster, content
+from .combined import BROKER_PORT, Cluster, content, controller_address
 from .mistakes import MISTAKES, Mistake
 from .servers import CLUSTER_ID, Servers, write_properties
 
@@ -20,6 +20,7 @@ RECORDINGS = home.HERE.parent / "tests" / "recoveries"
 TOOLS = {
     "kafka-storage.sh": "kafka.tools.StorageTool",
     "kafka-features.sh": "org.apache.kafka.tools.FeatureCommand",
+    "kafka-leader-election.sh": "org.apache.kafka.tools.LeaderElectionCommand",
     "kafka-metadata-quorum.sh": "org.apache.kafka.tools.MetadataQuorumCommand",
 }
 
@@ -35,6 +36,7 @@ def run_shell(line: str, folder: Path, release: str) -> None:
             script.write_text(f'#!/bin/sh\nexec {shlex.join(home.command(release, main_class))} "$@"\n')
             script.chmod(0o700)
         env = os.environ | {"PATH": f"{tools}:{os.environ['PATH']}", "CLUSTER_ID": CLUSTER_ID}
+        env["BOOTSTRAP_SERVER"] = f"127.0.0.1:{BROKER_PORT + 1}"
         done = subprocess.run(["sh", "-c", line], cwd=folder, env=env, capture_output=True, text=True, check=False)
     if done.returncode:
         raise RecoveryError(f"`{line}` exited with {done.returncode}: {(done.stdout + done.stderr)[:1000]}")
@@ -57,20 +59,33 @@ def carry_out(command: dict[str, Any], servers: Servers, cluster: Cluster) -> No
     action, node = command["action"], command["node"]
     # A command names a node by its id in the broken configuration, which need not be the number of its file.
     node = 1 if node is not None and cluster.size == 1 else node
-    config = servers.folder / f"{node}.properties"
+    host = servers.folder
+    if node is not None and not (host / f"{node}.properties").exists():
+        # A replacement host has the paths of the surviving node, so it needs its own folder.
+        host /= f"host-{node}"
+    config = host / f"{node}.properties"
     if command["shell"]:
-        run_shell(command["shell"], servers.folder, command["release"] or cluster.release)
+        run_shell(command["shell"], host, command["release"] or cluster.release)
     elif action == "stop":
         for running in [running for running in servers.processes if node in (None, running)]:
             servers.stop(running)
     elif action == "start":
-        servers.start(node, command["release"], config.name)
+        servers.start(node, command["release"], config.name, host)
     elif action == "wait":
         servers.settle(120)
-        time.sleep(5)  # for registrations and checkpoints
-    elif action == "edit" and not config.exists():
-        write_properties(config, cluster.properties(node))
-    elif action != "transfer":
+        time.sleep(20 if "fenced" in command["text"] else 5)  # for broker sessions, registrations and checkpoints
+    elif action == "edit" and host != servers.folder:
+        # The configuration of a replacement host is described in words.
+        properties = cluster.properties(node) | {"log.dirs": "data-1"}
+        if "process.roles=controller" in command["text"]:
+            properties |= {"process.roles": "controller", "listeners": f"CONTROLLER://{controller_address(node)}"}
+        host.mkdir(exist_ok=True)
+        write_properties(config, properties)
+    elif action == "transfer":
+        for archive in servers.folder.glob("*.tar"):
+            if host != servers.folder:
+                shutil.copy(archive, host)
+    else:
         raise RecoveryError(f"no command for: {command['text']}")
 
 

@@ -57,11 +57,11 @@ class Servers:
     def __exit__(self, *_: object) -> None:
         self.kill()
 
-    def start(self, node: int, release: str, config: str) -> None:
+    def start(self, node: int, release: str, config: str, cwd: Path | None = None) -> None:
         java, *rest = with_heap(home.command(release, "kafka.Kafka", config, log4j="log4j2.xml"), self.heap)
         with (self.folder / f"{node}.out").open("wb") as log:
             self.processes[node] = subprocess.Popen(
-                [java, *self.flags, *rest], cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+                [java, *self.flags, *rest], cwd=cwd or self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )
 
     def stop(self, node: int) -> None:
