@@ -13,7 +13,8 @@ use std::path::{Path, PathBuf};
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::repository;
 
-const PAGES: [&str; 9] = [
+const PAGES: [&str; 10] = [
+    "docs/diagnose.md",
     "docs/scenario-language.md",
     "docs/studying-activation.md",
     "docs/tutorial.md",

@@ -1,6 +1,7 @@
 //! Why there is no leader, who can lead, and what each way out would lose.
 
 mod document;
+mod lost_brokers;
 mod page;
 mod remedy;
 mod report;
@@ -67,6 +68,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     found.splice(0..0, findings_of(timings).cloned());
     let remedies = Search {
         runner: &runner,
+        given: &given,
         plan,
         now: &now,
         seeds,

@@ -23,6 +23,7 @@ pub(super) fn document(report: &Report) -> Value {
             "then": trial(&remedy.trial),
             "kind": remedy.way.kind().name(),
             "lossless": !remedy.trial.has_losses(),
+            "lost_brokers": remedy.lost_brokers.iter().map(|id| id.0).collect::<Vec<_>>(),
             "commands": script.iter().map(instruction).collect::<Vec<_>>(),
         })
     });

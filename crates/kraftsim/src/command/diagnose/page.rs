@@ -109,7 +109,13 @@ fn leaders(trial: &Trial) -> String {
 }
 
 /// What a procedure costs.
-fn cost(Remedy { way, trial }: &Remedy) -> (Tone, String) {
+fn cost(
+    Remedy {
+        way,
+        trial,
+        lost_brokers,
+    }: &Remedy,
+) -> (Tone, String) {
     let mut ranges = Vec::new();
     for loss in &trial.losses {
         LostRange::add(&mut ranges, loss);
@@ -120,6 +126,13 @@ fn cost(Remedy { way, trial }: &Remedy) -> (Tone, String) {
         .chain(ranges.iter().map(ToString::to_string))
         .collect();
     match (lost.as_slice(), &way.only_if) {
+        ([], _) if !lost_brokers.is_empty() => (
+            Tone::Warning,
+            format!(
+                "the given metadata is kept; messages that only {} had are not recovered",
+                words::nodes(lost_brokers)
+            ),
+        ),
         ([], None) => (Tone::Good, "nothing is lost".to_owned()),
         ([], Some(_)) => (
             Tone::Warning,

@@ -2,10 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use records::NodeId;
 use simulator::rehearse::diagnose::{Finding, ProcedureKind, Trial, WayOut};
 use simulator::rehearse::{Edit, Plan, Timings};
 
+use super::lost_brokers::without_disks;
 use crate::command::rehearse::timings::Runner;
+use crate::command::rehearse::verdict::Given;
 use crate::command::rehearse::words::GRANTED;
 
 /// A procedure for several faults has at most so many parts.
@@ -18,11 +21,14 @@ pub(super) struct Remedy {
     pub(super) way: WayOut,
     /// What came of it.
     pub(super) trial: Trial,
+    /// Brokers whose replicas are gone, whatever becomes of the metadata.
+    pub(super) lost_brokers: Vec<NodeId>,
 }
 
 /// The search for the procedures of one cluster.
 pub(super) struct Search<'a> {
     pub(super) runner: &'a Runner<'a>,
+    pub(super) given: &'a Given,
     pub(super) plan: &'a Plan,
     /// The cluster without any procedure.
     pub(super) now: &'a Trial,
@@ -97,6 +103,7 @@ impl Search<'_> {
         helps.then(|| Remedy {
             way: way.clone(),
             trial,
+            lost_brokers: without_disks(self.given, way),
         })
     }
 

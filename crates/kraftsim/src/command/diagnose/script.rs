@@ -2,6 +2,7 @@
 //!
 //! No command deletes a file or changes a partition folder. What is in the way goes into the backup folder.
 
+mod brokers;
 mod files;
 mod tools;
 
@@ -100,18 +101,19 @@ pub(super) fn instructions(
     script.add(
         None,
         Action::Stop,
-        "stop all controllers, and disable automatic restarts",
+        "stop all controllers cleanly, and disable automatic restarts",
         None,
     );
     for subject in &given.subjects {
         script.back_up(
             subject,
-            remedy.is_none_or(|remedy| remedy.trial.has_losses()),
+            remedy
+                .is_none_or(|remedy| remedy.trial.has_losses() || !remedy.lost_brokers.is_empty()),
         );
     }
-    if remedy.is_some() {
+    if let Some(remedy) = remedy {
         script.edits();
-        script.start();
+        script.start(&remedy.lost_brokers);
         way.steps.iter().for_each(|step| script.step(step));
     }
     script.instructions
@@ -193,26 +195,42 @@ impl<'a> Script<'a> {
             .collect()
     }
 
-    fn start(&mut self) {
+    fn start(&mut self, lost_brokers: &[NodeId]) {
         let is_last = |id: &NodeId| self.way.edits.contains(&Edit::StartLast(*id));
         let (last, first): (Vec<NodeId>, Vec<NodeId>) =
             self.started().into_iter().partition(is_last);
-        for group in [first, last].iter().filter(|group| !group.is_empty()) {
-            for id in group {
-                self.add(
-                    Some(*id),
-                    Action::Start,
-                    format!("start Kafka {}", self.releases[id]),
-                    None,
-                );
-            }
+        let (empty, whole): (Vec<NodeId>, Vec<NodeId>) =
+            first.iter().partition(|id| lost_brokers.contains(id));
+        // The only broker of a cluster has no replicas to endanger.
+        let has_survivors = self.given.inventory.brokers().len() > lost_brokers.len();
+        if lost_brokers.is_empty() || !has_survivors {
+            self.start_group(&first);
+        } else {
+            self.disable_brokers(&empty);
+            self.start_group(&first);
+            self.elect_survivors(*whole.first().unwrap_or(&first[0]), lost_brokers);
+            self.enable_brokers(&empty);
+        }
+        if !last.is_empty() {
+            self.start_group(&last);
+        }
+    }
+
+    fn start_group(&mut self, ids: &[NodeId]) {
+        for id in ids {
             self.add(
-                None,
-                Action::Wait,
-                "wait until the started nodes have a leader",
+                Some(*id),
+                Action::Start,
+                format!("start Kafka {}", self.releases[id]),
                 None,
             );
         }
+        self.add(
+            None,
+            Action::Wait,
+            "wait until the started nodes have a leader",
+            None,
+        );
     }
 
     fn step(&mut self, step: &Step) {
@@ -233,7 +251,7 @@ impl<'a> Script<'a> {
             }
         }
         self.releases.extend(&exchange.releases);
-        self.start();
+        self.start(&[]);
     }
 }
 

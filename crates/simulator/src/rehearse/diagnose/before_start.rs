@@ -2,13 +2,12 @@
 
 use disk::path;
 use raft_log::FileKind;
-use records::NodeId;
 
 use super::cause::Cause;
 use super::directories::{log_elsewhere, resync};
 use super::facts::{Place, Position};
 use super::finding::{Finding, WayOut};
-use super::logs::copied;
+use super::logs::{copied, differing};
 use super::quorum::Quorum;
 use super::remedies::{move_away, newest_release};
 use crate::rehearse::inventory::{DamageKind, Inventory, Source};
@@ -106,26 +105,5 @@ pub fn causes_of_loss(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
             Finding::new(Cause::EmptyLog, sentence).ways(release.and_then(newest_release)),
         ];
     }
-    let mut copies: Vec<(Vec<NodeId>, WayOut)> = Vec::new();
-    for from in inventory
-        .configured()
-        .filter(|log| !log.is_corrupt() && log.end > 0)
-    {
-        let lacks = |log: &&Source| log.end < from.end || log.conflict(from).is_some();
-        let to: Vec<NodeId> = inventory
-            .configured()
-            .filter(lacks)
-            .map(|log| log.node)
-            .collect();
-        if !to.is_empty() && copies.iter().all(|(known, _)| *known != to) {
-            let way = copied(from.node, &to);
-            copies.push((to, way));
-        }
-    }
-    let sentences = inventory.differences().into_iter();
-    sentences
-        .map(|sentence| {
-            Finding::new(Cause::LogsApart, sentence).ways(copies.drain(..).map(|(_, way)| way))
-        })
-        .collect()
+    differing(inventory)
 }

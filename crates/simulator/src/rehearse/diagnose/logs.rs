@@ -8,7 +8,7 @@ use super::cause::Cause;
 use super::facts::NodeFacts;
 use super::finding::{Finding, WayOut};
 use crate::describe::nodes;
-use crate::rehearse::apart::differences;
+use crate::rehearse::inventory::{Inventory, Source};
 use crate::rehearse::plan::{Edit, Plan};
 
 /// The end of the longest prefix that the logs of more than half of the voters have in common; 0 for none.
@@ -26,24 +26,34 @@ pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
     nodes.iter().filter_map(held_by_majority).max().unwrap_or(0)
 }
 
-/// What some logs hold and others do not. Where a voter has nothing at all, the longest log can be copied there: otherwise its
-/// empty log may win an election.
+/// What some logs hold and others do not. One log can be copied to the nodes that lack a part of it:
+/// otherwise a shorter log may win an election.
 pub fn apart(plan: &Plan) -> Vec<Finding> {
-    let facts: Vec<NodeFacts> = plan.nodes.iter().map(NodeFacts::of_planned).collect();
-    let longest = facts
-        .iter()
-        .max_by_key(|node| (node.last_epoch, node.log.1));
-    let is_empty = |node: &&NodeFacts| node.batches.is_empty();
-    let empty: Vec<NodeId> = facts
-        .iter()
-        .filter(is_empty)
-        .map(|node| node.node)
-        .collect();
-    let copy = longest.filter(|_| !empty.is_empty());
-    let mut copy = copy.map(|longest| copied(longest.node, &empty));
-    let sentences = differences(plan).into_iter();
+    differing(&Inventory::of(plan))
+}
+
+pub(super) fn differing(inventory: &Inventory) -> Vec<Finding> {
+    let mut copies: Vec<(Vec<NodeId>, WayOut)> = Vec::new();
+    for from in inventory
+        .configured()
+        .filter(|log| !log.is_corrupt() && log.end > 0)
+    {
+        let lacks = |log: &&Source| log.end < from.end || log.conflict(from).is_some();
+        let to: Vec<NodeId> = inventory
+            .configured()
+            .filter(lacks)
+            .map(|log| log.node)
+            .collect();
+        if !to.is_empty() && copies.iter().all(|(known, _)| *known != to) {
+            let way = copied(from.node, &to);
+            copies.push((to, way));
+        }
+    }
+    let sentences = inventory.differences().into_iter();
     sentences
-        .map(|sentence| Finding::new(Cause::LogsApart, sentence).ways(copy.take()))
+        .map(|sentence| {
+            Finding::new(Cause::LogsApart, sentence).ways(copies.drain(..).map(|(_, way)| way))
+        })
         .collect()
 }
 
