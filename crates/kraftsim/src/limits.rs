@@ -17,6 +17,8 @@ pub const MOST_CONFIG_BYTES: u64 = 1 << 20;
 pub const MAX_CONFIG_DEPTH: usize = 32;
 /// Maximum number of services in a Compose file.
 pub const MAX_SERVICES: usize = 256;
+/// Maximum number of files and directories that `inspect` looks at, besides those of topics.
+pub const MAX_INSPECTED_ENTRIES: usize = 100_000;
 /// Maximum size of a scenario file: 1 MiB.
 pub const MOST_SCENARIO_BYTES: u64 = 1 << 20;
 /// Maximum size of a `result.json` for `write`: 16 MiB.

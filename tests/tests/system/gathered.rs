@@ -133,6 +133,7 @@ fn the_properties_that_an_operator_generates() {
                 listener.name.controlplane-9090.ssl.keystore.location=/tmp/kafka/cluster.keystore.p12\n\
                 listener.name.controlplane-9090.ssl.keystore.password=${strimzienv:CERTS_STORE_PASSWORD}\n\
                 listener.name.controlplane-9090.ssl.keystore.type=PKCS12\n\
+                listener.name.controlplane-9090.ssl.client.auth=required\n\
                 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n\
                 super.users=User:CN=c-kafka,O=io.strimzi\n";
     fs::write(&path, text).unwrap();

@@ -36,6 +36,10 @@ fn constants() -> BTreeMap<&'static str, u64> {
             edge::MAX_CONFIG_DEPTH as u64,
         ),
         ("kraftsim::limits::MAX_SERVICES", edge::MAX_SERVICES as u64),
+        (
+            "kraftsim::limits::MAX_INSPECTED_ENTRIES",
+            edge::MAX_INSPECTED_ENTRIES as u64,
+        ),
         ("config::MOST_ITEMS", config::MOST_ITEMS as u64),
         (
             "config::providers::MOST_PROVIDED_BYTES",

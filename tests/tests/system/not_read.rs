@@ -169,6 +169,10 @@ fn inspect_names_what_it_did_not_read_first_and_fails() {
             assert_eq!(answer.code, 2, "{case}: {answer:?}");
             assert!(answer.out.starts_with("NOT READ WHOLE"), "{case}");
             assert!(!answer.out.contains(&format!("{place}: same")), "{case}");
+            // Named directly, this link is the whole file system.
+            if what == "a link to the root" {
+                continue;
+            }
             let alone = ask_in_time(&["inspect", &format!("{data}/{place}")]);
             assert!([1, 2].contains(&alone.code), "{case}: {alone:?}");
         }
@@ -389,12 +393,12 @@ fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
             &["inspect", given],
         ];
         for command in commands {
-            let answer = ask_in_time(command);
             // Folders can be inspected and run, but this test does not read the whole root directory.
             let is_folder = path.is_dir() && ["run", "inspect"].contains(&command[0]);
             if what == "a link to the root" && is_folder {
                 continue;
             }
+            let answer = ask_in_time(command);
             assert_eq!(answer.code, 2, "{what}, {command:?}: {answer:?}");
         }
         if path.is_dir() && !path.is_symlink() {

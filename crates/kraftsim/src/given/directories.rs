@@ -40,6 +40,9 @@ impl Directories {
             }
             return Ok(Directories::Copied(copy, placed));
         }
+        if let Some(failure) = &source.local_failure {
+            return Err(failure.clone());
+        }
         let place = |dir: &String| {
             (
                 dir.clone(),

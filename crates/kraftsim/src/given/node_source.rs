@@ -22,6 +22,8 @@ pub(super) struct NodeSource {
     pub(super) container: Option<Container>,
     pub(super) notes: Vec<String>,
     pub(super) not_checked: Vec<NotChecked>,
+    /// Why a config provider would fail if the node ran on this machine.
+    pub(super) local_failure: Option<Diagnosis>,
 }
 
 /// A service with the image whose rules apply to it.
@@ -110,6 +112,7 @@ impl NodeSource {
             }),
             notes,
             not_checked,
+            local_failure: None,
         })
     }
 

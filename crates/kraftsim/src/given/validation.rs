@@ -1,8 +1,9 @@
 //! Turns what the user wrote into a configuration that a release accepts.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
-use config::providers::{Sources, resolve_available};
+use config::providers::{Sources, resolve, resolve_available};
 use config::{ConfigError, ProcessRole, ServerConfig};
 use releases::{Rules, is_known_key};
 use simulator::run::nearest_key;
@@ -47,7 +48,7 @@ pub(super) fn accepted(
     releases: &[Rules],
 ) -> Result<ServerConfig, Diagnosis> {
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
-    let (mut lines, keys) = resolved.map_err(|error| unusable(source, &error))?;
+    let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
     let is_unknown = |key: &str| {
         let has_unset = source
             .service()
@@ -92,6 +93,11 @@ pub(super) fn accepted(
             .advice("rehearse the controllers of the cluster");
         return Err(with_notes(source, error));
     }
+    if !keys.is_empty() && source.container.is_none() {
+        source.local_failure = local_failure(source);
+    }
+    // `config::preflight` lists the references that remain in the configuration.
+    keys.retain(|key| lines.get(key).is_none_or(|value| !value.contains("${")));
     if !keys.is_empty() {
         source.not_checked.push(NotChecked::ProviderValues { keys });
     }
@@ -99,6 +105,35 @@ pub(super) fn accepted(
         .not_checked
         .extend(unknown_voter_host(source, &config));
     Ok(config)
+}
+
+/// This machine, except that a file is taken to be on another one if not even its folder is here.
+#[derive(Default)]
+struct LocalSources {
+    lacks_file: bool,
+}
+
+impl Sources for LocalSources {
+    fn file(&mut self, path: &str) -> Option<Vec<u8>> {
+        let is_local = Path::new(path).parent().is_some_and(Path::is_dir);
+        let content = read_named(path).or_else(|| (!is_local).then(Vec::new));
+        self.lacks_file |= content.is_none();
+        content
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        RealSources.variable(name)
+    }
+}
+
+/// Kafka does not start without the file of a file provider.
+fn local_failure(source: &NodeSource) -> Option<Diagnosis> {
+    let mut sources = LocalSources::default();
+    let error = resolve(source.lines.iter(), &mut sources).err()?;
+    let advice = "if the node runs on another machine, name its directories with --data";
+    sources
+        .lacks_file
+        .then(|| unusable(source, &error).advice(advice))
 }
 
 /// The address that a broker advertises to clients often comes from its host, and no controller uses it.

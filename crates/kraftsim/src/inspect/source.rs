@@ -15,6 +15,8 @@ use super::in_use::{Lock, lock_state};
 use super::topic_folders::TopicFolders;
 use crate::Diagnosis;
 use crate::archive::{self, Packing};
+use crate::limits::MAX_INSPECTED_ENTRIES;
+use crate::topic_data::is_partition_name;
 
 /// The type of a source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,6 +60,9 @@ pub struct Source {
 /// Reads the source at `path`.
 pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
     let (mut topics, whole_budget) = (TopicFolders::default(), budget.clone());
+    if Path::new(path).is_dir() {
+        survey(path, &mut topics)?;
+    }
     let mut source = read(path, budget, &mut topics)?;
     if topics.correct() {
         drop(source);
@@ -80,6 +85,27 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
         false
     });
     Ok(source)
+}
+
+/// Walks a directory without reading a file. This finds the topics, and ends soon if the path is far too wide.
+fn survey(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
+    let (mut disk, mut entries) = (ReadOnlyDisk::new(StdDisk::new()), 0);
+    // The reading that follows reports what cannot be listed.
+    let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |found| {
+        entries += usize::from(!topics.skips(found) && !is_partition_name(found.name()));
+        match (found.kind, found.via) {
+            (EntryKind::Directory, Via::Name) if entries <= MAX_INSPECTED_ENTRIES => Want::Whole,
+            _ => Want::Nothing,
+        }
+    });
+    if entries > MAX_INSPECTED_ENTRIES {
+        let what = format!(
+            "there are more than {MAX_INSPECTED_ENTRIES} files and directories besides those of topics, which is the limit"
+        );
+        return Err(Diagnosis::new(what).at(root).advice("name a log directory"));
+    }
+    topics.correct();
+    Ok(())
 }
 
 fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<Source, Diagnosis> {

@@ -43,10 +43,12 @@ impl TopicFolders {
             self.log_directories.contains(path::parent(folder))
                 && !self.quorum_folders.contains(folder)
         };
-        (self.skipped, self.exceptions) = std::mem::take(&mut self.skipped)
+        let (right, wrong): (BTreeSet<_>, _) = std::mem::take(&mut self.skipped)
             .into_iter()
             .partition(is_topic);
-        !self.exceptions.is_empty()
+        self.skipped = right;
+        self.exceptions.extend(wrong.iter().cloned());
+        !wrong.is_empty()
     }
 
     pub(super) fn count(&self) -> usize {

@@ -157,6 +157,9 @@ fn values_of_unavailable_providers_stay_unresolved() {
     case.sh("printf '%s\\n' config.providers=strimzisecrets,f 'num.io.threads=${f:missing:n}' \
         config.providers.f.class=org.apache.kafka.common.config.provider.FileConfigProvider >> 1.properties");
     case.rehearse("-c 1.properties", 0, &["num.io.threads"]);
+    case.sh("sed s,:missing:,:./missing:, 1.properties | sed s/=strimzisecrets,f/=f/ > local");
+    case.rehearse("-c local", 2, &["cannot read ./missing"]);
+    case.rehearse("-c local --data 1=data-1", 0, &["num.io.threads"]);
     case.sh("echo 'node.id=${strimzisecrets:a/b:id}' >> 1.properties");
     case.rehearse(
         "-c 1.properties",
@@ -188,10 +191,7 @@ fn a_bad_line_of_a_schedule_is_bad_input() {
         case.write("s.jsonl", format!("{init}{bad}"));
         case.expect(drive, 2, &["in 1 of its lines", "line 3:"]);
     }
-    case.write(
-        "s.jsonl",
-        format!("{init}{}", r#"{"cmd":"start","node":1}"#),
-    );
+    case.write("s.jsonl", format!("{init}{}", r#"{"cmd":"poll","node":2}"#));
     case.expect(drive, 0, &[r#""ok":false"#]);
 }
 
