@@ -11,6 +11,8 @@ use super::{
 };
 use crate::FileKind;
 
+const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
+
 /// Why the records of a compressed batch are not available.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum CodecError {
@@ -25,14 +27,15 @@ pub(super) enum CodecError {
 
 /// The header of a compressed batch, followed by its decompressed records.
 pub(super) fn decompressed(batch: &Batch) -> Result<Bytes, CodecError> {
+    let (header, records) = batch.bytes().split_at(BATCH_OVERHEAD);
     match batch.compression() {
-        1 => {}
+        // A flipped bit in the attributes is not worth the buffers of a decoder.
+        1 if records.starts_with(&GZIP_MAGIC) => {}
         2 => return Err(CodecError::Unsupported("snappy")),
         3 => return Err(CodecError::Unsupported("lz4")),
         4 => return Err(CodecError::Unsupported("zstd")),
-        unknown => return Err(CodecError::Corrupt(unknown)),
+        codec => return Err(CodecError::Corrupt(codec)),
     }
-    let (header, records) = batch.bytes().split_at(BATCH_OVERHEAD);
     let mut bytes = header.to_vec();
     let mut decoder = MultiGzDecoder::new(records).take(MAX_BATCH_SIZE_BYTES as u64 + 1);
     match decoder.read_to_end(&mut bytes) {
