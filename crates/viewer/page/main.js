@@ -332,6 +332,8 @@ async function follow(asked, compared) {
 }
 
 async function begin() {
+  // The report of a rehearsal can consist of its verdict alone.
+  if (!ABOUT.runs.length && by("result")) return;
   by("keys").querySelector("dl").append(...KEYS.flatMap(([key, what]) => [element("dt", key), element("dd", what)]));
   ABOUT.runs.forEach(addRun);
   const canCompareAll = RUNS.length > 1 && RUNS.length <= MOST_COMPARED && !RUNS[0].text;

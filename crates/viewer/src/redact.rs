@@ -69,9 +69,14 @@ pub(crate) fn file(path: &str, content: &Bytes) -> Option<Bytes> {
         FileKind::MetaProperties => meta_properties(content),
         FileKind::Unknown if path.bytes().all(|byte| byte.is_ascii_digit()) => records(content),
         // These hold only numbers.
-        FileKind::Index | FileKind::Producers => kept_if(true),
+        FileKind::Index | FileKind::Producers if is_named_by_offset(path) => kept_if(true),
         _ => Some(vec![MASK; content.len()].into()),
     }
+}
+
+fn is_named_by_offset(path: &str) -> bool {
+    let name = path.rsplit('/').next().unwrap_or_default();
+    name.bytes().take_while(u8::is_ascii_digit).count() == 20
 }
 
 fn is_blank(bytes: &[u8]) -> bool {

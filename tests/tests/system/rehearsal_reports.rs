@@ -47,6 +47,7 @@ impl Node {
         assert_eq!(answer.code, 0, "{answer:?}");
         node.append("data/meta.properties", "# DUMMYCOMMENT\n");
         node.append("data/jaas.conf", "password=DUMMYSTRAY\n");
+        node.append("data/keys.index", "DUMMYSTRAY");
         let no_ops = std::iter::repeat_n(NoOpRecord::default().into(), count);
         let batches =
             (0..)
@@ -273,4 +274,42 @@ fn a_report_does_not_grow_with_the_log() {
     for omission in ["too large to embed", "listed by size only"] {
         assert!(run["omissions"].to_string().contains(omission));
     }
+}
+
+/// Scenarios hold no passwords, so they cannot repeat a failed login.
+#[test]
+fn a_run_that_no_scenario_repeats_is_left_out() {
+    for (password, is_shown) in [("DUMMYRIGHT", true), ("DUMMYWRONG", false)] {
+        let node = Node(tempfile::tempdir().unwrap());
+        for id in 1..=2 {
+            let config = format!(
+                "process.roles=controller\nnode.id={id}\ncontroller.quorum.voters=1@c1:9093,2@c2:9093\nlisteners=C://c{id}:9093\n\
+                 controller.listener.names=C\nlistener.security.protocol.map=C:SASL_PLAINTEXT\nlog.dirs={}\n\
+                 sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.controller.protocol=PLAIN\n\
+                 listener.name.c.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required \
+                 username=\"a\" password=\"{password}\" user_a=\"DUMMYRIGHT\";\n",
+                node.path(&id.to_string()).display()
+            );
+            node.append(&format!("{id}.properties"), config);
+            node.ask(&format!(
+                "format -c @/{id}.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1"
+            ));
+        }
+        let (answer, page) =
+            node.report("rehearse -c @/1.properties -c @/2.properties --seeds 1 --on 4.3.1");
+        assert_eq!(runs(&page).len(), usize::from(is_shown), "{answer:?}");
+        for text in ["✗ Failed", "cannot be shown as a scenario"] {
+            assert_eq!(page.contains(text), !is_shown, "{text}: {answer:?}");
+        }
+        assert!(!page.contains("DUMMY"));
+    }
+}
+
+#[test]
+fn a_node_without_directories_can_be_written() {
+    let node = Node::with_no_ops(0);
+    fs::remove_dir_all(node.path("data")).unwrap();
+    let answer = node.ask(&format!("{REHEARSE} --unformatted 1 --write @/out"));
+    assert!(answer.code < 2, "{answer:?}");
+    assert_eq!(node.ask("run @/out").code, 0, "{answer:?}");
 }

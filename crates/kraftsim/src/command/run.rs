@@ -10,13 +10,12 @@ pub(crate) mod report;
 pub(crate) mod scenarios;
 pub(crate) mod viewed;
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
 use releases::Release;
 use simulator::observer::JournalEntry;
-use simulator::scenario::run::{Files, Options};
+use simulator::scenario::run::Options;
 use simulator::scenario::{Scenario, parse, run as simulated};
 use simulator::search::cause_of_violation;
 use simulator::{Detail, Wire};
@@ -178,7 +177,7 @@ pub(crate) fn report_with(
         simulated::run_with_shared_files(&scenario, options, &mut |path| load.load(path), shared)
             .map_err(said)?;
     let cause = match outcome.unexpected_violations().next() {
-        Some(_) => cause(&scenario, options, &load.loaded),
+        Some(_) => cause(&scenario, options, &load),
         None => Vec::new(),
     };
     Ok(RunReport {
@@ -192,11 +191,7 @@ pub(crate) fn report_with(
 }
 
 /// Runs the scenario again, this time with its messages: they connect the events of different nodes.
-fn cause(
-    scenario: &Scenario,
-    options: &Options,
-    loaded: &BTreeMap<String, Files>,
-) -> Vec<JournalEntry> {
+fn cause(scenario: &Scenario, options: &Options, loader: &loader::Loader) -> Vec<JournalEntry> {
     let detail = Detail {
         messages: true,
         ..Detail::default()
@@ -205,9 +200,10 @@ fn cause(
         detail,
         ..options.clone()
     };
-    let mut load = |path: &str| loaded.get(path).cloned().ok_or_else(String::new);
+    let mut load = |path: &str| loader.loaded.get(path).cloned().ok_or_else(String::new);
     // A run with too many messages has no answer.
-    let outcome = simulated::run(scenario, &options, &mut load);
+    let outcome =
+        simulated::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
     let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);
     let places = cause_of_violation(&journal);
     places.into_iter().map(|at| journal[at].clone()).collect()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use disk::Disk;
+use disk::{Disk as _, SharedFiles};
 use records::NodeId;
 use simulator::rehearse::{Ending, Plan, PlannedNode, Rehearsal};
 use simulator::run::Spanned;
@@ -20,7 +20,7 @@ use crate::command::run::{self, keep, scenarios::ScenarioText};
 use crate::given::Gathered;
 use crate::json::Secrets;
 use crate::new_folder::{Access, NewFolder, WriteError};
-use crate::{Console, Diagnosis, Style};
+use crate::{Console, Diagnosis};
 
 /// Where the directories lie that the scenarios load.
 const FOUND: &str = "found";
@@ -34,9 +34,9 @@ pub(super) struct Page<'a> {
 }
 
 impl Page<'_> {
-    fn options(&self) -> PageOptions<'_> {
+    fn options<'a>(&'a self, verdict: &'a viewer::Verdict) -> PageOptions<'a> {
         PageOptions {
-            verdict: Some(self.verdict),
+            verdict: Some(verdict),
             grids: &[],
             typed: Some(self.typed),
             secrets: self.secrets,
@@ -85,9 +85,17 @@ pub(super) fn is_outside_of_data(
     Ok(())
 }
 
-fn endings(runs: &Runs) -> impl Iterator<Item = (usize, &Ending)> {
-    let endings = runs.timings.iter().flat_map(|timings| &timings.endings);
-    endings.enumerate().map(|(at, ending)| (at + 1, ending))
+fn endings<'a>(
+    plans: &'a [Plan],
+    runs: &'a Runs,
+) -> impl Iterator<Item = (usize, &'a Plan, &'a Ending)> {
+    let endings = plans
+        .iter()
+        .zip(&runs.timings)
+        .flat_map(|(plan, timings)| timings.endings.iter().map(move |ending| (plan, ending)));
+    (1..)
+        .zip(endings)
+        .map(|(number, (plan, ending))| (number, plan, ending))
 }
 
 /// Writes `DIR/ending-N/node-ID` with what each node leaves.
@@ -103,13 +111,10 @@ pub(super) fn keep(
 }
 
 fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagnosis> {
-    for (number, ending) in endings(runs) {
+    for (number, plan, ending) in endings(plans, runs) {
         let last = ending.example.phases.last();
         for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
-            let config = plans[0]
-                .nodes
-                .iter()
-                .find(|one| one.config.node_id() == *id);
+            let config = plan.nodes.iter().find(|one| one.config.node_id() == *id);
             let config = config
                 .expect("a rehearsal has the plan's nodes")
                 .config
@@ -137,12 +142,18 @@ pub(super) fn write(
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     let failed = |error: WriteError| error.of_option("--write");
+    let (reports, verdict) = replays(plans, runs, page, console);
     private_folder(dir, "--write", console, |folder| {
         for (node, name, directory) in directories(&plans[0]) {
             let mut disk = node.disk.clone();
-            folder.copy(&mut disk, &directory, &name).map_err(failed)?;
+            // The directories of an unformatted node need not exist.
+            let copied = if disk.list(&directory).is_ok() {
+                folder.copy(&mut disk, &directory, &name)
+            } else {
+                folder.folder(&name)
+            };
+            copied.map_err(failed)?;
         }
-        let reports = reports(plans, runs)?;
         for report in &reports {
             let text = report.blessed();
             folder
@@ -152,7 +163,7 @@ pub(super) fn write(
         // The scenarios beside the page repeat its runs.
         let options = PageOptions {
             typed: None,
-            ..page.options()
+            ..page.options(&verdict)
         };
         folder
             .file(PAGE_NAME, &options.render(&reports))
@@ -168,7 +179,8 @@ pub(super) fn report(
     page: &Page<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let access = page.options().save(file, &reports(plans, runs)?)?;
+    let (reports, verdict) = replays(plans, runs, page, console);
+    let access = page.options(&verdict).save(file, &reports)?;
     access.warn(file, console);
     Ok(())
 }
@@ -186,7 +198,15 @@ fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, Strin
 }
 
 /// Runs one scenario for each way to end. Nothing is written: the directories are in memory.
-fn reports(plans: &[Plan], runs: &Runs) -> Result<Vec<RunReport>, Diagnosis> {
+///
+/// A scenario that does not repeat its run would contradict the verdict. It is left out, and the returned verdict says so.
+fn replays(
+    plans: &[Plan],
+    runs: &Runs,
+    page: &Page<'_>,
+    console: &mut Console,
+) -> (Vec<RunReport>, viewer::Verdict) {
+    let mut shared = SharedFiles::default();
     let (mut loads, mut found) = (Vec::new(), BTreeMap::new());
     for (node, name, directory) in directories(&plans[0]) {
         let files = node.disk.files_in(&directory);
@@ -195,21 +215,32 @@ fn reports(plans: &[Plan], runs: &Runs) -> Result<Vec<RunReport>, Diagnosis> {
             .collect();
         loads.push(load(node.config.node_id(), &name, &directory));
         found.insert(name, files);
+        shared.extend(&node.disk.shared_files());
     }
-    let reports = endings(runs).map(|(number, ending)| {
+    let (mut reports, mut verdict) = (Vec::new(), page.verdict.clone());
+    for (number, plan, ending) in endings(plans, runs) {
         let name = format!("ending-{number}.scenario");
         let source = ScenarioText {
             path: name.clone().into(),
             name,
-            text: as_scenario(&plans[0], &ending.example, &loads),
+            text: as_scenario(plan, &ending.example, &loads),
         };
         let mut loader = Loader::of_files(&source.path, found.clone());
-        for node in &plans[0].nodes {
-            loader.shared.extend(&node.disk.shared_files());
-        }
-        run_again(source, loader, &ending.example)
-    });
-    reports.collect()
+        loader.shared = shared.clone();
+        let why = match run::report_with(source, &viewer::options(), loader) {
+            Ok(report) if report.outcome.hash == ending.example.hash => {
+                reports.push(report);
+                continue;
+            }
+            Ok(_) => "it depends on input that scenarios leave out, such as a password".to_owned(),
+            Err(problem) => problem.rendered(crate::Style::Plain),
+        };
+        let note = format!("ending {number} cannot be shown as a scenario: {why}");
+        // A closed standard error must not keep the result from being printed.
+        let _ = writeln!(console.err, "warning: {note}");
+        verdict = verdict.details([note]);
+    }
+    (reports, verdict)
 }
 
 fn load(id: NodeId, from: &str, into: &str) -> Command {
@@ -235,27 +266,4 @@ fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     let steps: Vec<String> = steps.map(|step| words::phase(plan, step)).collect();
     format!("title \"A rehearsal: {}\"\n{scenario}", steps.join("; "))
-}
-
-/// Runs the scenario: it has to go the way that the rehearsal went.
-fn run_again(
-    source: ScenarioText,
-    loader: Loader,
-    rehearsed: &Rehearsal,
-) -> Result<RunReport, Diagnosis> {
-    let expected = format!("hash {:016x}", rehearsed.hash);
-    let defect = |why: &str| {
-        Diagnosis::new(format!("a rehearsal cannot be shown as a scenario: {why}"))
-            .expected(expected.clone())
-            .advice("this is a defect of kraftsim: please report it with the command that you ran")
-    };
-    let report = run::report_with(source, &viewer::options(), loader).map_err(|problem| {
-        defect("it cannot be read again").found(problem.rendered(Style::Plain))
-    })?;
-    if report.outcome.hash == rehearsed.hash {
-        Ok(report)
-    } else {
-        let found = format!("hash {:016x}", report.outcome.hash);
-        Err(defect("it goes another way").found(found))
-    }
 }
