@@ -60,8 +60,9 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut verdict = Verdict::of(&given, plan, timings);
     // Without a leader no run shows a loss, but a procedure that brings one back can cause it.
     if now.has_losses()
-        || verdict.has(|kind| matches!(kind, Kind::MajorityBehind(_)))
-        || (!logs_agree && !now.always_leads() && !given.inventory.is_new_cluster())
+        || (!logs_agree
+            && verdict.status() >= Status::Unhealthy
+            && !given.inventory.is_new_cluster())
     {
         found.extend(diagnose::causes_of_loss(plan, &given.inventory));
     }

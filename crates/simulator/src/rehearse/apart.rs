@@ -60,15 +60,18 @@ impl Inventory {
         sentences
     }
 
-    /// The voters whose logs lack records of another node, if they are a majority: they can elect a leader without those records.
-    pub fn majority_behind(&self, voters: &[NodeId]) -> Option<Vec<NodeId>> {
-        let best = self.configured().max_by_key(|log| log.position())?;
+    /// The nodes whose logs lack records of the most recent log.
+    pub fn behind(&self) -> Vec<NodeId> {
+        let Some(best) = self.configured().max_by_key(|log| log.position()) else {
+            return Vec::new();
+        };
         let lacks = |log: &&Source| {
             first_that_matters(best, log.conflict(best).unwrap_or(log.end)).is_some()
         };
-        let behind = self.configured().filter(lacks).map(|log| log.node);
-        let behind: Vec<NodeId> = behind.filter(|id| voters.contains(id)).collect();
-        (behind.len() > voters.len() / 2).then_some(behind)
+        self.configured()
+            .filter(lacks)
+            .map(|log| log.node)
+            .collect()
     }
 }
 
@@ -77,10 +80,13 @@ fn content_end(log: &Source) -> i64 {
     log.content
         .values()
         .next_back()
-        .map_or(0, Batch::next_offset)
+        .map_or(log.start(), Batch::next_offset)
 }
 
 fn first_that_matters(log: &Source, from: i64) -> Option<i64> {
+    if from < log.start() {
+        return Some(from);
+    }
     let found = log.content.range(from..).find(|(_, batch)| matters(batch));
     found.map(|(offset, _)| *offset)
 }

@@ -132,6 +132,13 @@ impl Search<'_> {
                 trial.losses.extend(worst.losses);
                 trial.missing.extend(worst.missing);
             }
+            // A log with a higher epoch wins in the end, but until then such a majority is a second cluster.
+            let voters = &timings.endings[0].example.phases[0].facts.as_ref()?.voters;
+            let mut behind = self.given.behind(voters);
+            behind.retain(|id| way.lets_vote_as_it_is(*id));
+            if behind.len() > voters.len() / 2 && !trial.has_losses() {
+                return None;
+            }
         }
         works.then_some(trial)
     }

@@ -18,6 +18,7 @@ pub enum Cause {
     OtherNodeId,
     NotFormatted,
     EmptyLog,
+    PartitionsElsewhere,
 }
 
 impl Cause {
@@ -45,6 +46,7 @@ impl Cause {
             OtherNodeId,
             NotFormatted,
             EmptyLog,
+            Cause::PartitionsElsewhere,
         ])
     }
 
@@ -119,6 +121,10 @@ impl Cause {
             Cause::EmptyLog => (
                 "empty-log",
                 "the cluster begins with the bootstrap records that its first leader reads",
+            ),
+            Cause::PartitionsElsewhere => (
+                "partitions-elsewhere",
+                "no broker reads a directory with partition folders",
             ),
             Cause::OwnWords => (
                 "own-words",

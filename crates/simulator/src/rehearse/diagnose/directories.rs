@@ -22,9 +22,9 @@ use crate::rehearse::plan::{Edit, Step};
 use crate::run::action::{Format, FormatVoters, Formatted};
 use crate::world::Machine;
 
-const METADATA_LOG_DIR: &str = "metadata.log.dir";
+pub(super) const METADATA_LOG_DIR: &str = "metadata.log.dir";
 pub(super) const VOTERS: &str = "controller.quorum.voters";
-const LOG_DIRS: &str = "log.dirs";
+pub(super) const LOG_DIRS: &str = "log.dirs";
 
 pub(super) fn set(node: NodeId, key: &str, value: Option<String>) -> Edit {
     let key = key.to_owned();
@@ -85,7 +85,7 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<WayOut> {
     let words = format!("set {NODE_ID} back {}", each.collect::<Vec<_>>().join(", "));
     let with_lists = (!lists.is_empty()).then(|| {
         WayOut::new(
-            format!("{words}, also in {VOTERS}"),
+            format!("{words}, also in {VOTERS}, where the brokers need the same list"),
             [ids.clone(), lists].concat(),
         )
     });
@@ -166,6 +166,21 @@ pub(super) fn format_of(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     }
 }
 
+/// Takes directories out of `log.dirs`, if others remain.
+pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<WayOut> {
+    let (id, all) = (
+        machine.id(),
+        machine.config().server().log_dirs.iter().cloned(),
+    );
+    let (removed, kept): (Vec<String>, Vec<String>) = all.partition(|dir| dirs.contains(dir));
+    let words = format!(
+        "undo the setting: remove {} from {LOG_DIRS} of node {id}",
+        removed.join(" and ")
+    );
+    (!removed.is_empty() && !kept.is_empty())
+        .then(|| WayOut::new(words, vec![set(id, LOG_DIRS, Some(kept.join(",")))]))
+}
+
 /// For configured directories without `meta.properties`.
 pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<WayOut> {
     let (id, server) = (machine.id(), machine.config().server());
@@ -179,16 +194,7 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<WayOut>
         return Vec::new();
     }
     let named = new.join(" and ");
-    let mut ways = Vec::new();
-    let kept = server.log_dirs.iter().filter(|dir| !is_new(dir));
-    let kept: Vec<&str> = kept.map(String::as_str).collect();
-    if !kept.is_empty() && kept.len() < server.log_dirs.len() {
-        let words = format!("undo the setting: remove {named} from {LOG_DIRS} of node {id}");
-        ways.push(WayOut::new(
-            words,
-            vec![set(id, LOG_DIRS, Some(kept.join(",")))],
-        ));
-    }
+    let mut ways: Vec<WayOut> = without_dirs(machine, &new).into_iter().collect();
     let words = format!("format {named} of node {id} with kafka-storage format --ignore-formatted");
     let mut format = WayOut::new(words, vec![Edit::Format(format_of(quorum, machine))]);
     let others_have_a_log = quorum

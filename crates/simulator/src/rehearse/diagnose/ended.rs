@@ -10,6 +10,7 @@ use records::feature::METADATA_VERSION;
 use super::cause::Cause;
 use super::directories::{
     new_directory_id, other_node_id, reformat, restore_node_ids, resync, start_last, unformatted,
+    without_dirs,
 };
 use super::facts::{NodeFacts, Place};
 use super::finding::{Finding, WayOut};
@@ -37,7 +38,12 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
             }
             DirectoryRefusal::OtherNode { dir, found, .. } => {
                 let why = format!(
-                    "its configuration has node.id={id}, but {dir} belongs to node {found}"
+                    "its configuration has node.id={id}, but {dir} belongs to node {found}{}",
+                    if quorum.facts.contains_key(found) {
+                        "; if the disks were swapped, swap them back"
+                    } else {
+                        ""
+                    }
                 );
                 let finding = because(Cause::OtherNodeId, &why).ways(restore_node_ids(quorum));
                 return Some(finding.ways(identity(quorum, machine)));
@@ -46,6 +52,16 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
                 return Some(
                     because(Cause::NotFormatted, &said).ways(unformatted(quorum, machine)),
                 );
+            }
+            DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
+                let ways = [second, first]
+                    .into_iter()
+                    .filter_map(|dir| without_dirs(machine, std::slice::from_ref(dir)));
+                return Some(because(Cause::OwnWords, &said).ways(ways));
+            }
+            DirectoryRefusal::OtherCluster { dir, .. } => {
+                let finding = because(Cause::OtherClusterId, &said);
+                return Some(finding.ways(without_dirs(machine, std::slice::from_ref(dir))));
             }
             _ => {}
         }
@@ -110,11 +126,13 @@ fn reason<'a>(
         .or(strange)
         .or(too_early.then_some(Reason::TooEarly))
         .or_else(|| damage(&is_checkpoint))
-        .unwrap_or(if facts.holds_metadata && facts.finalized().is_none() {
-            Reason::NoMetadataVersion
-        } else {
-            Reason::Other
-        })
+        .unwrap_or(
+            if facts.log.0 == 0 && facts.holds_metadata && facts.finalized().is_none() {
+                Reason::NoMetadataVersion
+            } else {
+                Reason::Other
+            },
+        )
 }
 
 /// From what changes least to what loses most.

@@ -84,22 +84,17 @@ fn other_cluster(quorum: &Quorum<'_>, node: &Node) -> Option<Finding> {
     let finding = finding.seen_at(Some(facts.meta_properties()));
     let is_the_odd_one = quorum.cluster_id() != Some(own);
     let machine = quorum.world.machine(id)?;
-    let join = joining(quorum, machine).filter(|_| is_the_odd_one);
+    let join = joining(machine, quorum.cluster_id()).filter(|_| is_the_odd_one);
     let ways = join.map(|join| [join.clone(), join.and(&resync(machine))]);
     Some(finding.ways(ways.into_iter().flatten()))
 }
 
-/// The directories become those of the cluster that most nodes are in.
-fn joining(quorum: &Quorum<'_>, machine: &Machine) -> Option<WayOut> {
+/// The directories become those of this cluster.
+pub(super) fn joining(machine: &Machine, cluster: Option<&str>) -> Option<WayOut> {
     let dirs = machine.config().server().all_directories();
     let each = dirs.iter().filter_map(|dir| {
         let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
-        Some(meta_properties(
-            machine.id(),
-            dir,
-            quorum.cluster_id(),
-            directory,
-        ))
+        Some(meta_properties(machine.id(), dir, cluster, directory))
     });
     each.reduce(|all, one| all.and(&one))
 }
@@ -118,7 +113,13 @@ fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
         "knows no voter: kraft.version is {}, and {VOTERS} is not set",
         node.replica().log_kraft_version()
     );
-    let voters = quorum.facts[&id].led_voters.clone();
+    let mut voters = quorum.facts[&id].led_voters.clone();
+    // Retention removes the last leader change from a long epoch.
+    if voters.is_empty()
+        && node.config().server().quorum_bootstrap_servers.len() == quorum.facts.len()
+    {
+        voters = quorum.ids();
+    }
     let put_back = list(quorum, node, &voters);
     let ways = put_back.map(|back| [back.clone(), raised(quorum, &back)]);
     let finding = Finding::of(Cause::NoVoterKnown, id, &fact).seen_at(Some(log));

@@ -7,7 +7,7 @@ use disk::path;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
-use super::directories::VOTERS;
+use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
 use super::finding::WayOut;
 use crate::rehearse::plan::{Beat, Edit, Plan, StartOrder, Step};
 use crate::run::action::{Format, NodeSelector};
@@ -126,6 +126,19 @@ impl WayOut {
         let edited = self.edits.iter().flat_map(Edit::nodes);
         let ids = all.filter(|_| self.first.is_some()).chain(edited);
         ids.map(|id| plan.renumbered(id)).collect()
+    }
+
+    /// Whether a node takes part in the first election with the log that it has now.
+    pub fn lets_vote_as_it_is(&self, id: NodeId) -> bool {
+        let mut own = self.edits.iter().filter(|edit| edit.nodes().contains(&id));
+        own.all(|edit| match edit {
+            Edit::Set { key, .. } => key != LOG_DIRS && key != METADATA_LOG_DIR,
+            Edit::Put { .. } | Edit::Remove { .. } | Edit::Format(_) => true,
+            Edit::CopyLog { .. }
+            | Edit::Move { .. }
+            | Edit::StartLast(_)
+            | Edit::KeepStopped(_) => false,
+        })
     }
 
     /// The procedure once for each largest minority of the nodes, which starts after the others have had time for an election.

@@ -16,7 +16,7 @@ use crate::world::Machine;
 #[derive(Clone, Debug)]
 pub(super) struct Folder {
     pub(super) node: NodeId,
-    dir: String,
+    pub(super) dir: String,
     topic: String,
     partition: i32,
     topic_id: Option<Uuid>,
@@ -29,7 +29,7 @@ pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
     for dir in dirs {
         let entries = disk.list(dir).unwrap_or_default().into_iter();
         let entries = entries.filter(|entry| {
-            entry.kind == EntryKind::Directory && entry.name != METADATA_LOG_DIR_NAME
+            entry.kind == EntryKind::Directory && !entry.name.starts_with(METADATA_LOG_DIR_NAME)
         });
         folders.extend(entries.filter_map(|entry| {
             let (topic, partition) = entry.name.rsplit_once('-')?;

@@ -89,6 +89,13 @@ impl History {
             }
             next = next.max(end);
         }
+        // Stray bytes behind a log hold no committed record if most nodes end right before them.
+        let ending = self
+            .of(sources)
+            .filter(|one| !one.is_corrupt() && one.end == end - 1);
+        if ending.count() > sources.len() / 2 {
+            self.holes.pop_if(|hole| hole.start == end - 1);
+        }
     }
 
     /// The metadata at the end of the history, as far as it can be read.

@@ -17,6 +17,8 @@ mod live;
 mod salvage;
 mod source;
 
+use std::collections::BTreeSet;
+
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
@@ -52,16 +54,23 @@ impl Inventory {
             for dir in &mut dirs {
                 *dir = disk::path::clean(dir);
             }
-            for file in node.disk.files_in("") {
-                let folder = disk::path::parent(file.name);
-                let dir = disk::path::parent(folder);
-                if disk::path::file_name(folder) == METADATA_LOG_DIR_NAME {
-                    dirs.push(dir.to_owned());
-                }
-            }
-            dirs.sort();
+            let mut logs: BTreeSet<(&str, &str)> = dirs
+                .iter()
+                .map(|dir| (dir.as_str(), METADATA_LOG_DIR_NAME))
+                .collect();
+            let parents = node
+                .disk
+                .files_in("")
+                .map(|file| disk::path::parent(file.name));
+            let parents =
+                parents.map(|folder| (disk::path::parent(folder), disk::path::file_name(folder)));
+            logs.extend(parents.filter(|(_, name)| name.starts_with(METADATA_LOG_DIR_NAME)));
+            sources.extend(
+                logs.iter()
+                    .filter_map(|(dir, name)| Source::read(node, dir, name)),
+            );
+            let mut dirs: Vec<String> = logs.iter().map(|(dir, _)| (*dir).to_owned()).collect();
             dirs.dedup();
-            sources.extend(dirs.iter().filter_map(|dir| Source::read(node, dir)));
             folders.extend(folders::of(node, &dirs));
         }
         let histories = History::all(&sources);
@@ -96,8 +105,14 @@ impl Inventory {
             (Entity::Broker(id), Expected::Present) => Some(*id),
             _ => None,
         });
-        let brokers: std::collections::BTreeSet<NodeId> = brokers.collect();
+        let brokers: BTreeSet<NodeId> = brokers.collect();
         brokers.into_iter().collect()
+    }
+
+    /// The directories in which a node has partition folders.
+    pub(super) fn partition_dirs(&self, node: NodeId) -> BTreeSet<&str> {
+        let own = self.folders.iter().filter(|folder| folder.node == node);
+        own.map(|folder| folder.dir.as_str()).collect()
     }
 
     pub(super) fn sources(&self) -> &[Source] {

@@ -26,7 +26,9 @@ pub(in crate::rehearse) struct Source {
     pub(in crate::rehearse) node: NodeId,
     /// The directory above `__cluster_metadata-0`.
     pub(in crate::rehearse) dir: String,
-    /// Whether `dir` is the node's `metadata.log.dir`.
+    /// The name of the log's folder, which somebody may have changed.
+    pub(in crate::rehearse) name: String,
+    /// Whether it has its usual name in the node's `metadata.log.dir`.
     pub(in crate::rehearse) is_configured: bool,
     pub(in crate::rehearse) cluster_id: Option<String>,
     /// The offsets of all valid batches, with their epochs.
@@ -64,9 +66,10 @@ pub(super) fn by_offset(disk: &SimDisk, folder: &str, suffix: &str) -> Vec<(i64,
 
 impl Source {
     /// `None` for a directory that is not the configured one and holds no log.
-    pub(super) fn read(node: &PlannedNode, dir: &str) -> Option<Self> {
-        let (disk, folder) = (&node.disk, path::join(dir, METADATA_LOG_DIR_NAME));
-        let is_configured = dir == path::clean(&node.config.server().metadata_log_dir);
+    pub(super) fn read(node: &PlannedNode, dir: &str, name: &str) -> Option<Self> {
+        let (disk, folder) = (&node.disk, path::join(dir, name));
+        let is_configured = name == METADATA_LOG_DIR_NAME
+            && dir == path::clean(&node.config.server().metadata_log_dir);
         if !is_configured {
             disk.files_in(&folder).next()?;
         }
@@ -77,6 +80,7 @@ impl Source {
         let mut source = Source {
             node: node.config.node_id(),
             dir: dir.to_owned(),
+            name: name.to_owned(),
             is_configured,
             cluster_id: meta.and_then(|meta| meta.get("cluster.id").map(str::to_owned)),
             ..Source::default()
@@ -91,7 +95,7 @@ impl Source {
     }
 
     pub(in crate::rehearse) fn folder(&self) -> String {
-        path::join(&self.dir, METADATA_LOG_DIR_NAME)
+        path::join(&self.dir, &self.name)
     }
 
     pub(in crate::rehearse) fn is_corrupt(&self) -> bool {
@@ -104,6 +108,17 @@ impl Source {
     pub(in crate::rehearse) fn position(&self) -> (i32, i64) {
         let last = self.known_epochs().max_by_key(|(offsets, _)| offsets.end);
         (last.map_or(0, |(_, epoch)| epoch), self.end)
+    }
+
+    /// Below this offset, only a checkpoint has the records.
+    pub(in crate::rehearse) fn start(&self) -> i64 {
+        let first = self
+            .epochs
+            .first()
+            .map_or(self.end, |(offsets, _)| offsets.start);
+        self.checkpoints
+            .last()
+            .map_or(0, |(id, _)| id.offset.min(first))
     }
 
     /// Whether a valid batch has this offset.

@@ -116,9 +116,10 @@ impl Script<'_> {
     pub(super) fn rename(&mut self, id: NodeId, from: &str, to: &str) {
         self.move_aside(id, to);
         if self.exists(id, from) {
-            let [source, dir] = [from, path::parent(to)].map(|path| self.on_host(id, path));
+            let [source, dir, target] =
+                [from, path::parent(to), to].map(|path| self.on_host(id, path));
             let text = format!("move {}", path::file_name(from));
-            self.edit(id, text, format!("mkdir -p {dir} && mv {source} {dir}/"));
+            self.edit(id, text, format!("mkdir -p {dir} && mv {source} {target}"));
             self.changed
                 .extend([((id, from.to_owned()), false), ((id, to.to_owned()), true)]);
         }

@@ -1,3 +1,4 @@
+use records::NodeId;
 use simulator::rehearse::{Inventory, Plan};
 
 use crate::given::Subject;
@@ -10,4 +11,15 @@ pub(in crate::command) struct Given {
     pub(in crate::command) inventory: Inventory,
     /// Whether the nodes of the plans have caught up, by `--live-copies`.
     pub(in crate::command) is_live: bool,
+}
+
+impl Given {
+    /// The voters that start without records of another node. A majority of them can elect a leader that lacks those.
+    pub(in crate::command) fn behind(&self, voters: &[NodeId]) -> Vec<NodeId> {
+        let skew = self.inventory.skew().filter(|_| self.is_live);
+        let caught_up = skew.map(|skew| skew.behind).unwrap_or_default();
+        let mut behind = self.inventory.behind();
+        behind.retain(|id| voters.contains(id) && !caught_up.contains(id));
+        behind
+    }
 }

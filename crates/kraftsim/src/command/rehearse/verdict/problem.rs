@@ -289,10 +289,7 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
 /// With `--start-order`, the user has chosen the majority.
 pub(super) fn majority_behind(given: &Given, timings: &Timings) -> Option<Kind> {
     let facts = timings.endings.first()?.example.phases[0].facts.as_ref()?;
-    let mut behind = given.inventory.majority_behind(&facts.voters)?;
-    if let Some(skew) = given.inventory.skew().filter(|_| given.is_live) {
-        behind.retain(|id| !skew.behind.contains(id));
-    }
+    let behind = given.behind(&facts.voters);
     let is_open =
         given.plans[0].order == StartOrder::ByChance && behind.len() > facts.voters.len() / 2;
     is_open.then_some(Kind::MajorityBehind(behind))

@@ -98,7 +98,7 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
     }
     add(
         "environment",
-        "clients, DNS, firewalls, file permissions and the Java version".to_owned(),
+        "topic data, clients, DNS, firewalls, file permissions and the Java version".to_owned(),
         None,
     );
     all
