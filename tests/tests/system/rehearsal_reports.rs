@@ -36,7 +36,8 @@ impl Node {
         let node = Node(tempfile::tempdir().unwrap());
         let config = format!(
             "process.roles=controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093\nlisteners=CONTROLLER://localhost:9093\n\
-             controller.listener.names=CONTROLLER\nssl.keystore.password=DUMMYKEYSTORE\nlog.dirs={}\n",
+             controller.listener.names=CONTROLLER\nssl.keystore.password=DUMMYKEYSTORE\n\
+             sasl.oauthbearer.token.endpoint.url=https://u:DUMMYSET@idp.invalid/t?secret=DUMMYSET\nlog.dirs={}\n",
             node.path("data").display()
         );
         node.append("server.properties", config);
@@ -94,7 +95,7 @@ impl Node {
     }
 }
 
-fn records() -> [MetadataRecord; 4] {
+fn records() -> [MetadataRecord; 5] {
     [
         FeatureLevelRecord {
             name: "metadata.version".into(),
@@ -116,6 +117,13 @@ fn records() -> [MetadataRecord; 4] {
             owner: "User:a".into(),
             requester: "User:a".into(),
             token_id: "DUMMYTOKEN".into(),
+            ..Default::default()
+        }
+        .into(),
+        ConfigRecord {
+            resource_type: 4,
+            name: "sasl.oauthbearer.jwks.endpoint.url".into(),
+            value: Some("https://u:DUMMYCONFIG@idp.invalid".into()),
             ..Default::default()
         }
         .into(),
@@ -232,7 +240,7 @@ fn damage_reveals_no_secret() {
     // With this length, the name of the user includes the salt.
     let mut longer_name = log.clone();
     longer_name[log.windows(5).position(|bytes| bytes == b"alice").unwrap() - 1] += 11;
-    let mut unknown = BatchBuilder::data(4, 1, 0);
+    let mut unknown = BatchBuilder::data(5, 1, 0);
     unknown.append_value(b"\x01\x7f\x00DUMMYUNKNOWN");
     let unknown = [&log[..], unknown.finish().bytes()].concat();
     for damaged in [&longer_name, &unknown, &log[..log.len() - 9], &log[7..]] {

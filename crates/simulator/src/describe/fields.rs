@@ -9,9 +9,9 @@ use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
-use releases::may_be_secret;
 
 use super::one_line::OneLine;
+use super::url::is_secret;
 use super::visible::visible;
 
 /// A field of a record, with its position.
@@ -61,8 +61,7 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
             secrecy: Secrecy::Public,
         });
     } else if let Ok(read) = VersionedRecord::decode_traced(value, &trace) {
-        hides =
-            !matches!(&read.record, MetadataRecord::Config(config) if !may_be_secret(&config.name));
+        hides = !matches!(&read.record, MetadataRecord::Config(config) if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
     }
     fields.extend(
         trace

@@ -12,6 +12,7 @@ mod file;
 mod nodes;
 mod one_line;
 mod record;
+mod url;
 mod visible;
 mod without_numbers;
 
@@ -22,5 +23,6 @@ pub use file::file;
 pub use nodes::nodes;
 pub(crate) use record::{config_of, config_value};
 pub use record::{control_record, feature_level, record};
+pub(crate) use url::mask_urls;
 pub use visible::{is_hidden, push_escape, visible};
 pub use without_numbers::without_numbers;

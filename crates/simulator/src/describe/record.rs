@@ -1,9 +1,9 @@
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::may_be_secret;
 
 use super::one_line::OneLine;
+use super::url::is_secret;
 use super::visible::visible;
 
 /// `metadata.version 33 (4.4-IV2)`, `group.version 1`.
@@ -77,7 +77,7 @@ pub(crate) fn config_of(resource_type: i8, resource_name: &str) -> String {
 
 /// A configuration value for a report; secrets are hidden.
 pub(crate) fn config_value<'a>(key: &str, value: &'a str) -> &'a str {
-    if may_be_secret(key) {
+    if is_secret(key, value) {
         "(redacted)"
     } else {
         value

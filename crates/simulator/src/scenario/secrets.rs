@@ -2,12 +2,14 @@
 
 use releases::{is_known_key, may_be_secret};
 
-/// Replaces every byte of a value by `*`, if its property may be a secret. All positions in the text stay the same.
+use crate::describe::mask_urls;
+
+/// Replaces every byte of a value by `*`, if its property may be a secret, and the credentials in URLs. All positions in the text stay the same.
 ///
 /// This works even for lines that cannot be parsed, because a typing error in the name of a property must not reveal
 /// its value.
 pub fn without_secrets(text: &str) -> String {
-    text.split_inclusive('\n').map(line).collect()
+    mask_urls(text).split_inclusive('\n').map(line).collect()
 }
 
 fn line(line: &str) -> String {
