@@ -267,7 +267,8 @@ fn keep_common(parts: &mut Vec<Bytes>, content: &Bytes) -> u64 {
     let is_same = |part: &Bytes| {
         // An unchanged file usually shares its memory with the recorded part.
         let found = content.get(kept..kept + part.len());
-        let same = found.is_some_and(|found| std::ptr::eq(found, &**part) || found == part);
+        let same =
+            found.is_some_and(|found| std::ptr::eq(found, &raw const **part) || found == part);
         kept += if same { part.len() } else { 0 };
         same
     };
