@@ -75,6 +75,7 @@ impl BatchRange {
         (self.index.position(start + index) - self.index.position(start)) as u64
     }
 
+    /// Panics unless `index` is below [`Self::count`].
     pub fn batch(&self, index: usize) -> &Batch {
         assert!(index < self.count(), "the batch is in the range");
         self.index.batch(self.batches.start + index)

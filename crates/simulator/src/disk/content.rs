@@ -65,7 +65,7 @@ impl FileContent {
         &self.extents
     }
 
-    /// All bytes.
+    /// The content in one piece. This copies a shared file to which something was appended.
     pub(super) fn read(&mut self, shared: &SharedFiles) -> Bytes {
         joined(self.read_extents(shared))
     }

@@ -60,3 +60,8 @@ pub(super) fn direct<'a>(
 ) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
     below(names, prefix).filter(move |(path, _)| !path[prefix.len()..].contains('/'))
 }
+
+/// Whether the file is a segment or a checkpoint.
+pub(super) fn is_shareable(path: &str) -> bool {
+    matches!(path.rsplit_once('.'), Some((_, "log" | "checkpoint")))
+}

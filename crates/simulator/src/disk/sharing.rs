@@ -7,13 +7,8 @@ use bytes::Bytes;
 use disk::{SharedFiles, path};
 
 use super::content::FileContent;
-use super::names::Name;
+use super::names::{Name, is_shareable};
 use super::sim_disk::SimDisk;
-
-/// Whether the file is a segment or a checkpoint.
-pub(super) fn is_shareable(path: &str) -> bool {
-    matches!(path.rsplit_once('.'), Some((_, "log" | "checkpoint")))
-}
 
 impl SimDisk {
     /// Makes all segments and checkpoints of these disks [shared files](SharedFiles). A file that is equal to another one of the

@@ -9,8 +9,7 @@ use super::appends::Appends;
 use super::content::FileContent;
 use super::fault::{DiskFault, FaultEffect};
 use super::file::{File, FileId, Mode};
-use super::names::{Name, below, is_root, key, prefix_of};
-use super::sharing::is_shareable;
+use super::names::{Name, below, is_root, is_shareable, key, prefix_of};
 use super::state::DiskState;
 
 /// The disk of a machine, in memory.

@@ -121,7 +121,11 @@ impl LogMatching {
         {
             return Ok(());
         }
-        let mut offsets: Vec<i64> = self.seen.iter().map(|batch| batch.place.0).collect();
+        let mut offsets: Vec<i64> = self
+            .seen
+            .iter()
+            .flat_map(|batch| [batch.place.0, batch.place.0.saturating_add(1)])
+            .collect();
         for known in &self.ranges {
             offsets.extend(meeting_points(
                 &held.batches,
@@ -140,6 +144,7 @@ impl LogMatching {
 }
 
 /// Among the places that both have from `offset` on: the first of each row of equal batches, and the first with different batches.
+/// The offset after a row counts too: from there on, the comparison may be with a third log, whose prefix is known.
 fn meeting_points(one: &SharedBatches, other: &SharedBatches, mut offset: i64) -> Vec<i64> {
     let mut points = Vec::new();
     while let (Some(one), Some(other)) = (one.suffix(offset), other.suffix(offset)) {
@@ -153,6 +158,7 @@ fn meeting_points(one: &SharedBatches, other: &SharedBatches, mut offset: i64) -
             let Some(end) = one.common_end(&other, a.last_offset()) else {
                 break;
             };
+            points.push(end);
             offset = end;
         } else {
             offset = a.last_offset().max(b.last_offset());

@@ -39,7 +39,7 @@ impl Summary {
             ..Summary::default()
         };
         let mut sum = 0_u64;
-        // The epochs, kinds and versions of the records since the last batch that was not routine.
+        // The epochs, kinds and versions of the records since the last one that changes how they are judged.
         let mut forms = Vec::new();
         for (index, batch) in file.scan().enumerate() {
             sum = sum.wrapping_add(identity(&batch));
@@ -77,12 +77,23 @@ impl Summary {
                 summary.significant.push(index);
                 summary.decoded.push(OnceLock::new());
             }
-            if !is_routine {
+            if records.iter().any(changes_context) {
                 forms.clear();
             }
         }
         summary
     }
+}
+
+/// Whether invariants may judge the same routine record differently after this record.
+fn changes_context(record: &VersionedRecord) -> bool {
+    matches!(
+        record.record,
+        MetadataRecord::FeatureLevel(_)
+            | MetadataRecord::BeginTransaction(_)
+            | MetadataRecord::EndTransaction(_)
+            | MetadataRecord::AbortTransaction(_)
+    )
 }
 
 impl SharedBatches {
@@ -174,7 +185,7 @@ impl SharedBatches {
     /// routine.
     ///
     /// A routine batch has only no-op records and partition changes. Apart from the replay into an image, invariants look only at
-    /// the epoch, the kind and the version of these. In a row of routine batches, repetitions are therefore left out.
+    /// the epoch, the kind and the version of these. Repetitions are therefore left out, until [`changes_context`].
     pub(super) fn significant(&self) -> Vec<CommittedBatch> {
         let Summary {
             significant,

@@ -126,6 +126,7 @@ impl LogBatches {
         self.parts.is_empty()
     }
 
+    /// Indexes count batches from the start of the first segment.
     pub fn get(&self, index: usize) -> Option<&Batch> {
         self.locate(index).map(|(_, batch)| batch)
     }

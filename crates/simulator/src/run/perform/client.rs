@@ -26,6 +26,10 @@ use crate::world::{Machine, Question};
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;
 
+/// With more partitions, `register-brokers` amends the registrations. A new incarnation would leave every ISR, and these records,
+/// which no two seeds can share, have no effect on the feature levels that the controller accepts.
+const MAX_PARTITIONS_FOR_BROKER_RESTARTS: usize = 5_000;
+
 impl Run {
     pub(in crate::run) fn client(
         &mut self,
@@ -146,13 +150,24 @@ impl Run {
         let node = self.world().machine(leader).and_then(Machine::node);
         let known = node.map(|node| node.image().cluster().brokers().cloned().collect());
         let known: Vec<RegisterBrokerRecord> = known.unwrap_or_default();
+        let topics = node
+            .into_iter()
+            .flat_map(|node| node.image().topics().iter());
+        let amends = topics
+            .flat_map(image::parts::topics::TopicImage::partitions)
+            .nth(MAX_PARTITIONS_FOR_BROKER_RESTARTS)
+            .is_some();
         if known.is_empty() {
             self.warn(span, "the metadata names no broker".to_owned());
         }
         for broker in known {
             let id = NodeId(broker.broker_id);
             let purpose = format!("broker {id} after epoch {}", broker.broker_epoch);
-            let incarnation = Uuid::from_bytes(self.world().stream(&purpose).bytes16());
+            let incarnation = if amends {
+                broker.incarnation_id
+            } else {
+                Uuid::from_bytes(self.world().stream(&purpose).bytes16())
+            };
             let endpoints = broker.end_points.into_iter().map(|end_point| Endpoint {
                 name: end_point.name,
                 host: end_point.host,

@@ -1,0 +1,280 @@
+//! Sharing the given files changes the cost of a rehearsal, and none of its results.
+
+mod history;
+
+use std::collections::BTreeSet;
+
+use determinism::Rng;
+use history::{History, PARTITION_DIR, isr_change};
+use records::NodeId;
+use releases::Release;
+use simulator::SimDisk;
+use simulator::observer::LogBatches;
+use simulator::rehearse::diagnose::{NodeFacts, majority_end};
+use simulator::rehearse::{
+    Beat, Exchange, LookBack, Plan, PlannedNode, Rehearsal, RollOrder, StartOrder, Step, rehearse,
+};
+use simulator::run::action::Change;
+
+fn upgrade(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
+    let releases = (1..=3).map(|id| (NodeId(id), Release::V4_4_0)).collect();
+    let mut plan = Plan::new(nodes.into());
+    plan.steps = vec![Step::Roll(
+        Exchange {
+            releases,
+            ..Exchange::default()
+        },
+        RollOrder::LeaderLast,
+    )];
+    plan
+}
+
+fn whole_logs(history: &History) -> [PlannedNode; 3] {
+    [1, 2, 3].map(|id| history.node(id, &[0], None))
+}
+
+/// Everything in a rehearsal as text, with the checksums of the files instead of the disks.
+fn described(mut rehearsal: Rehearsal) -> String {
+    let nodes = rehearsal
+        .phases
+        .iter_mut()
+        .flat_map(|phase| phase.nodes.values_mut());
+    let files = nodes.flat_map(|node| std::mem::take(&mut node.disk).files_below("/data"));
+    let files: Vec<_> = files
+        .map(|(name, content)| (name, crc32c::crc32c(&content)))
+        .collect();
+    format!("{rehearsal:#?} {files:#?}")
+}
+
+/// Rehearses two seeds without sharing, with sharing for each node, and with sharing between nodes. Returns the last rehearsal.
+fn compared(case: &str, plan: &Plan) -> Rehearsal {
+    let (mut unshared, mut deduplicated) = (plan.clone(), plan.clone());
+    for node in &mut unshared.nodes {
+        node.disk = node.disk.without_sharing();
+    }
+    SimDisk::share_files(deduplicated.nodes.iter_mut().map(|node| &mut node.disk));
+    let [_, last] = [1, 2].map(|seed| {
+        let run = |plan: &Plan| {
+            rehearse(&Plan {
+                seed,
+                ..plan.clone()
+            })
+        };
+        let expected = run(&unshared);
+        let text = described(expected.clone());
+        for shared in [plan, &deduplicated] {
+            for (found, expected) in described(run(shared)).lines().zip(text.lines()) {
+                assert_eq!(found, expected, "{case}, seed {seed}");
+            }
+        }
+        expected
+    });
+    last
+}
+
+fn violated(rehearsal: &Rehearsal) -> Vec<&'static str> {
+    rehearsal
+        .violations
+        .iter()
+        .map(|violation| violation.id)
+        .collect()
+}
+
+/// A node whose log may be behind, diverged, invalid or empty, with random segments, and possibly a damaged file.
+fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
+    let mut below = |end: usize| rng.below(end as u64) as usize;
+    if below(2) == 0 {
+        history.batches.truncate(history.batches.len() - below(900));
+    }
+    match below(12) {
+        0 => return history.node(id, &[], None),
+        1 => _ = history.create_topic(10 + id as u8).idle(below(300)),
+        2 | 3 => {
+            history.epoch += id;
+            history.create_topic(20 + id as u8).idle(below(1500));
+        }
+        4 => _ = history.append(&[isr_change(0, 77, vec![11])]).idle(5),
+        5 => _ = history.abort_transaction().idle(below(3)),
+        _ => {}
+    }
+    let first = below(2) * below(500);
+    let starts = [first, first + 1 + below(1500)];
+    let checkpoint = (first > 0 || below(2) == 0).then(|| 600 + below(1400));
+    let mut node = history.node(id, &starts[..=below(2)], checkpoint);
+    let files = node.disk.files_below(PARTITION_DIR);
+    let (name, content) = &files[below(files.len())];
+    let (mut content, at) = (content.to_vec(), below(content.len()));
+    match below(8) {
+        0 => content.truncate(at),
+        1 | 2 => content[at] ^= 1 << below(8),
+        _ => return node,
+    }
+    node.disk
+        .put(&format!("{PARTITION_DIR}/{name}"), content.into());
+    node
+}
+
+#[test]
+fn damaged_and_diverged_logs_give_equal_results() {
+    let history = History::new(1000);
+    let mut reached = BTreeSet::new();
+    // In case 97, a log that starts late hides the first difference between the other two.
+    for case in (0..24).chain([97]) {
+        let mut rng = Rng::from_seed(case);
+        let mut plan = upgrade([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
+        match case % 4 {
+            0 => plan.steps.insert(0, Step::Reformat(NodeId(2))),
+            1 => plan.way_back = LookBack::Tried,
+            _ => {}
+        }
+        let rehearsal = compared(&format!("case {case}"), &plan);
+        let first = &rehearsal.phases[0];
+        reached.extend(violated(&rehearsal));
+        reached.extend(
+            rehearsal
+                .phases
+                .iter()
+                .all(|phase| phase.leader.is_some())
+                .then_some("upgraded"),
+        );
+        reached.insert(if first.losses.is_empty() {
+            "no loss"
+        } else {
+            "loss"
+        });
+        reached.extend(
+            first
+                .nodes
+                .values()
+                .filter_map(|node| node.refusal.as_ref().map(|_| "exit")),
+        );
+    }
+    assert!(
+        reached.is_superset(&["LOG-1", "LOG-2", "exit", "loss", "no loss", "upgraded"].into()),
+        "{reached:?}"
+    );
+}
+
+#[test]
+fn mutants_are_found_after_a_correct_run_on_the_same_files() {
+    let mut plan = upgrade(whole_logs(&History::new(1000)));
+    let healthy = compared("healthy", &plan);
+    assert_eq!(healthy.violations, []);
+    assert!(healthy.phases[1].leader.is_some());
+    for (mutant, invariant) in [
+        ("MUTANT-LOADER-SKIPS-A-RECORD", "SNAP-3"),
+        ("MUTANT-OLD-REGISTRATION-STAYS", "BOOT-2"),
+    ] {
+        plan.quirks.with = vec![mutant.to_owned()];
+        assert!(
+            violated(&compared(mutant, &plan)).contains(&invariant),
+            "{mutant}"
+        );
+    }
+}
+
+#[test]
+fn one_wrong_batch_deep_in_a_log_is_found() {
+    let with = |record| History::new(500).append(&[record]).idle(1500).clone();
+    let mut nodes = whole_logs(&with(isr_change(0, 1, vec![11])));
+    nodes[2] = with(isr_change(0, 2, vec![11])).node(3, &[0], None);
+    let found = violated(&compared("another batch", &upgrade(nodes)));
+    assert!(
+        found.contains(&"LOG-1") && found.contains(&"LOG-2"),
+        "{found:?}"
+    );
+
+    let too_new = upgrade(whole_logs(&with(isr_change(2, 1, vec![11]))));
+    assert_eq!(violated(&compared("record version", &too_new)), ["FEAT-2"]);
+}
+
+#[test]
+fn a_loss_excludes_the_no_op_records_around_it() {
+    let mut history = History::new(500);
+    let (mut nodes, common_end) = (whole_logs(&history), history.end_offset());
+    nodes[2] = history
+        .idle(50)
+        .create_topic(9)
+        .idle(50)
+        .node(3, &[0], None);
+    assert_eq!(
+        majority_end(&nodes.each_ref().map(NodeFacts::of_planned)),
+        common_end
+    );
+    let epochs = LogBatches::read(&nodes[2].disk, PARTITION_DIR).epochs();
+    assert_eq!(
+        epochs,
+        [(1, 0..506), (2, 506..1011), (3, 1011..common_end + 105)]
+    );
+
+    let mut plan = Plan::new(nodes.into());
+    plan.order = StartOrder::Given(vec![
+        Beat::Start(NodeId(1)),
+        Beat::Start(NodeId(2)),
+        Beat::Wait(determinism::Time::from_secs(8)),
+        Beat::Start(NodeId(3)),
+    ]);
+    let losses = &compared("late start", &plan).phases[0].losses;
+    let offsets: Vec<_> = losses.iter().map(|loss| loss.offsets).collect();
+    assert_eq!(offsets, [(common_end + 50, common_end + 54)]);
+}
+
+#[test]
+fn a_file_that_changes_after_a_run_is_read_again() {
+    let mut history = History::new(500);
+    let mut plan = Plan::new(whole_logs(&history).into());
+    assert_eq!(rehearse(&plan).phases[0].losses, []);
+    // Only the inventory knows the topic, because it is behind damage.
+    let longer = history
+        .create_topic(9)
+        .node(3, &[0], None)
+        .disk
+        .files_below(PARTITION_DIR);
+    let (name, mut content) = (&longer[0].0, longer[0].1.to_vec());
+    content[80_000..80_100].fill(0xff);
+    plan.nodes[2]
+        .disk
+        .put(&format!("{PARTITION_DIR}/{name}"), content.into());
+    assert_ne!(compared("changed file", &plan).phases[0].losses, []);
+}
+
+#[test]
+fn a_second_run_allocates_nothing_for_the_length_of_the_log() {
+    let allocated = |idle: usize, disk: fn(&SimDisk) -> SimDisk| {
+        let history = History::new(idle);
+        let mut plan = upgrade([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * idle - 200))));
+        for node in &mut plan.nodes {
+            node.disk = disk(&node.disk);
+        }
+        rehearse(&plan);
+        allocation_counter::measure(|| drop(rehearse(&plan))).bytes_total
+    };
+    let short = allocated(1000, SimDisk::clone);
+    let long = allocated(10_000, SimDisk::clone);
+    assert!(long < short + short / 4, "{short} and {long} bytes");
+    assert!(allocated(10_000, SimDisk::without_sharing) > 4 * short);
+}
+
+#[test]
+fn a_feature_upgrade_of_a_large_cluster_changes_no_partitions() {
+    for (partitions, changes_them) in [(500, true), (5_001, false)] {
+        let mut history = History::new(0);
+        let mut plan = upgrade(whole_logs(
+            history.register_broker().create_topic_with(9, partitions),
+        ));
+        plan.steps.push(Step::UpdateFeature {
+            feature: "metadata.version".to_owned(),
+            level: 25,
+            change: Change::Upgrade,
+        });
+        let rehearsal = rehearse(&plan);
+        assert_eq!(rehearsal.violations, []);
+        let last = &rehearsal.phases[2];
+        assert_eq!(last.facts.as_ref().unwrap().metadata_version, Some(25));
+        let log = LogBatches::read(&last.nodes[&NodeId(1)].disk, PARTITION_DIR);
+        assert_eq!(
+            log.last().unwrap().next_offset() - history.end_offset() > 500,
+            changes_them
+        );
+    }
+}
