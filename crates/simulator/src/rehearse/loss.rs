@@ -74,11 +74,11 @@ pub(super) fn losses(before: &LogsHeld, run: &Run, leader: Option<NodeId>) -> Ve
 fn gone<'a>(batches: &'a LogBatches, log: &ReplicaLog) -> Option<(&'a Batch, &'a Batch)> {
     let first = batches.first_missing_in(log)?;
     let last = batches.without_no_ops().next_back()?;
-    let mut lost = batches
+    let mut missing = batches
         .without_no_ops()
         .rev()
         .take_while(|batch| batch.base_offset() >= first.base_offset());
-    lost.any(matters).then_some((first, last))
+    missing.any(matters).then_some((first, last))
 }
 
 /// Whether anything follows from a batch that the next start does not write again.
