@@ -38,6 +38,7 @@ mod paths;
 mod preflight;
 mod readme;
 mod reads_only;
+mod recoveries;
 mod rehearsal_reports;
 mod releases_page;
 mod rules_and_facts;

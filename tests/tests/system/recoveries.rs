@@ -1,0 +1,97 @@
+//! The recovery procedures of `diagnose` against their results on real Kafka (`tests/recoveries`, recorded by
+//! `oracle/kafka-oracle recover`).
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::fs;
+use std::path::Path;
+
+use flate2::read::GzDecoder;
+use kraftsim_tests::cli::ask;
+use kraftsim_tests::repository::{files, root};
+use regex::{Captures, Regex};
+use serde_json::Value;
+
+/// Unpacks the broken cluster, and returns the options that name its configurations.
+fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
+    tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap()))
+        .unpack(folder)
+        .unwrap();
+    let directory = Regex::new(r"\b(data|metadata|extra)-\d").unwrap();
+    let configs = (1..=3).map(|node| folder.join(format!("{node}.properties")));
+    let options = configs.filter(|config| config.exists()).map(|config| {
+        let text = fs::read_to_string(&config).unwrap();
+        let absolute = directory.replace_all(&text, |name: &Captures| {
+            folder.join(&name[0]).display().to_string()
+        });
+        fs::write(&config, &*absolute).unwrap();
+        format!("--config={}", config.display())
+    });
+    options.collect()
+}
+
+/// The starts, waits and requests of a procedure. Their order decides whether an empty broker can become a leader.
+fn sequence(procedure: &Value) -> Vec<String> {
+    let commands = procedure["commands"].as_array().unwrap().iter();
+    let steps =
+        commands.filter(|one| matches!(one["action"].as_str(), Some("start" | "wait" | "admin")));
+    steps
+        .map(|one| format!("{} {}", one["action"], one["node"]))
+        .collect()
+}
+
+#[test]
+fn recorded_procedures_are_still_proposed_and_lose_what_they_claim() {
+    let mut claims = Vec::new();
+    for path in files(&root().join("tests/recoveries"), &["result.json"]) {
+        let name = path.display();
+        let recorded: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let configs = unpack(&path.with_file_name("input.tar.gz"), folder.path());
+        let [release, now] = ["release", "now"].map(|key| recorded[key].as_str().unwrap());
+        let mut args = vec![
+            "diagnose",
+            "--json",
+            "--verbose",
+            "--seeds=4",
+            "--on",
+            release,
+            "--now",
+            now,
+        ];
+        args.extend(configs.iter().map(String::as_str));
+        let answer = ask(&args);
+        assert_eq!(answer.code, 1, "{name}: {answer:?}");
+        let report: Value = serde_json::from_str(&answer.out).unwrap();
+        let mut procedures = report["ways_out"].as_array().unwrap().iter();
+        let procedure = procedures.find(|one| one["kind"] == recorded["procedure"]["kind"]);
+        let procedure =
+            procedure.unwrap_or_else(|| panic!("{name}: not proposed in {}", answer.out));
+        assert_eq!(
+            sequence(procedure),
+            sequence(&recorded["procedure"]),
+            "{name}: record it again"
+        );
+
+        let (before, after) = (&recorded["before"], &recorded["after"]);
+        let nodes = recorded["nodes"].as_object().unwrap();
+        assert!(nodes.values().all(|state| state == "caught-up"), "{name}");
+        assert_eq!(
+            after["brokers"].as_array().unwrap().len(),
+            nodes.len(),
+            "{name}"
+        );
+        let is_intact = ["topics", "messages", "acls", "scram_users"]
+            .iter()
+            .all(|key| before[key] == after[key]);
+        assert_eq!(procedure["lossless"], is_intact, "{name}");
+        if before["topics"] != after["topics"] {
+            assert!(
+                procedure["then"]["missing"].to_string().contains("orders"),
+                "{name}"
+            );
+        }
+        claims.push(is_intact);
+    }
+    assert!(claims.contains(&true) && claims.contains(&false));
+}
