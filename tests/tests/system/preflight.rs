@@ -346,3 +346,41 @@ fn removed_properties_are_named_from_the_release_that_ignores_them() {
         []
     );
 }
+
+#[test]
+fn different_voter_sets_are_a_problem_with_a_fix() {
+    let mut case = variant("anonymous-super-user", "");
+    case.node_config
+        .insert(1, lines("controller.quorum.voters=1@127.0.0.1:9101"));
+    let world = case.run();
+    assert_eq!(names(&world), ["voter-sets-differ"]);
+    assert_eq!(
+        world.configuration_problems()[0].fix.to_string(),
+        "set controller.quorum.voters=1@127.0.0.1:9101,2@127.0.0.1:9102 on node 1"
+    );
+}
+
+#[test]
+fn a_fix_separates_super_users_and_keeps_distinguished_names() {
+    let case = variant(
+        "super-users-with-commas",
+        "super.users=User:CN=a,O=b,User:ANONYMOUS",
+    );
+    let fix = case.run().configuration_problems()[0].fix.to_string();
+    assert!(fix.contains("=User:CN=a,O=b;User:ANONYMOUS on"), "{fix}");
+}
+
+#[test]
+fn a_forwarded_port_is_not_checked() {
+    let case = variant(
+        "removed-properties",
+        "controller.quorum.voters=1@127.0.0.1:9199",
+    );
+    assert_eq!(
+        not_checked(&case.server(1)),
+        [NotChecked::PortMapping {
+            node: NodeId(1),
+            port: 9199
+        }]
+    );
+}

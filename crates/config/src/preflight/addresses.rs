@@ -1,4 +1,6 @@
-//! Addresses of voters that collide.
+//! Addresses of voters that collide, and lists of voters that disagree.
+
+use std::collections::BTreeMap;
 
 use records::NodeId;
 use releases::config::UnadvertisedController;
@@ -93,4 +95,23 @@ pub(super) fn corrected_voters(config: &ServerConfig, all: &[ServerConfig]) -> O
         .map(|(id, address)| format!("{id}@{address}"))
         .collect();
     (is_distinct && !entries.is_empty()).then(|| entries.join(","))
+}
+
+/// The static voters of all nodes, with the addresses of `config` where it has them.
+pub(super) fn all_voters<'a>(
+    config: &'a ServerConfig,
+    all: &'a [ServerConfig],
+) -> BTreeMap<NodeId, &'a HostAndPort> {
+    let voters = all
+        .iter()
+        .chain([config])
+        .flat_map(|node| &node.quorum_voters);
+    voters.map(|(id, address)| (*id, address)).collect()
+}
+
+pub(super) fn missing_voters(config: &ServerConfig, all: &[ServerConfig]) -> Option<Cause> {
+    let voters: Vec<_> = all_voters(config, all).into_keys().collect();
+    (1..voters.len())
+        .contains(&config.quorum_voters.len())
+        .then_some(Cause::VoterSetsDiffer { voters })
 }

@@ -60,6 +60,12 @@ pub enum Cause {
         voters: Vec<NodeId>,
         address: HostAndPort,
     },
+    /// A list of static voters lacks ids that another node lists.
+    #[error(
+        "controller.quorum.voters does not list all of the voters {} that the configurations name, so the nodes count different majorities and may elect two leaders",
+        ids(voters)
+    )]
+    VoterSetsDiffer { voters: Vec<NodeId> },
     /// The sender and the listener use different security protocols.
     #[error("the listener {listener} expects {expected}, but a controller connects with {used}")]
     SecurityProtocolMismatch {
@@ -122,6 +128,7 @@ impl Cause {
             Cause::MalformedSuperUser => ("malformed-super-user", Exits),
             Cause::UnterminatedJaasConfig { .. } => ("unterminated-jaas-config", Exits),
             Cause::OAuthClaimNotVerified { .. } => ("oauth-claim-not-verified", Exits),
+            Cause::VoterSetsDiffer { .. } => ("voter-sets-differ", RequestsFail),
             Cause::UnroutableVoter => ("unroutable-voter", Exits),
             Cause::VotersShareAnAddress { .. } => ("voters-share-an-address", RequestsFail),
             Cause::SecurityProtocolMismatch { .. } => ("security-protocol-mismatch", RequestsFail),

@@ -81,6 +81,20 @@ fn change<'a>(
             "controller.quorum.voters",
             addresses::corrected_voters(config, all)?,
         ),
+        Cause::VoterSetsDiffer { .. } => {
+            // An id without a configuration may be the mistake itself.
+            let entries = addresses::all_voters(config, all)
+                .into_iter()
+                .map(|(id, address)| {
+                    all.iter()
+                        .any(|node| node.node_id == id)
+                        .then(|| format!("{id}@{address}"))
+                });
+            (
+                "controller.quorum.voters",
+                entries.collect::<Option<Vec<_>>>()?.join(","),
+            )
+        }
         Cause::ListenerStartsLate { listener } => {
             let early = items(line(config, EARLY_START)?, ',').chain([listener.as_str()]);
             (EARLY_START, early.collect::<Vec<_>>().join(","))
@@ -106,10 +120,12 @@ fn change<'a>(
 
 /// Adds all controllers at once, so that the fixes of several principals agree.
 fn super_users_with_controllers(config: &ServerConfig, all: &[ServerConfig]) -> Option<String> {
-    let mut users: Vec<String> = super_users(config)?
-        .into_iter()
-        .map(str::to_owned)
-        .collect();
+    // A comma before `User:` was meant as a separator. Other commas belong to distinguished names.
+    let listed = super_users(config)?
+        .join(";")
+        .replace(", User:", ";User:")
+        .replace(",User:", ";User:");
+    let mut users: Vec<String> = items(&listed, ';').map(str::to_owned).collect();
     for sender in all {
         let client = Channel::outbound(sender)?;
         let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
@@ -125,6 +141,7 @@ fn advice(cause: &Cause) -> String {
     match cause {
         Cause::MissingClass { key, release, .. } => format!("remove the class from {key}, or name one that Kafka {release} contains"),
         Cause::AuthorizerNeedsZooKeeper => format!("set {AUTHORIZER}={STANDARD_AUTHORIZER}"),
+        Cause::VoterSetsDiffer { .. } => "list the same voters on every node".to_owned(),
         Cause::UnterminatedJaasConfig { key } => format!("add a semicolon at the end of {key}"),
         Cause::OAuthClaimNotVerified { claim, .. } => format!("set sasl.oauthbearer.expected.{claim} to the {claim} of your tokens"),
         Cause::UnroutableVoter | Cause::VotersShareAnAddress { .. } => {

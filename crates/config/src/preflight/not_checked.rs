@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, releases_with};
 use releases::of_listener;
 
@@ -23,6 +24,8 @@ pub enum NotChecked {
     SaslCredentials { listener: String },
     /// The principal of a controller, or the super users, are not known from the properties.
     ControllerPrincipal,
+    /// A controller is addressed at a port on which it does not listen.
+    PortMapping { node: NodeId, port: i32 },
     /// A class that the simulation does not run.
     PluginClass { class: String },
     /// The JVM's list of allowed OAuth endpoints (`4.4:docs/getting-started/upgrade.md`).
@@ -36,6 +39,21 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
     let mut found = BTreeSet::new();
     if config.has_role(ProcessRole::Broker) {
         found.insert(NotChecked::BrokerHalf);
+    }
+    let node = config.node_id;
+    let advertised = config
+        .advertised_listeners
+        .iter()
+        .flatten()
+        .filter(|listener| config.controller_listener_names.contains(&listener.name));
+    let as_voter = config.quorum_voter(node).map(|voter| i32::from(voter.port));
+    for port in advertised.map(|listener| listener.port).chain(as_voter) {
+        if config
+            .controller_listeners()
+            .all(|listener| listener.port != port)
+        {
+            found.insert(NotChecked::PortMapping { node, port });
+        }
     }
     let mut plugins: Vec<&str> = classes::loaded(config).map(|(_, class)| class).collect();
     for channel in Channel::all(config) {
@@ -81,6 +99,7 @@ impl NotChecked {
     pub fn name(&self) -> &'static str {
         match self {
             NotChecked::BrokerHalf => "broker-half",
+            NotChecked::PortMapping { .. } => "port-mapping",
             NotChecked::Tls { .. } => "tls",
             NotChecked::SaslCredentials { .. } => "sasl-credentials",
             NotChecked::ControllerPrincipal => "controller-principal",
@@ -98,6 +117,7 @@ impl fmt::Display for NotChecked {
             NotChecked::Tls { listener } => write!(f, "TLS keys and certificates of the listener {listener}"),
             NotChecked::SaslCredentials { listener } => write!(f, "SASL credentials and JAAS files of the listener {listener}"),
             NotChecked::ControllerPrincipal => f.write_str("whether the principals of the controllers are in super.users"),
+            NotChecked::PortMapping { node, port } => write!(f, "whether port {port} is forwarded to node {node}, which does not listen on it"),
             NotChecked::PluginClass { class } => write!(f, "the plug-in class {class}"),
             NotChecked::OAuthAllowedUrls => f.write_str(
                 "whether the system property org.apache.kafka.sasl.oauthbearer.allowed.urls lists the OAuth \

@@ -76,7 +76,8 @@ pub fn problems_with(
         });
         let causes = exit_causes(config)
             .into_iter()
-            .chain(addresses::collisions(config, &configs));
+            .chain(addresses::collisions(config, &configs))
+            .chain(addresses::missing_voters(config, &configs));
         for cause in causes.chain(rejections) {
             match found.iter_mut().find(|(known, _)| *known == cause) {
                 Some((_, affected)) => affected.push(config),

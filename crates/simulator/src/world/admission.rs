@@ -1,5 +1,7 @@
 //! Requests that fail because of the configurations of their sender and their receiver.
 
+use std::collections::BTreeSet;
+
 use config::preflight::{self, AclMatch, Cause, LoadedMetadata, Problem};
 use image::MetadataImage;
 use node::{Destination, Node};
@@ -27,10 +29,29 @@ impl World {
         let loaded = self
             .machines()
             .find_map(|machine| Loaded::of(machine.node()?));
-        preflight::problems_with(
+        let mut problems = preflight::problems_with(
             &nodes.collect::<Vec<_>>(),
             loaded.as_ref().map(Loaded::as_dyn),
-        )
+        );
+        problems.retain(|problem| {
+            !matches!(problem.cause, Cause::VoterSetsDiffer { .. }) || self.static_voters_differ()
+        });
+        problems
+    }
+
+    /// The list of a node that stays stopped does no harm, and from kraft.version 1 no list is used.
+    fn static_voters_differ(&self) -> bool {
+        let started = self.machines().filter(|machine| {
+            machine.starts() > 0
+                && machine
+                    .last_node()
+                    .is_none_or(|node| node.replica().log_kraft_version() == 0)
+        });
+        let lists = started.map(|machine| {
+            let voters = machine.config().server().quorum_voters.iter();
+            voters.map(|(id, _)| *id).collect::<BTreeSet<_>>()
+        });
+        lists.collect::<BTreeSet<_>>().len() > 1
     }
 
     /// The error with which a request fails, if the receiver does not admit its sender.
