@@ -1,6 +1,6 @@
 //! Where the directories of a node are on this machine.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use config::ServerConfig;
 use disk::tree::{Budget, NotRead, read_tree};
@@ -52,18 +52,23 @@ impl Directories {
             )
         };
         let mut places: Vec<_> = dirs.iter().map(place).collect();
-        for (target, mount) in source
+        let mounts = source
             .service()
-            .iter()
-            .flat_map(|service| &service.mounts.0)
-        {
+            .into_iter()
+            .flat_map(|service| service.mounts.0.clone());
+        for (target, mount) in places.clone().into_iter().chain(mounts) {
             let Mount::Bind(root) = mount else {
                 continue;
             };
-            for (below, owner) in metadata_logs::below(Path::new(root)) {
-                let other = place(&path::clean(&path::join(target, &below)));
-                if owner == Some(config.node_id)
-                    && places.iter().all(|(_, known)| *known != other.1)
+            for (below, owner) in metadata_logs::below(Path::new(&root)) {
+                let dir = path::clean(&path::join(&target, &below));
+                // Without a meta.properties, a log in an arbitrary mount could be anybody's.
+                let is_own = owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
+                let other = place(&dir);
+                if is_own
+                    && places
+                        .iter()
+                        .all(|(known, mount)| path::clean(known) != dir && *mount != other.1)
                 {
                     places.push(other);
                 }
@@ -77,6 +82,20 @@ impl Directories {
         match self {
             Directories::InPlace(places) => places.iter().map(|(dir, _)| dir.clone()).collect(),
             Directories::Copied(_, placed) => placed.iter().map(|one| one.dir.clone()).collect(),
+        }
+    }
+
+    /// Their paths on this machine with links resolved; `None` for those that do not exist.
+    pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
+        let real = |(_, mount): &(String, Mount)| match mount {
+            Mount::Bind(place) => Path::new(place).canonicalize().ok(),
+            Mount::Volume(_) => None,
+        };
+        match self {
+            Directories::InPlace(places) => places.iter().map(real).collect(),
+            Directories::Copied(copy, placed) => {
+                placed.iter().map(|one| copy.real_path(one)).collect()
+            }
         }
     }
 

@@ -37,6 +37,8 @@ enum Cause {
     },
     DynamicQuorum(Setting),
     FormatFails(String),
+    /// The target of the mount that holds the metadata log.
+    ReadOnly(String),
 }
 
 impl EntryPointExit {
@@ -49,6 +51,7 @@ impl EntryPointExit {
             Cause::OtherClusterId { .. } => "image-has-other-cluster-id",
             Cause::DynamicQuorum(_) => "image-requires-static-voters",
             Cause::FormatFails(_) => "image-cannot-format",
+            Cause::ReadOnly(_) => "read-only-volume",
         }
     }
 
@@ -58,6 +61,7 @@ impl EntryPointExit {
             Cause::ControllerAdvertises(setting) | Cause::Deprecated(setting) => {
                 format!("remove {setting}")
             }
+            Cause::ReadOnly(target) => format!("mount {target} without `ro` or `read_only`"),
             Cause::Missing(setting) => format!("set {setting}"),
             Cause::OtherClusterId {
                 setting, stored, ..
@@ -103,6 +107,10 @@ impl fmt::Display for EntryPointExit {
             Cause::DynamicQuorum(_) => {
                 f.write_str("its `kafka-storage format` requires controller.quorum.voters")
             }
+            Cause::ReadOnly(target) => write!(
+                f,
+                "Kafka cannot write its metadata log, because {target} is mounted read-only"
+            ),
             Cause::FormatFails(why) => write!(f, "its `kafka-storage format` fails: {why}"),
         }
     }
@@ -115,10 +123,18 @@ pub(super) fn run(
     disk: &mut SimDisk,
     clock_ms: i64,
 ) -> Option<EntryPointExit> {
-    let container = source
-        .container
-        .as_ref()
-        .filter(|one| one.runs_entry_point)?;
+    let container = source.container.as_ref()?;
+    let exit = |cause| EntryPointExit {
+        image: container.image,
+        cause: Box::new(cause),
+    };
+    let target = container.service.mounts.target(&config.metadata_log_dir);
+    if let Some(target) = target.filter(|target| container.service.read_only.contains(target)) {
+        return Some(exit(Cause::ReadOnly(target.clone())));
+    }
+    if !container.runs_entry_point {
+        return None;
+    }
     let mut storage = Storage {
         container,
         config,
@@ -129,10 +145,7 @@ pub(super) fn run(
     };
     let cause = refused_variable(container, config)
         .or_else(|| storage.format().err().map(|cause| *cause))?;
-    Some(EntryPointExit {
-        image: container.image,
-        cause: Box::new(cause),
-    })
+    Some(exit(cause))
 }
 
 fn refused_variable(container: &Container, config: &ServerConfig) -> Option<Cause> {

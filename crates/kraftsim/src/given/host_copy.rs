@@ -183,6 +183,15 @@ impl HostCopy {
             .collect()
     }
 
+    /// The place of an existing directory with links resolved. It may lead into an archive.
+    pub(super) fn real_path(&self, placed: &Placed) -> Option<PathBuf> {
+        let root = match &self.kind {
+            CopyKind::Directory => fs::canonicalize(&self.path).ok()?,
+            CopyKind::Archive { file, within, .. } => file.canonicalize().ok()?.join(within),
+        };
+        (placed.standing != Standing::Nothing).then(|| root.join(&placed.below))
+    }
+
     fn nothing_found(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {
         let not_read = match &self.kind {
             CopyKind::Directory => links,

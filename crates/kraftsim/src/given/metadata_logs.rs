@@ -36,7 +36,7 @@ pub(super) fn below(root: &Path) -> MetadataLogs {
                 continue;
             }
             let name = entry.file_name().to_string_lossy().into_owned();
-            if name == METADATA_LOG_DIR_NAME {
+            if name.starts_with(METADATA_LOG_DIR_NAME) {
                 let file = root.join(&dir).join(meta_properties::FILE_NAME);
                 let content = regular::read(&file, MOST_CONFIG_BYTES).ok();
                 logs.insert(dir.clone(), content.as_ref().and_then(owner));
@@ -72,7 +72,7 @@ pub(super) fn loaded(file: String, kind: EntryKind) -> Option<(String, u64)> {
 /// The directory that holds the metadata log to which a path belongs.
 pub(super) fn directory_of(member: &str) -> Option<&str> {
     let mut folders = [member, path::parent(member)].into_iter();
-    let log = folders.find(|folder| path::file_name(folder) == METADATA_LOG_DIR_NAME)?;
+    let log = folders.find(|folder| path::file_name(folder).starts_with(METADATA_LOG_DIR_NAME))?;
     Some(path::parent(log))
 }
 

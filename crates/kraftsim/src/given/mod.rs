@@ -5,6 +5,7 @@
 //! is), `entry_point` (what an image does to it), `Subject` (a node with its data), [`standing`] (the content of the
 //! directories).
 
+mod conflicts;
 mod container;
 mod directories;
 mod entry_point;
@@ -145,6 +146,7 @@ impl NodesArgs {
                 .map(|(_, config, _)| config.node_id)
                 .collect::<Vec<_>>(),
         )?;
+        conflicts::check(&nodes)?;
         let mut budget = Budget::default();
         let read = |(source, config, directories)| {
             Subject::read(source, config, &directories, &mut budget, self.clock_ms())

@@ -87,6 +87,11 @@ impl Subject {
     pub(super) fn why_missing(&self, dir: &str) -> String {
         match self.source.mount(dir) {
             Some(Mount::Volume(name)) => format!("it is in the Docker volume {name}"),
+            _ if !self.other_directories.is_empty() => format!(
+                "no such directory, but the node has a metadata log in {}: check {}",
+                self.other_directories.join(", "),
+                self.setting("log.dirs")
+            ),
             _ if dir.starts_with('/') => "no such directory".to_owned(),
             _ => "no such directory below the folder in which kraftsim runs".to_owned(),
         }

@@ -122,6 +122,66 @@ fn two_clusters_are_not_rehearsed_as_one() {
 }
 
 #[test]
+fn volumes_and_addresses_that_cannot_work_do_not_pass() {
+    let case = cluster();
+    let options = "-c project/compose.yml --data 3=data-3";
+    for (right, wrong, status, said) in [
+        (
+            "source: data-2",
+            "source: data-1",
+            2,
+            "nodes 1 and 2 have the same directory",
+        ),
+        (":rw", ":z,ro", 1, "/kafka/data is mounted read-only"),
+        (
+            "type: bind",
+            "type: bind, read_only: true",
+            1,
+            "container of node 2 exits",
+        ),
+        (
+            "CONTROLLER://:",
+            "CONTROLLER://127.0.0.1:",
+            2,
+            "loopback interface",
+        ),
+        (
+            "${VOTERS}",
+            "1@two:9093,2@one:9093,3@three:9093",
+            2,
+            "one leads to service one",
+        ),
+        (
+            "${VOTERS}",
+            "1@one:9093,2@localhost:9093,3@three:9093",
+            2,
+            "localhost leads to service one",
+        ),
+        (
+            "DIRS: /kafka/data",
+            "DIRS: /kafka/new",
+            2,
+            "has a metadata log in /kafka/data",
+        ),
+    ] {
+        case.sh("mkdir -p project/data-1/__cluster_metadata-0");
+        case.write("project/compose.yml", CLUSTER.replace(right, wrong));
+        case.rehearse(options, status, &[said]);
+    }
+    let on_host = CLUSTER.replace("    image:", "    network_mode: host\n    image:");
+    case.write(
+        "project/compose.yml",
+        on_host.replace("${VOTERS}", "1@one:9093,2@localhost:9093,3@three:9093"),
+    );
+    case.rehearse(options, 0, &[]);
+    case.rehearse(
+        &format!("{options} --data 2=./data-3"),
+        2,
+        &["nodes 2 and 3 have the same directory"],
+    );
+}
+
+#[test]
 fn a_later_file_cannot_change_the_volume() {
     let case = cluster();
     let options = "-c project/compose.yml --data 3=data-3 --then-config 2=project/next.yml";

@@ -116,6 +116,16 @@ fn a_metadata_log_outside_the_configured_directories_counts_as_given() {
 }
 
 #[test]
+fn a_nested_or_renamed_metadata_log_counts_as_given() {
+    for place in ["data/__cluster_metadata-0", "__cluster_metadata-0.bak"] {
+        let case = combined();
+        case.sh(&format!("cd data-1; rm -r orders-0; mkdir -p $(dirname {place}); mv __cluster_metadata-0 {place}; tar -cf ../t ."));
+        case.rehearse("-c c", 1, &["orders"]);
+        case.rehearse("-c c --data 1=t", 1, &["orders"]);
+    }
+}
+
+#[test]
 fn five_nodes_with_full_segments_fit() {
     let mut budget = Budget::default();
     for size in [1 << 30, 400 << 20, 400 << 20, 400 << 20].repeat(5) {

@@ -145,6 +145,11 @@ impl LoadedNode {
     }
 }
 
+/// Whether a folder is the metadata log, or a renamed one such as `__cluster_metadata-0.bak`.
+fn is_metadata_log(folder: &str) -> bool {
+    folder.starts_with(METADATA_LOG_DIR_NAME)
+}
+
 /// The folder that an entry is, or lies in, unless a controller uses that name.
 fn other_folder<'a>(found: &Candidate<'a>) -> Option<&'a str> {
     let folder = match found.path.split_once('/') {
@@ -152,8 +157,7 @@ fn other_folder<'a>(found: &Candidate<'a>) -> Option<&'a str> {
         None if found.kind == EntryKind::Directory => found.path,
         None => return None,
     };
-    let is_other =
-        folder != METADATA_LOG_DIR_NAME && FileKind::of_name(folder) == FileKind::Unknown;
+    let is_other = !is_metadata_log(folder) && FileKind::of_name(folder) == FileKind::Unknown;
     is_other.then_some(folder)
 }
 
@@ -174,7 +178,7 @@ fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
     let name = found.name();
     let in_partition = match found.path.split_once('/') {
         None => false,
-        Some((METADATA_LOG_DIR_NAME, inner)) if !inner.contains('/') => true,
+        Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
         // An archive asks for all that lies in it, a directory only for what lies in directories that are wanted.
         Some(_) => return Want::Nothing,
     };
@@ -184,6 +188,7 @@ fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
     };
     match (FileKind::of_name(name), found.kind) {
         _ if found.path == METADATA_LOG_DIR_NAME => Want::Whole,
+        (_, EntryKind::Directory) if !in_partition && is_metadata_log(name) => Want::Whole,
         (FileKind::Lock, EntryKind::File { .. }) => {
             notes.push(format!(
                 "{} exists: a process uses {dir}, or was killed in it",

@@ -186,6 +186,9 @@ impl Document<'_> {
             let name = self.text(name, service)?;
             service.host_names.push(name);
         }
+        service.has_custom_network |= ["network_mode", "extra_hosts", "links"]
+            .iter()
+            .any(|key| node.get(key).is_some());
         for volume in node.items_of("volumes") {
             self.volume(volume, service)?;
         }
@@ -289,10 +292,14 @@ impl Document<'_> {
     }
 
     fn volume(&self, node: &Node, service: &mut Service) -> Result<(), Diagnosis> {
+        let mut is_read_only = self.field(node, "read_only", service)?.as_deref() == Some("true");
         let (source, target) = if let Some(target) = self.field(node, "target", service)? {
             (self.field(node, "source", service)?, target)
         } else {
             let short = self.text(node, service)?;
+            is_read_only = short
+                .rsplit_once(':')
+                .is_some_and(|(_, options)| options.split(',').any(|option| option == "ro"));
             match short.rsplit_once(":/") {
                 Some((source, rest)) => (
                     Some(source.to_owned()),
@@ -330,7 +337,12 @@ impl Document<'_> {
                 }
             }
         };
-        service.mounts.0.insert(path::clean(&target), mount);
+        let target = path::clean(&target);
+        service.read_only.retain(|known| *known != target);
+        service
+            .read_only
+            .extend(is_read_only.then(|| target.clone()));
+        service.mounts.0.insert(target, mount);
         Ok(())
     }
 

@@ -45,11 +45,15 @@ pub(crate) fn read(
         into,
         line: 1,
         is_script: false,
+        pending: Vec::new(),
         differs_in_docker: None,
     };
     let mut rest = text.as_str();
     while !rest.is_empty() {
         let after = parser.statement(rest.trim_start_matches(BLANKS))?;
+        for (name, value) in std::mem::take(&mut parser.pending) {
+            parser.into.set(&name, value, file, parser.line)?;
+        }
         parser.line += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;
     }
@@ -70,6 +74,8 @@ struct Parser<'a> {
     into: &'a mut Environment,
     line: usize,
     is_script: bool,
+    /// A shell expands all words of an `export` before it assigns the first.
+    pending: Vec<(String, String)>,
     differs_in_docker: Option<usize>,
 }
 
@@ -164,7 +170,12 @@ impl Parser<'_> {
                 ));
             }
         }
-        self.into.set(name, value, self.file, self.line)?;
+        if extent == Extent::Line {
+            self.into.set(name, value, self.file, self.line)?;
+        } else {
+            self.into.count(value.len(), self.file, self.line)?;
+            self.pending.push((name.to_owned(), value));
+        }
         Ok(rest)
     }
 

@@ -18,17 +18,26 @@ pub(crate) enum Mount {
 pub(crate) struct Mounts(pub(crate) BTreeMap<String, Mount>);
 
 impl Mounts {
-    /// Where a path of the container is stored, according to the innermost mount that contains it.
-    pub(crate) fn locate(&self, inner: &str) -> Option<Mount> {
+    /// The target of the innermost mount that contains a path of the container.
+    pub(crate) fn target(&self, inner: &str) -> Option<&String> {
         let inner = path::without_dots(inner);
-        self.0.iter().rev().find_map(|(target, mount)| {
-            let rest = inner
-                .strip_prefix(target)
-                .filter(|rest| rest.is_empty() || rest.starts_with('/'))?;
-            Some(match mount {
-                Mount::Bind(source) => Mount::Bind(format!("{source}{rest}")),
-                Mount::Volume(_) => mount.clone(),
-            })
+        let contains = |target: &&String| {
+            inner
+                .strip_prefix(*target)
+                .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+        };
+        self.0.keys().rfind(contains)
+    }
+
+    /// Where a path of the container is stored.
+    pub(crate) fn locate(&self, inner: &str) -> Option<Mount> {
+        let target = self.target(inner)?;
+        Some(match &self.0[target] {
+            Mount::Bind(source) => Mount::Bind(format!(
+                "{source}{}",
+                &path::without_dots(inner)[target.len()..]
+            )),
+            volume @ Mount::Volume(_) => volume.clone(),
         })
     }
 

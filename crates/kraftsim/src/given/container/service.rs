@@ -16,6 +16,10 @@ pub(crate) struct Service {
     pub(crate) command: Vec<String>,
     /// The names under which other containers reach it.
     pub(crate) host_names: Vec<String>,
+    /// Whether `network_mode`, `extra_hosts` or `links` change where a host name leads.
+    pub(crate) has_custom_network: bool,
+    /// The targets of read-only mounts.
+    pub(crate) read_only: Vec<String>,
     /// Parts of the description that are not read.
     pub(crate) unread: Vec<String>,
 }

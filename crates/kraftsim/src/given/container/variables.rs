@@ -33,7 +33,18 @@ impl Environment {
         (!value.is_empty()).then_some(value)
     }
 
-    /// Assigns a variable. The total size is limited, because references can double it with each line.
+    /// Limits the total size, because references can double it with each line.
+    pub(crate) fn count(&mut self, bytes: usize, file: &str, line: usize) -> Result<(), Diagnosis> {
+        self.assigned_bytes += bytes as u64;
+        if self.assigned_bytes > MOST_CONFIG_BYTES {
+            let what = format!(
+                "the variables have more than {MOST_CONFIG_BYTES} bytes, which is the limit"
+            );
+            return Err(Diagnosis::new(what).at(format!("{file}:{line}")));
+        }
+        Ok(())
+    }
+
     pub(crate) fn set(
         &mut self,
         name: &str,
@@ -41,13 +52,7 @@ impl Environment {
         file: &str,
         line: usize,
     ) -> Result<(), Diagnosis> {
-        self.assigned_bytes += (name.len() + value.len()) as u64;
-        if self.assigned_bytes > MOST_CONFIG_BYTES {
-            let what = format!(
-                "the variables have more than {MOST_CONFIG_BYTES} bytes, which is the limit"
-            );
-            return Err(Diagnosis::new(what).at(format!("{file}:{line}")));
-        }
+        self.count(name.len() + value.len(), file, line)?;
         let file = file.to_owned();
         self.variables
             .insert(name.to_owned(), Variable { value, file, line });
