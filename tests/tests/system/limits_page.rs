@@ -11,6 +11,13 @@ use simulator::scenario::limits as scenario;
 
 /// All limits with the names that the page uses.
 fn constants() -> BTreeMap<&'static str, u64> {
+    input_limits()
+        .into_iter()
+        .chain(scenario_limits())
+        .collect()
+}
+
+fn input_limits() -> BTreeMap<&'static str, u64> {
     BTreeMap::from([
         (
             "disk::regular::MOST_FILE_BYTES",
@@ -82,6 +89,11 @@ fn constants() -> BTreeMap<&'static str, u64> {
             "kraftsim::limits::MOST_FAILURES_KEPT",
             edge::MOST_FAILURES_KEPT as u64,
         ),
+    ])
+}
+
+fn scenario_limits() -> BTreeMap<&'static str, u64> {
+    BTreeMap::from([
         (
             "simulator::scenario::limits::MOST_NODES",
             scenario::MOST_NODES as u64,

@@ -192,7 +192,7 @@ impl Members<'_> {
             (_, EntryKind::Directory) => reading.leave_out(path, "a directory, not a regular file"),
             (_, EntryKind::Special(special)) => reading.leave_out(path, special),
             (Want::Name | Want::Openable, EntryKind::File { size }) => {
-                reading.add(ReadFile::named(path, size))
+                reading.add(ReadFile::named(path, size));
             }
             _ if path.split('/').count() > MOST_DEPTH => reading.leave_out(path, Excess::Depth),
             (_, EntryKind::File { size }) => match self.budget.file(size) {

@@ -79,7 +79,7 @@ fn leading_map(stored: &mut impl Read) -> io::Result<Vec<u64>> {
                 b'0'..=b'9' => {
                     number = number
                         .saturating_mul(10)
-                        .saturating_add(u64::from(byte - b'0'))
+                        .saturating_add(u64::from(byte - b'0'));
                 }
                 b'\n' if numbers.len() < MOST_ENTRIES => numbers.push(std::mem::take(&mut number)),
                 _ => return Err(io::ErrorKind::InvalidData.into()),

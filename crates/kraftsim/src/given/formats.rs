@@ -136,7 +136,7 @@ fn controllers(
             None if has("zookeeper.connect") => brokers.push(name),
             // A client that uses Kafka's image for its tools.
             None if !has("node.id") && node.service().is_some_and(Service::has_custom_command) => {
-                others.push(name)
+                others.push(name);
             }
             _ => nodes.push(node),
         }

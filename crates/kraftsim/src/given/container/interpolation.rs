@@ -150,7 +150,7 @@ mod tests {
                 .is_err()
         );
         assert_eq!(
-            Vec::from_iter(unset.iter()),
+            unset.iter().collect::<Vec<_>>(),
             ["E", "N", "a name after a bare $"]
         );
     }

@@ -246,7 +246,7 @@ mod tests {
             .iter()
             .map(|(key, node)| (*key, node.text().unwrap(), node.line));
         assert_eq!(
-            Vec::from_iter(entries),
+            entries.collect::<Vec<_>>(),
             [("y", "1", 1), ("z", "02", 2), ("x", "3", 4)]
         );
     }
