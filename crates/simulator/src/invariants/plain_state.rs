@@ -366,14 +366,15 @@ mod tests {
             metadata_version(22),
             end(),
         ];
-        history.follow(&[super::CommittedBatch::new(data(0, 1, &log), None)]);
+        let committed = [super::CommittedBatch::new(data(0, 1, &log), None)];
+        history.follow(&committed, 0);
         for (offset, level) in [(0, 20), (2, 20), (3, 20), (5, 20), (6, 22), (9, 22)] {
             let expected = PlainState::of_records(&[metadata_version(level)]);
-            let found = history.state(history.number_at(offset));
-            assert_eq!(found, &expected, "at {offset}");
+            let found = history.state(&committed, history.number_at(offset));
+            assert_eq!(found, expected, "at {offset}");
         }
         assert_eq!(history.number_at(-1), 0);
-        assert_eq!(history.state(0), &PlainState::default());
+        assert_eq!(history.state(&committed, 0), PlainState::default());
     }
 
     #[test]

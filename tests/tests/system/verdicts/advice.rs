@@ -73,7 +73,7 @@ fn a_renamed_log_gets_its_name_back() {
 fn stray_bytes_behind_one_log_are_damage_without_loss() {
     let site = Site::lived("l4-upgrade-static", "at-3.9.2");
     change(&files(&site.log(2), ".log")[0], |bytes| {
-        bytes.extend([7; 100])
+        bytes.extend([7; 100]);
     });
     assert_says(&site.run(DIAGNOSE), 1, &["DAMAGE"]);
     assert_repaired_by(&site, "copy-log");

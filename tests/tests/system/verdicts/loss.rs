@@ -74,7 +74,7 @@ fn a_changed_byte_is_never_taken_for_a_torn_write() {
 fn a_torn_append_is_a_warning() {
     let site = Site::combined();
     change(&files(&site.log(0), ".log")[0], |bytes| {
-        bytes.extend_from_within(..70)
+        bytes.extend_from_within(..70);
     });
     assert_says(
         &site.run("diagnose --on 3.9.2"),

@@ -198,7 +198,7 @@ fn check(seed: u64) -> Vec<String> {
         is_whole || (verdict["lossless"] == false && verdict["exit_status"] == 1),
         "seed {seed}: {verdict:#}"
     );
-    let mut seen = vec![format!("whole {is_whole}, claimed {}", verdict["lossless"])];
+    let mut reached = vec![format!("whole {is_whole}, claimed {}", verdict["lossless"])];
     let diagnosis = site.json(&format!("diagnose --on {release} --seeds 2"));
     assert!(
         is_whole || diagnosis["verdict"]["lossless"] == false,
@@ -226,17 +226,17 @@ fn check(seed: u64) -> Vec<String> {
                 is_whole && verdict["lossless"] == true,
                 "seed {seed}: {procedure:#}\n{verdict:#}"
             );
-            seen.push(procedure["kind"].as_str().unwrap().to_owned());
+            reached.push(procedure["kind"].as_str().unwrap().to_owned());
         }
     }
-    seen
+    reached
 }
 
 /// 60 seeds give each cluster each mistake. `KRAFTSIM_MISTAKES` sets another number.
 #[test]
 fn a_claim_of_no_loss_is_true() {
     let count = std::env::var("KRAFTSIM_MISTAKES").map_or(60, |count| count.parse().unwrap());
-    let seen: BTreeSet<String> = (0..count).flat_map(check).collect();
+    let reached: BTreeSet<String> = (0..count).flat_map(check).collect();
     // The oracle has seen real losses, and the property is not met by claiming nothing.
     for needed in [
         "whole false, claimed false",
@@ -249,6 +249,6 @@ fn a_claim_of_no_loss_is_true() {
         "copy-log",
         "resync",
     ] {
-        assert!(seen.contains(needed), "{needed}: {seen:?}");
+        assert!(reached.contains(needed), "{needed}: {reached:?}");
     }
 }

@@ -51,11 +51,7 @@ impl Search<'_> {
     pub(super) fn remedies(&self, findings: &[Finding]) -> Vec<Remedy> {
         let singles = distinct(findings.iter().flat_map(|finding| &finding.ways_out));
         let mut remedies: Vec<Remedy> = Vec::new();
-        for kind in singles
-            .iter()
-            .map(|way| way.kind())
-            .collect::<BTreeSet<_>>()
-        {
+        for kind in singles.iter().map(WayOut::kind).collect::<BTreeSet<_>>() {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
             let each = findings
                 .iter()

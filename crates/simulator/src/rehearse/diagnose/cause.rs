@@ -104,7 +104,7 @@ impl Cause {
             ),
             Cause::Configuration => (
                 "configuration",
-                "the configuration alone prevents a start or an election",
+                "the configuration prevents a start or an election, or allows two leaders",
             ),
             Cause::LogElsewhere => (
                 "log-elsewhere",

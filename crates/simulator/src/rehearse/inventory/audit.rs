@@ -63,7 +63,7 @@ impl<'a> Auditor<'a> {
     pub(in crate::rehearse) fn took(&mut self, step: &Step) {
         match step {
             Step::UpdateFeature { feature, .. } => {
-                _ = self.settled.insert(Entity::Feature(feature.clone()))
+                self.settled.insert(Entity::Feature(feature.clone()));
             }
             Step::Reformat(id) => _ = self.wiped.insert(*id),
             _ => {}

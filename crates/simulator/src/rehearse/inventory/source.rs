@@ -231,7 +231,7 @@ impl Source {
         let (offset, next) = (batch.base_offset(), batch.next_offset());
         match self.epochs.last_mut() {
             Some((offsets, epoch)) if (offsets.end, *epoch) == (offset, batch.leader_epoch()) => {
-                offsets.end = next
+                offsets.end = next;
             }
             _ => self.epochs.push((offset..next, batch.leader_epoch())),
         }

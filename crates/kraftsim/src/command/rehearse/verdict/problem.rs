@@ -381,7 +381,7 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<Kind> {
             kinds.push(Kind::OldBrokers {
                 feature: feature.clone(),
                 brokers: audit.old_brokers.iter().copied().collect(),
-            })
+            });
         }
         _ if audit.no_quorum_without.is_empty() => {}
         Some(Step::Restart(..)) => kinds.push(Kind::Downtime),

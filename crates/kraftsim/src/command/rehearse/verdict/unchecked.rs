@@ -111,7 +111,7 @@ fn of_brokers(brokers: &[NodeId]) -> Option<String> {
             "the release, configuration and disks of broker {}",
             brokers[0]
         )),
-        ..=MAX_NAMED_BROKERS => Some(format!(
+        2..=MAX_NAMED_BROKERS => Some(format!(
             "the releases, configurations and disks of brokers {}",
             sequence(brokers)
         )),
