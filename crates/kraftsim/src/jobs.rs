@@ -55,7 +55,17 @@ impl Jobs {
             result.filter(|_| !self.interrupted())
         };
         let all = || items.into_par_iter().map(run).collect();
-        self.pool.install(all)
+        self.install(all)
+    }
+
+    /// While a worker of another pool waits for this one, it takes up its own pool's next job on the same stack. A caller that
+    /// runs hundreds of commands in parallel would overflow that stack, so a plain thread waits instead.
+    fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
+        if rayon::current_thread_index().is_none() || self.pool.current_thread_index().is_some() {
+            return self.pool.install(work);
+        }
+        let result = std::thread::scope(|scope| scope.spawn(|| self.pool.install(work)).join());
+        result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 
     /// The first of so many candidates that is wanted, however many are tried at once.
@@ -71,7 +81,7 @@ impl Jobs {
                 !self.interrupted() && until_interrupted(|| is_wanted(*at)) && !self.interrupted()
             };
             let first = || portion.into_par_iter().find_first(is_wanted);
-            self.pool.install(first)
+            self.install(first)
         })
     }
 }
