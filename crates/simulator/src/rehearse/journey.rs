@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use image::parts::topics::TopicImage;
 use node::NodeConfig;
 use quorum_controller::request::Execution;
 use records::NodeId;
@@ -28,6 +29,9 @@ use crate::world::{Machine, STOP_LIMIT, World};
 
 /// The longest time between the first start of a node and the last, where chance decides.
 const START_SPREAD: Time = Time::from_secs(3);
+/// With more partitions, the registrations are amended. A new incarnation would leave every ISR, and these records, which no two
+/// seeds can share, have no effect on the feature levels that the controller accepts.
+const MAX_PARTITIONS_FOR_BROKER_RESTARTS: usize = 5_000;
 /// How often brokers try to register.
 const BROKER_TRIES: u32 = 3;
 /// The longest time after a session's end until the controller has seen it.
@@ -293,7 +297,19 @@ impl<'a> Journey<'a> {
                 return;
             };
             self.cluster.run_for(session + SESSION_CHECK);
-            self.ask(ClientAction::RegisterBrokers(release));
+            let is_large = self.run().leading_node().is_some_and(|node| {
+                let mut partitions = node
+                    .image()
+                    .topics()
+                    .iter()
+                    .flat_map(TopicImage::partitions);
+                partitions.nth(MAX_PARTITIONS_FOR_BROKER_RESTARTS).is_some()
+            });
+            self.ask(if is_large {
+                ClientAction::AmendBrokers(release)
+            } else {
+                ClientAction::RegisterBrokers(release)
+            });
         }
     }
 

@@ -365,6 +365,7 @@ impl Checker {
             // This request is allowed for a controller that does not exist.
             ClientAction::UnregisterController(_)
             | ClientAction::RegisterBrokers(_)
+            | ClientAction::AmendBrokers(_)
             | ClientAction::DescribeQuorum
             | ClientAction::CreateTopic { .. }
             | ClientAction::DeleteTopic(_)

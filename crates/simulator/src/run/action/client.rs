@@ -36,6 +36,8 @@ pub enum ClientAction {
     UnregisterController(Spanned<NodeSelector>),
     /// `register-brokers on RELEASE`: registers every broker in the metadata again, as a new process of this release.
     RegisterBrokers(Release),
+    /// `register-brokers on RELEASE amend`: the same under the old incarnation ids, so that the brokers stay in their ISRs.
+    AmendBrokers(Release),
     /// `create-topic NAME [partitions N]`
     CreateTopic {
         name: Spanned<String>,

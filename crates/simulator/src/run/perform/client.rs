@@ -26,10 +26,6 @@ use crate::world::{Machine, Question};
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;
 
-/// With more partitions, `register-brokers` amends the registrations. A new incarnation would leave every ISR, and these records,
-/// which no two seeds can share, have no effect on the feature levels that the controller accepts.
-const MAX_PARTITIONS_FOR_BROKER_RESTARTS: usize = 5_000;
-
 impl Run {
     pub(in crate::run) fn client(
         &mut self,
@@ -54,8 +50,9 @@ impl Run {
             ClientAction::UnregisterController(node) => self
                 .only(node, span)
                 .map(|id| Question::Controller(ControllerRequest::UnregisterController(id))),
-            ClientAction::RegisterBrokers(release) => {
-                self.register_brokers(leader, *release, span);
+            ClientAction::RegisterBrokers(release) | ClientAction::AmendBrokers(release) => {
+                let amends = matches!(action, ClientAction::AmendBrokers(_));
+                self.register_brokers(leader, *release, amends, span);
                 None
             }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
@@ -145,18 +142,12 @@ impl Run {
 
     /// Sends one registration for each broker. Only the process id and the supported features differ from the
     /// existing registration.
-    fn register_brokers(&mut self, leader: NodeId, release: Release, span: &Span) {
+    fn register_brokers(&mut self, leader: NodeId, release: Release, amends: bool, span: &Span) {
         let features = broker_features(&self.setting().rules(release));
         let node = self.world().machine(leader).and_then(Machine::node);
         let known = node.map(|node| node.image().cluster().brokers().cloned().collect());
         let known: Vec<RegisterBrokerRecord> = known.unwrap_or_default();
-        let topics = node
-            .into_iter()
-            .flat_map(|node| node.image().topics().iter());
-        let amends = topics
-            .flat_map(image::parts::topics::TopicImage::partitions)
-            .nth(MAX_PARTITIONS_FOR_BROKER_RESTARTS)
-            .is_some();
+
         if known.is_empty() {
             self.warn(span, "the metadata names no broker".to_owned());
         }

@@ -354,6 +354,7 @@ fn client() -> Made<ClientAction> {
         }),
         node().prop_map(ClientAction::UnregisterController),
         release().prop_map(ClientAction::RegisterBrokers),
+        release().prop_map(ClientAction::AmendBrokers),
         Just(ClientAction::DescribeQuorum),
         Just(ClientAction::MeetBug),
         node().prop_map(ClientAction::DescribeFeatures),

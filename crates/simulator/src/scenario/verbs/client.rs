@@ -24,7 +24,14 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
         )
         .map(|(node, directory)| ClientAction::RemoveVoter { node, directory }),
         after("unregister-controller", node).map(ClientAction::UnregisterController),
-        after("register-brokers", after("on", release)).map(ClientAction::RegisterBrokers),
+        after(
+            "register-brokers",
+            (after("on", release), opt(keyword("amend"))),
+        )
+        .map(|(release, amend)| match amend {
+            Some(_) => ClientAction::AmendBrokers(release),
+            None => ClientAction::RegisterBrokers(release),
+        }),
         keyword("describe-quorum").value(ClientAction::DescribeQuorum),
         after("describe-features", node).map(ClientAction::DescribeFeatures),
         others,
@@ -103,6 +110,7 @@ impl fmt::Display for ClientAction {
             }
             ClientAction::UnregisterController(node) => write!(f, "unregister-controller {node}"),
             ClientAction::RegisterBrokers(release) => write!(f, "register-brokers on {release}"),
+            ClientAction::AmendBrokers(release) => write!(f, "register-brokers on {release} amend"),
             ClientAction::DescribeQuorum => f.write_str("describe-quorum"),
             ClientAction::CreateTopic { name, partitions } => {
                 write!(f, "create-topic {}", word_or_quoted(&name.value))?;
