@@ -291,7 +291,7 @@ mod tests {
     fn values_are_those_of_a_real_shell() {
         for text in [
             "export X=1 # c",
-            "export\tA=1 \\\n  X=$A$OUTER",
+            "A=0\nexport\tA=1 \\\n  X=$A$OUTER",
             "A=1\nX=\"a $A \\$A \\\" \\n\"'$A\nb'c # d",
             "set -a\nexport A=1; export X=${A}#2;",
             "X=a,\\\nb\nexport X",
