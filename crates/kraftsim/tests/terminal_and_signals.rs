@@ -26,7 +26,7 @@ fn without_a_terminal_it_says_what_to_use_instead() {
 
 #[cfg(target_os = "linux")]
 fn in_a_terminal(key: &[u8]) -> (Option<i32>, String) {
-    let arguments = "step ../../simulations/tours/01-first-activation.scenario";
+    let arguments = "step simulations/tours/01-first-activation.scenario";
     typed_into(arguments, |seen| seen.contains("? keys"), key)
 }
 
@@ -39,6 +39,8 @@ fn typed_into(arguments: &str, is_ready: fn(&str) -> bool, key: &[u8]) -> (Optio
     let mut script = Command::new("script")
         .args(["--quiet", "--return", "--command", &line, "/dev/null"])
         .env("TERM", "xterm")
+        // The sample cluster names its directories from the root of the repository.
+        .current_dir("../..")
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()
@@ -191,8 +193,7 @@ fn ctrl_c_ends_runs_in_the_middle() {
 #[test]
 #[cfg(target_os = "linux")]
 fn an_interrupted_rehearsal_prints_a_partial_result() {
-    let arguments =
-        "rehearse --path ../../simulations/upgrades/restart.path --seeds 10000 --jobs 1";
+    let arguments = "rehearse --path simulations/upgrades/restart.path --seeds 10000 --jobs 1";
     let has_finished_runs = |seen: &str| {
         seen.matches(" of 10000 runs").count()
             > seen.matches(" 0 of 10000 runs").count() + seen.matches(" 1 of 10000 runs").count()

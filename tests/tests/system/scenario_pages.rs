@@ -14,7 +14,6 @@ use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::repository;
 
 const PAGES: [&str; 10] = [
-    "docs/diagnose.md",
     "docs/scenario-language.md",
     "docs/studying-activation.md",
     "docs/tutorial.md",
@@ -22,6 +21,7 @@ const PAGES: [&str; 10] = [
     "docs/how-to/model-a-kip.md",
     "docs/how-to/plant-a-bug.md",
     "docs/upgrades.md",
+    "docs/diagnose.md",
     "docs/explore.md",
     "README.md",
 ];
