@@ -111,7 +111,17 @@ impl NodeConfig {
     /// How a connection to `address` would reach this node. An address of the node counts if the node listens on its
     /// port at all. For advertised addresses, see [`Advertised`].
     pub fn reached_at(&self, address: &Address) -> Reach {
-        let mut advertised = self.server.advertised_listeners.iter().flatten();
+        // Raft requests to a broker's listener fail.
+        let is_controller = |listener: &&Listener| {
+            let mut names = self.server.controller_listener_names.iter();
+            names.any(|name| name.eq_ignore_ascii_case(&listener.name))
+        };
+        let mut advertised = self
+            .server
+            .advertised_listeners
+            .iter()
+            .flatten()
+            .filter(is_controller);
         if self.advertised == Advertised::AlsoMapped
             && advertised.any(|listener| address_of(listener) == *address)
         {

@@ -28,7 +28,17 @@ impl Directories {
         copy: Option<&str>,
     ) -> Result<Self, Diagnosis> {
         let dirs = config.all_directories();
-        if let Some(copy) = copy {
+        // The source of a bind mount is no copy: the mount says where each directory lies in it.
+        let is_mounted = |copy: &&str| {
+            let real = |path: &str| Path::new(path).canonicalize().ok();
+            let mut mounts = source
+                .service()
+                .into_iter()
+                .flat_map(|service| service.mounts.0.clone());
+            dirs.iter().all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
+                && mounts.any(|(_, mount)| matches!(mount, Mount::Bind(root) if real(&root).is_some() && real(&root) == real(copy)))
+        };
+        if let Some(copy) = copy.filter(|copy| !is_mounted(copy)) {
             let copy = HostCopy::open(copy)?;
             let on_host: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
             let mut placed = copy

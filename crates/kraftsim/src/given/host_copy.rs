@@ -106,8 +106,11 @@ impl HostCopy {
         let (files, not_read) = listing.parts();
         for file in files {
             let dir = archive::inside(&file.path, &within).map(path::parent);
-            if let Some(owner) = dir.and_then(|dir| logs.get_mut(dir)) {
-                *owner = file.content.as_ref().and_then(metadata_logs::owner);
+            if let Some(dir) = dir {
+                logs.insert(
+                    dir.to_owned(),
+                    file.content.as_ref().and_then(metadata_logs::owner),
+                );
             }
         }
         let kind = CopyKind::Archive {
@@ -153,7 +156,7 @@ impl HostCopy {
         best.ok_or_else(|| self.nothing_found(dirs, &links))
     }
 
-    /// The directories with a metadata log that are not among `placed`, and do not belong to another node.
+    /// The log directories that are not among `placed`, and do not belong to another node.
     pub(super) fn other_logs(&self, placed: &[Placed], node: NodeId) -> Vec<Placed> {
         let Some(first) = placed.first() else {
             return Vec::new();
@@ -199,7 +202,7 @@ impl HostCopy {
         };
         let logs = self.logs.keys().map(|below| NotRead {
             path: path::join(&self.path, below),
-            why: "it holds a metadata log; if it is this node's log directory, name it with --data"
+            why: "it holds a metadata log or is formatted; if it is this node's log directory, name it with --data"
                 .to_owned(),
         });
         Diagnosis::new(format!("none of these log directories exists there: {}", dirs.join(", ")))

@@ -15,7 +15,7 @@ use records::NodeId;
 
 use crate::limits::MOST_CONFIG_BYTES;
 
-/// The directories that hold a `__cluster_metadata-0`, by their path in the copy, each with the node that its
+/// The directories that are formatted or hold a `__cluster_metadata-0`, by their path in the copy, each with the node that its
 /// `meta.properties` names.
 pub(super) type MetadataLogs = BTreeMap<String, Option<NodeId>>;
 
@@ -32,11 +32,12 @@ pub(super) fn below(root: &Path) -> MetadataLogs {
             .flatten()
             .flatten()
         {
-            if !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            let name = entry.file_name().to_string_lossy().into_owned();
+            let is_mark = name == meta_properties::FILE_NAME;
+            if !is_mark && !entry.file_type().is_ok_and(|kind| kind.is_dir()) {
                 continue;
             }
-            let name = entry.file_name().to_string_lossy().into_owned();
-            if name.starts_with(METADATA_LOG_DIR_NAME) {
+            if is_mark || name.starts_with(METADATA_LOG_DIR_NAME) {
                 let file = root.join(&dir).join(meta_properties::FILE_NAME);
                 let content = regular::read(&file, MOST_CONFIG_BYTES).ok();
                 logs.insert(dir.clone(), content.as_ref().and_then(owner));

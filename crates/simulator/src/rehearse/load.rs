@@ -146,7 +146,7 @@ impl LoadedNode {
 }
 
 /// Whether a folder is the metadata log, or a renamed one such as `__cluster_metadata-0.bak`.
-fn is_metadata_log(folder: &str) -> bool {
+pub(super) fn is_metadata_log(folder: &str) -> bool {
     folder.starts_with(METADATA_LOG_DIR_NAME)
 }
 

@@ -156,8 +156,25 @@ impl World {
                 .filter(move |machine| machine.reached_at(address) == how)
                 .map(|machine| machine.id)
         };
-        if let Some(exact) = reached(Reach::Exact).next() {
-            return Some(exact);
+        let mut exact = reached(Reach::Exact);
+        if let Some(first) = exact.next() {
+            // A node's own entry in the voters only claims the address. A listener that is bound to it has it.
+            let is_bound = |id: &NodeId| {
+                let mut listeners = self
+                    .machine(*id)
+                    .into_iter()
+                    .flat_map(|one| one.config().server().controller_listeners());
+                listeners.any(|one| {
+                    one.host.as_deref() == Some(&*address.host)
+                        && one.port == i32::from(address.port)
+                })
+            };
+            return Some(
+                exact
+                    .find(is_bound)
+                    .filter(|_| !is_bound(&first))
+                    .unwrap_or(first),
+            );
         }
         let meant = expected.and_then(|id| self.machine(id));
         if let Some(meant) = meant.filter(|meant| meant.reached_at(address) != Reach::No) {

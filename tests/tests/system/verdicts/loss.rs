@@ -158,3 +158,134 @@ fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
         &["nothing is lost"],
     );
 }
+
+/// Metadata and messages that Kafka does not look at are still the user's.
+#[test]
+fn renamed_and_forgotten_files_are_never_green() {
+    let log = "data-1/__cluster_metadata-0";
+    for (mistake, words) in [
+        (
+            format!(
+                "rm {log}/*.snapshot {log}/leader-epoch-checkpoint; for f in {log}/*.log; do mv $f $f.bak; done"
+            ),
+            "orders",
+        ),
+        (
+            format!("rm -r data-1/orders-*; mv {log} data-1/backup"),
+            "renamed metadata log",
+        ),
+        (
+            format!(
+                "rm -r data-1/orders-* {log}/*.log {log}/*.snapshot {log}/leader*; mv {log} {log}.bak"
+            ),
+            "renamed metadata log",
+        ),
+    ] {
+        let site = Site::combined();
+        site.shell(&mistake);
+        assert_says(&site.run("diagnose --on 3.9.2 --seeds 1"), 1, &[words]);
+    }
+}
+
+#[test]
+fn a_log_directory_that_the_configuration_forgets_is_found_in_a_copy() {
+    let site = Site::combined();
+    site.shell("mkdir -p host/extra && mv data-1 host && mv host/data-1/orders-0 host/extra");
+    site.shell("grep -v directory.id host/data-1/meta.properties >host/extra/meta.properties && tar -cf host.tar -C host .");
+    set(&site.configs[0], "log.dirs", "/data-1");
+    for copy in ["host", "host.tar"] {
+        let data = format!("1={}", site.path(copy).display());
+        let answer = site.run_with(
+            "rehearse --on 3.9.2 --seeds 1",
+            &site.configs,
+            &["--data", &data],
+        );
+        assert_says(&answer, 1, &["orders-0"]);
+    }
+}
+
+#[test]
+fn stray_folders_are_named() {
+    let site = Site::combined();
+    site.shell("mkdir data-1/old-0.5c8f1d2e9a7b4c3d8e6f0a1b2c3d4e5f-stray");
+    assert_says(
+        &site.run("diagnose --on 3.9.2 --seeds 1"),
+        0,
+        &["not checked: the messages in folders named -stray"],
+    );
+}
+
+/// A healthy quorum of three combined nodes, on hosts of their own.
+fn three_hosts() -> Site {
+    let mut site = Site::combined();
+    let input = kraftsim_tests::repository::root()
+        .join("tests/recoveries/corrupt-checkpoints/input.tar.gz");
+    site.shell(&format!(
+        "rm -r ./* && tar -xzf '{}' && rm data-*/*/*-*.checkpoint",
+        input.display()
+    ));
+    site.configs.clear();
+    site.adopt("");
+    for (id, config) in (1..).zip(&site.configs) {
+        set(
+            config,
+            "listeners",
+            &format!("PLAINTEXT://kafka-{id}:9092,CONTROLLER://kafka-{id}:9093"),
+        );
+        set(
+            config,
+            "advertised.listeners",
+            &format!("PLAINTEXT://kafka-{id}:9092"),
+        );
+        set(
+            config,
+            "controller.quorum.voters",
+            "1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093",
+        );
+    }
+    assert_says(
+        &site.run("diagnose --on 3.9.2 --seeds 1"),
+        0,
+        &["no problem found"],
+    );
+    site
+}
+
+#[test]
+fn voters_must_lead_to_the_controller_listener_of_their_node() {
+    let site = three_hosts();
+    for config in &site.configs {
+        set(config, "listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
+        set(
+            config,
+            "controller.quorum.voters",
+            "1@kafka-1:9092,2@kafka-2:9092,3@kafka-3:9092",
+        );
+    }
+    assert_says(
+        &site.run("diagnose --on 3.9.2 --seeds 1"),
+        1,
+        &["no leader"],
+    );
+
+    let site = three_hosts();
+    for (config, host) in site.configs.iter().zip([2, 1]) {
+        set(
+            config,
+            "listeners",
+            &format!("PLAINTEXT://kafka-{host}:9092,CONTROLLER://kafka-{host}:9093"),
+        );
+    }
+    assert_eq!(
+        site.run("rehearse --on 3.9.2 --kill 3 --require healthy")
+            .code,
+        1
+    );
+}
+
+#[test]
+fn partitions_need_a_broker_among_their_replicas() {
+    let site = three_hosts();
+    site.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
+    assert_says(&site.run("rehearse --on 3.9.2 --seeds 1"), 1, &["orders-0"]);
+}

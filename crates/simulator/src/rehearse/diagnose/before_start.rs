@@ -17,7 +17,7 @@ use super::logs::{copied, differing};
 use super::quorum::Quorum;
 use super::remedies::{move_away, newest_release};
 use crate::describe::nodes;
-use crate::rehearse::inventory::{DamageKind, Inventory, Source};
+use crate::rehearse::inventory::{DamageKind, Inventory, Source, original_segment};
 use crate::rehearse::journey::Journey;
 use crate::rehearse::plan::{Edit, Plan, PlannedNode};
 use crate::world::Machine;
@@ -176,8 +176,20 @@ fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Findin
         });
         let replaced = best.filter(|_| kind != FileKind::Legacy);
         let replaced = replaced.map(|best| [copied(best.node, &[log.node]), resync(machine)]);
+        let renamed = original_segment(path::file_name(&damage.file)).map(|name| {
+            let (node, from, to) = (
+                log.node,
+                damage.file.clone(),
+                path::join(&log.folder(), name),
+            );
+            WayOut::new(
+                format!("rename {from} of node {node} to {name}"),
+                vec![Edit::Move { node, from, to }],
+            )
+        });
         Finding::new(Cause::DamagedFile, damage.to_string())
             .seen_at(Some(whole(damage.file.clone())))
+            .ways(renamed)
             .ways(aside)
             .ways(replaced.into_iter().flatten())
     });

@@ -89,7 +89,7 @@ impl<'a> Auditor<'a> {
                 .world()
                 .machine(id)
                 .filter(|_| !self.wiped.contains(&id));
-            !folder.is_kept(image, machine)
+            !folder.is_kept(image, machine, run.world())
         });
         let missing = entities.chain(folders.map(super::Folder::entity));
         Audit {

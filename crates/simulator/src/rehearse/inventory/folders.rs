@@ -3,14 +3,16 @@
 use config::ProcessRole;
 use disk::{Disk, EntryKind, path};
 use image::MetadataImage;
-use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::{NodeId, Uuid};
 
 use super::contents::Contents;
 use super::entity::Entity;
+use super::salvage::{DamageKind, FileDamage};
+use super::source::Source;
+use crate::rehearse::load::is_metadata_log;
 use crate::rehearse::plan::PlannedNode;
-use crate::world::Machine;
+use crate::world::{Machine, World};
 
 /// A folder such as `orders-0`.
 #[derive(Clone, Debug)]
@@ -28,9 +30,8 @@ pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
     let mut folders = Vec::new();
     for dir in dirs {
         let entries = disk.list(dir).unwrap_or_default().into_iter();
-        let entries = entries.filter(|entry| {
-            entry.kind == EntryKind::Directory && !entry.name.starts_with(METADATA_LOG_DIR_NAME)
-        });
+        let entries = entries
+            .filter(|entry| entry.kind == EntryKind::Directory && !is_metadata_log(&entry.name));
         folders.extend(entries.filter_map(|entry| {
             let (topic, partition) = entry.name.rsplit_once('-')?;
             let folder =
@@ -51,6 +52,47 @@ pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
     folders
 }
 
+/// The node, if its broker has given up a partition that the metadata did not know.
+pub(super) fn strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
+    let mut disk = node.disk.clone();
+    let mut entries = dirs
+        .iter()
+        .flat_map(|dir| disk.list(dir).unwrap_or_default());
+    entries
+        .any(|entry| entry.name.ends_with("-stray"))
+        .then(|| node.config.node_id())
+}
+
+/// Folders of the metadata topic whose segments were not read or not given, on a node without any other metadata.
+pub(super) fn unread_logs(node: &PlannedNode, sources: &[Source]) -> Vec<FileDamage> {
+    let id = node.config.node_id();
+    let own = || sources.iter().filter(|source| source.node == id);
+    if own().any(|source| source.end > 0) {
+        return Vec::new();
+    }
+    let files = node
+        .disk
+        .files_in("")
+        .filter(|file| path::file_name(file.name) == partition_metadata::FILE_NAME);
+    let files = files.filter(|file| {
+        let folder = path::parent(file.name);
+        let is_read = own().any(|source| source.is_configured && source.folder() == folder)
+            || super::source::by_offset(&node.disk, folder, ".log")
+                .first()
+                .is_some();
+        !is_read
+            && PartitionMetadata::parse(file.name, &file.content())
+                .is_ok_and(|found| found.topic_id == Uuid::METADATA_TOPIC_ID)
+    });
+    let damage = files.map(|file| FileDamage {
+        node: id,
+        file: path::parent(file.name).to_owned(),
+        kind: DamageKind::Corrupt,
+        reason: "it is a renamed metadata log whose segments were not read; rename it to __cluster_metadata-0, and try again".to_owned(),
+    });
+    damage.collect()
+}
+
 impl Folder {
     /// Whether the topic was deleted on purpose while the broker was down.
     pub(super) fn is_deleted_in(&self, contents: &Contents) -> bool {
@@ -61,7 +103,12 @@ impl Folder {
     /// Whether the messages stay available with this metadata. `machine` has the folder, unless its disk was replaced.
     ///
     /// Source: `isStrayReplica` in `4.4:storage/…/internals/log/LogManager.java`.
-    pub(super) fn is_kept(&self, image: &MetadataImage, machine: Option<&Machine>) -> bool {
+    pub(super) fn is_kept(
+        &self,
+        image: &MetadataImage,
+        machine: Option<&Machine>,
+        world: &World,
+    ) -> bool {
         let topic = match self.topic_id {
             Some(id) => image.topics().with_id(id),
             None => image.topics().named(&self.topic),
@@ -76,7 +123,16 @@ impl Folder {
         if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_read) {
             partition.replicas.contains(&server.node_id.0)
         } else {
-            partition.replicas != [server.node_id.0]
+            // Another replica must be a broker. One that is not given is taken to be.
+            let is_broker = |id: &i32| {
+                world
+                    .machine(NodeId(*id))
+                    .is_none_or(|other| other.config().server().has_role(ProcessRole::Broker))
+            };
+            partition
+                .replicas
+                .iter()
+                .any(|id| *id != server.node_id.0 && is_broker(id))
         }
     }
 

@@ -19,6 +19,7 @@ mod source;
 
 use std::collections::BTreeSet;
 
+use config::meta_properties;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
@@ -30,7 +31,8 @@ use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
 pub use self::salvage::{DamageKind, FileDamage};
-pub(super) use self::source::Source;
+pub(super) use self::source::{Source, original_segment};
+use super::load::is_metadata_log;
 use super::plan::Plan;
 
 /// What the nodes of a plan hold before the first start. It is read once, and serves all seeds and recovery procedures.
@@ -41,6 +43,7 @@ pub struct Inventory {
     histories: Vec<History>,
     expected: Vec<(Entity, Expected)>,
     folders: Vec<Folder>,
+    strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
 }
 
@@ -48,7 +51,7 @@ impl Inventory {
     /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes.
     pub fn of(plan: &Plan) -> Self {
         let mut sources = Vec::new();
-        let mut folders = Vec::new();
+        let (mut folders, mut strays, mut unread) = (Vec::new(), BTreeSet::new(), Vec::new());
         for node in &plan.nodes {
             let mut dirs = node.config.server().all_directories();
             for dir in &mut dirs {
@@ -64,7 +67,14 @@ impl Inventory {
                 .map(|file| disk::path::parent(file.name));
             let parents =
                 parents.map(|folder| (disk::path::parent(folder), disk::path::file_name(folder)));
-            logs.extend(parents.filter(|(_, name)| name.starts_with(METADATA_LOG_DIR_NAME)));
+            logs.extend(parents.filter(|(_, name)| is_metadata_log(name)));
+            let formatted = node
+                .disk
+                .files_in("")
+                .filter(|file| disk::path::file_name(file.name) == meta_properties::FILE_NAME);
+            logs.extend(
+                formatted.map(|file| (disk::path::parent(file.name), METADATA_LOG_DIR_NAME)),
+            );
             sources.extend(
                 logs.iter()
                     .filter_map(|(dir, name)| Source::read(node, dir, name)),
@@ -72,6 +82,8 @@ impl Inventory {
             let mut dirs: Vec<String> = logs.iter().map(|(dir, _)| (*dir).to_owned()).collect();
             dirs.dedup();
             folders.extend(folders::of(node, &dirs));
+            strays.extend(folders::strays(node, &dirs));
+            unread.extend(folders::unread_logs(node, &sources));
         }
         let histories = History::all(&sources);
         let contents: Vec<_> = histories.iter().map(|one| one.contents(&sources)).collect();
@@ -81,7 +93,12 @@ impl Inventory {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));
         }
         Inventory {
-            damage: sources.iter().flat_map(|one| one.damage.clone()).collect(),
+            damage: sources
+                .iter()
+                .flat_map(|one| one.damage.clone())
+                .chain(unread)
+                .collect(),
+            strays,
             sources,
             histories,
             expected,
@@ -92,6 +109,11 @@ impl Inventory {
     /// The segments, checkpoints and bootstrap files that cannot be read whole.
     pub fn damage(&self) -> &[FileDamage] {
         &self.damage
+    }
+
+    /// The nodes with partition folders that their broker has renamed to `-stray`.
+    pub fn nodes_with_strays(&self) -> impl Iterator<Item = NodeId> {
+        self.strays.iter().copied()
     }
 
     /// Whether no directory holds a record that a controller wrote.

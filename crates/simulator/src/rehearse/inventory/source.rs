@@ -10,7 +10,7 @@ use disk::path;
 use raft_log::batch::{BATCH_OVERHEAD, Batch};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use raft_log::{leader_epochs, legacy};
+use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
 use records::{NodeId, OffsetAndEpoch};
 
@@ -64,6 +64,17 @@ pub(super) fn by_offset(disk: &SimDisk, folder: &str, suffix: &str) -> Vec<(i64,
     files
 }
 
+/// The name of the segment that a file such as `00000000000000000000.log.bak` was, unless Kafka itself gives such names.
+pub(in crate::rehearse) fn original_segment(name: &str) -> Option<&str> {
+    let offset = name.split_once(".log")?.0;
+    let is_renamed = FileKind::of_name(name) == FileKind::Unknown
+        && offset.parse::<u64>().is_ok()
+        && ![".deleted", ".swap", ".cleaned"]
+            .iter()
+            .any(|own| name.ends_with(own));
+    is_renamed.then(|| &name[..offset.len() + ".log".len()])
+}
+
 impl Source {
     /// `None` for a directory that is not the configured one and holds no log.
     pub(super) fn read(node: &PlannedNode, dir: &str, name: &str) -> Option<Self> {
@@ -89,7 +100,9 @@ impl Source {
         for (at, (base, file, bytes)) in segments.iter().enumerate() {
             source.read_segment(*base, file, bytes, at + 1 == segments.len());
         }
+        let log_end = source.end;
         source.read_snapshots(disk, &folder);
+        source.read_renamed_segments(disk, &folder, log_end);
         source.check_extent(disk, &folder, segments.first().map(|(base, ..)| *base));
         Some(source)
     }
@@ -223,6 +236,37 @@ impl Source {
             }
             (next, after_gap) = (batch.next_offset(), false);
             self.add(batch, &mut no_op);
+        }
+    }
+
+    /// Kafka ignores a file such as `….log.bak`. It matters if it has batches behind the log and the checkpoints.
+    fn read_renamed_segments(&mut self, disk: &SimDisk, folder: &str, mut log_end: i64) {
+        for file in disk
+            .files_in(folder)
+            .filter(|file| original_segment(file.name).is_some())
+        {
+            let (name, bytes) = (path::join(folder, file.name), file.content());
+            let new = || {
+                pieces(&name, &bytes)
+                    .flatten()
+                    .filter(|batch| batch.base_offset() >= log_end)
+            };
+            let Some(last) = new()
+                .last()
+                .map(|batch| batch.last_offset())
+                .filter(|last| *last >= self.end)
+            else {
+                continue;
+            };
+            let mut no_op = Bytes::new();
+            for batch in new() {
+                self.add(batch, &mut no_op);
+            }
+            log_end = last + 1;
+            let reason = format!(
+                "Kafka does not read a file of this name, and only this one has the log up to offset {last}"
+            );
+            self.damaged(&name, DamageKind::Corrupt, reason);
         }
     }
 

@@ -215,7 +215,10 @@ fn set_property(file: &str, key: &str, value: Option<&str>) -> String {
         )
         .replace('.', "[.]");
     let file = operand(file);
-    let remove = format!("sed -i.bak{join} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}");
+    // `sed -i` would replace a symbolic link, or a file that is mounted into a container.
+    let remove = format!(
+        "cp -p {file} {file}.bak && sed{join} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}.bak > {file}"
+    );
     let Some(value) = value else {
         return remove;
     };

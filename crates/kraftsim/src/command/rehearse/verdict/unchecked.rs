@@ -92,6 +92,10 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
     if let Some(what) = of_brokers(&brokers) {
         add("brokers", what, None);
     }
+    for id in given.inventory.nodes_with_strays() {
+        let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
+        add("stray-partitions", what.to_owned(), Some(id));
+    }
     if given.inventory.is_new_cluster() {
         let what = "directories that are not given: no given log has content, so this counts as a new cluster";
         add("other-directories", what.to_owned(), None);
