@@ -78,7 +78,7 @@ pub(super) fn brief(value: &str) -> String {
 
 impl ConfigError {
     /// Changes the key in the error to the id key that the lines contain, if Kafka names the other one.
-    pub(super) fn of_lines(mut self, lines: &super::Entries) -> Self {
+    pub(super) fn of_lines(mut self, lines: &std::collections::BTreeMap<String, String>) -> Self {
         if let ConfigError::Value { key, .. } = &mut self
             && !lines.contains_key(key.as_str())
         {
@@ -89,5 +89,16 @@ impl ConfigError {
             }
         }
         self
+    }
+}
+
+pub(super) fn inconsistent(problem: String, remedy: &str) -> Result<(), ConfigError> {
+    Err(broken(problem, remedy))
+}
+
+pub(super) fn broken(problem: String, remedy: &str) -> ConfigError {
+    ConfigError::Inconsistent {
+        problem,
+        remedy: remedy.to_owned(),
     }
 }

@@ -1,7 +1,8 @@
 //! Relations between several numbers, and the requirements of SASL between brokers (for the places in Kafka's source,
 //! see `validate`).
 
-use super::validate::{inconsistent, inter_broker_listener};
+use super::error::inconsistent;
+use super::listeners::inter_broker_listener;
 use super::values::{Values, items, trim};
 use super::{ConfigError, quorum};
 

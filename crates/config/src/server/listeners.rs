@@ -5,10 +5,12 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 
 use releases::config::{ListenerMapDuplicates, ZooKeeperServer};
 
-use super::error::brief;
+use releases::config::ControllerListenerNames;
+
+use super::error::{brief, broken};
 use super::quorum::is_host_letter;
 use super::values::{Values, trim};
-use super::{ConfigError, ProcessRole, list_of_names};
+use super::{ConfigError, ProcessRole};
 
 const SECURITY_PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
@@ -203,5 +205,48 @@ fn listener_error(key: &'static str, found: &str, expected: &str) -> ConfigError
         key,
         found: brief(found),
         expected: expected.to_owned(),
+    }
+}
+
+/// `controller.listener.names`, in the order of the file.
+pub(super) fn list_of_names(values: &Values) -> Vec<String> {
+    const KEY: &str = "controller.listener.names";
+    match values.rules.controller_listener_names {
+        ControllerListenerNames::List => values.list(KEY).unwrap_or_default(),
+        ControllerListenerNames::CutAtCommas => {
+            // Java's `split` removes empty parts at the end.
+            let text = values.text(KEY).unwrap_or("").trim_end_matches(',');
+            let cut = text.split(',').filter(|_| !text.is_empty());
+            cut.map(str::to_owned).collect()
+        }
+    }
+}
+
+/// Checks the name and the protocol of the listener between brokers. The protocol must be known even if there is no
+/// broker.
+pub(super) fn inter_broker_listener(
+    values: &Values,
+) -> Result<(String, &'static str), ConfigError> {
+    const KEY: &str = "inter.broker.listener.name";
+    const PROTOCOL: &str = "security.inter.broker.protocol";
+    let Some(name) = values.text(KEY) else {
+        let protocol = security_protocol(PROTOCOL, values.text(PROTOCOL).unwrap_or(""))?;
+        return Ok((protocol.to_owned(), protocol));
+    };
+    if values.is_given(PROTOCOL) {
+        return Err(broken(
+            format!("{KEY} and {PROTOCOL} are both set"),
+            "keep one of them",
+        ));
+    }
+    let name = normalised(KEY, name)?;
+    // The roles matter only for a server of a `ZooKeeper` cluster, and its own map is the same.
+    let protocols = protocols(values, &[ProcessRole::Broker])?;
+    match protocols.get(&name) {
+        Some(protocol) => Ok((name, protocol)),
+        None => Err(broken(
+            format!("{KEY}={name}, but listener.security.protocol.map has no {name}"),
+            "name a listener that the map has",
+        )),
     }
 }

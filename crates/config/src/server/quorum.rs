@@ -8,11 +8,10 @@ use records::NodeId;
 use releases::config::HostPrefix;
 
 use super::error::brief;
-use super::values::Values;
 use crate::whole_number;
 
 pub(super) const VOTERS: &str = "controller.quorum.voters";
-const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
+pub(super) const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
 
 /// A configured address. The host name is not resolved.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -74,15 +73,18 @@ pub(super) fn is_host_letter(letter: char) -> bool {
 
 /// The static voters in the order of Kafka's map (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`). If an id
 /// appears several times, its last address applies. An error contains the correct form of an entry.
-pub(super) fn voters(values: &Values) -> Result<Vec<(NodeId, HostAndPort)>, String> {
+pub(super) fn voters(
+    entries: Vec<String>,
+    prefix: HostPrefix,
+) -> Result<Vec<(NodeId, HostAndPort)>, String> {
     let mut voters: Vec<(NodeId, HostAndPort)> = Vec::new();
     let mut places = BTreeMap::new();
-    for found in values.list(VOTERS).unwrap_or_default() {
+    for found in entries {
         // Java's `split` removes empty parts at the end.
         let mut parts = found.trim_end_matches('@').split('@');
         let voter = match (parts.next(), parts.next(), parts.next()) {
             (Some(id), Some(address), None) => {
-                whole_number(id).zip(HostAndPort::parse(address, values.rules.host_prefix))
+                whole_number(id).zip(HostAndPort::parse(address, prefix))
             }
             _ => None,
         };
@@ -104,10 +106,12 @@ pub(super) fn voters(values: &Values) -> Result<Vec<(NodeId, HostAndPort)>, Stri
 }
 
 /// The bootstrap servers in the order of the file. An error contains the correct form of an entry.
-pub(super) fn bootstrap_servers(values: &Values) -> Result<Vec<HostAndPort>, String> {
-    let list = values.list(BOOTSTRAP_SERVERS).unwrap_or_default();
+pub(super) fn bootstrap_servers(
+    list: &[String],
+    prefix: HostPrefix,
+) -> Result<Vec<HostAndPort>, String> {
     let servers = list.iter().map(|found| {
-        let server = HostAndPort::parse(found, values.rules.host_prefix);
+        let server = HostAndPort::parse(found, prefix);
         server.ok_or_else(|| format!("HOST:PORT and more after commas, not `{}`", brief(found)))
     });
     servers.collect()

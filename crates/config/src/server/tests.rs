@@ -1,3 +1,6 @@
+use releases::Release;
+use releases::config::UnadvertisedController;
+
 use super::*;
 
 const STATIC: &str = "process.roles=controller

@@ -6,9 +6,10 @@ use records::feature::{FeatureTable, Line};
 use releases::Rules;
 use releases::config::{InterBrokerListenerOfController, UnadvertisedController, ZooKeeperServer};
 
-use super::listeners::{self, Listener, normalised, security_protocol};
+use super::error::inconsistent;
+use super::listeners::{self, Listener, inter_broker_listener, list_of_names, normalised};
 use super::values::{Values, trim};
-use super::{ConfigError, ProcessRole, ServerConfig, limits, list_of_names, quorum};
+use super::{ConfigError, ProcessRole, ServerConfig, limits, quorum};
 
 const VERSION: &str = "inter.broker.protocol.version";
 const CONTROL_PLANE: &str = "control.plane.listener.name";
@@ -192,35 +193,6 @@ fn no_controller_names(config: &ServerConfig, values: &Values) -> Result<(), Con
         );
     }
     Ok(())
-}
-
-/// Checks the name and the protocol of the listener between brokers. The protocol must be known even if there is no
-/// broker.
-pub(super) fn inter_broker_listener(
-    values: &Values,
-) -> Result<(String, &'static str), ConfigError> {
-    const KEY: &str = "inter.broker.listener.name";
-    const PROTOCOL: &str = "security.inter.broker.protocol";
-    let Some(name) = values.text(KEY) else {
-        let protocol = security_protocol(PROTOCOL, values.text(PROTOCOL).unwrap_or(""))?;
-        return Ok((protocol.to_owned(), protocol));
-    };
-    if values.is_given(PROTOCOL) {
-        return Err(broken(
-            format!("{KEY} and {PROTOCOL} are both set"),
-            "keep one of them",
-        ));
-    }
-    let name = normalised(KEY, name)?;
-    // The roles matter only for a server of a `ZooKeeper` cluster, and its own map is the same.
-    let protocols = listeners::protocols(values, &[ProcessRole::Broker])?;
-    match protocols.get(&name) {
-        Some(protocol) => Ok((name, protocol)),
-        None => Err(broken(
-            format!("{KEY}={name}, but listener.security.protocol.map has no {name}"),
-            "name a listener that the map has",
-        )),
-    }
 }
 
 fn any_controller(
@@ -417,15 +389,4 @@ fn ids(config: &ServerConfig) -> String {
         .map(|(id, _)| id.to_string())
         .collect();
     format!("{{{}}}", ids.join(", "))
-}
-
-pub(super) fn inconsistent(problem: String, remedy: &str) -> Result<(), ConfigError> {
-    Err(broken(problem, remedy))
-}
-
-fn broken(problem: String, remedy: &str) -> ConfigError {
-    ConfigError::Inconsistent {
-        problem,
-        remedy: remedy.to_owned(),
-    }
 }

@@ -1,6 +1,6 @@
 //! The values of a configuration, read with the definitions of a release.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use records::feature::{FeatureTable, Line};
@@ -10,10 +10,13 @@ use releases::{ConfigRules, Definitions};
 use crate::whole_number;
 
 use super::error::brief;
-use super::{ConfigError, Entries, quorum};
+use super::{ConfigError, quorum};
 
 /// Maximum number of comma-separated items in a value.
 pub const MOST_ITEMS: usize = 1000;
+
+/// The lines of a configuration by key. If a key appears several times, the last line applies.
+pub(crate) type Entries = BTreeMap<String, String>;
 
 /// The lines of the file, and the defaults for missing lines.
 pub(super) struct Values<'a> {
@@ -50,6 +53,18 @@ pub(super) fn items(text: &str) -> impl Iterator<Item = &str> {
 }
 
 impl Values<'_> {
+    pub(super) fn voters(&self) -> Result<Vec<(records::NodeId, quorum::HostAndPort)>, String> {
+        quorum::voters(
+            self.list(quorum::VOTERS).unwrap_or_default(),
+            self.rules.host_prefix,
+        )
+    }
+
+    pub(super) fn bootstrap_servers(&self) -> Result<Vec<quorum::HostAndPort>, String> {
+        let list = self.list(quorum::BOOTSTRAP_SERVERS).unwrap_or_default();
+        quorum::bootstrap_servers(&list, self.rules.host_prefix)
+    }
+
     /// Checks that every value matches its definition, and that all required keys are present. The error is the first
     /// one that Kafka finds.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
@@ -279,6 +294,10 @@ fn decimal(text: &str) -> Option<f64> {
 
 /// Reads a hexadecimal floating-point number: `DIGITS.DIGITSpEXPONENT`, with an exponent of base 2. Digits beyond the
 /// 52 bits of the fraction do not matter for a range check.
+#[expect(
+    clippy::float_arithmetic,
+    reason = "Java reads such a literal as a double"
+)]
 fn hexadecimal_number(text: &str, is_negative: bool) -> Option<f64> {
     let text = text.strip_suffix(['f', 'd']).unwrap_or(text);
     let (digits, exponent) = text.split_once('p')?;
@@ -356,8 +375,8 @@ fn invalid(definition: &Definition, text: &str, values: &Values) -> Option<Strin
             };
             (!fits).then(|| format!("a list{of} without empty items"))
         }
-        Valid::Voters => quorum::voters(values).err(),
-        Valid::Servers => quorum::bootstrap_servers(values).err(),
+        Valid::Voters => values.voters().err(),
+        Valid::Servers => values.bootstrap_servers().err(),
         Valid::MetadataVersion => {
             (!is_metadata_version(text)).then(|| "a release such as 3.9".to_owned())
         }

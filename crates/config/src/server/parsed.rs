@@ -1,0 +1,162 @@
+//! [`ServerConfig`], and what follows from its values.
+
+use std::collections::BTreeMap;
+
+use records::NodeId;
+use records::feature::UnstableFeatureVersions;
+use releases::Release;
+use releases::config::UnadvertisedController;
+
+use super::listeners::Listener;
+use super::quorum::HostAndPort;
+use super::role::ProcessRole;
+use super::settings::{MetadataLogSettings, QuorumSettings, TopicSettings};
+
+/// The part of a `server.properties` that concerns a controller quorum, as one release reads it.
+///
+/// A configuration without `process.roles` belongs to a `ZooKeeper` cluster. Releases that support `ZooKeeper` accept
+/// it, so that a tool can report this. It has no roles.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ServerConfig {
+    /// The release that reads the configuration.
+    pub release: Release,
+    /// `process.roles` in ascending order; empty in a configuration for `ZooKeeper`.
+    pub process_roles: Vec<ProcessRole>,
+    /// `node.id`, or `broker.id` if `node.id` is missing.
+    pub node_id: NodeId,
+    /// `log.dirs`, or else `log.dir`, with the paths and the order of the file.
+    pub log_dirs: Vec<String>,
+    /// `metadata.log.dir`, or else the first log directory.
+    pub metadata_log_dir: String,
+    /// `listeners`, in the order of the file.
+    pub listeners: Vec<Listener>,
+    /// `advertised.listeners`; `None` if the line is missing.
+    pub advertised_listeners: Option<Vec<Listener>>,
+    /// `controller.listener.names`, in the order of the file. The first one is the default.
+    pub controller_listener_names: Vec<String>,
+    /// `controller.quorum.voters`: the static voters in the order of Kafka's map; empty in a dynamic quorum.
+    pub quorum_voters: Vec<(NodeId, HostAndPort)>,
+    /// `controller.quorum.bootstrap.servers`, in the order of the file.
+    pub quorum_bootstrap_servers: Vec<HostAndPort>,
+    /// Times and sizes for the quorum.
+    pub quorum: QuorumSettings,
+    /// Segments, snapshots and retention of the metadata log.
+    pub metadata_log: MetadataLogSettings,
+    /// Defaults and limits for topics.
+    pub topics: TopicSettings,
+    pub min_insync_replicas: i32,
+    /// `unstable.feature.versions.enable`.
+    pub unstable_feature_versions: UnstableFeatureVersions,
+    /// `inter.broker.protocol.version`; `None` if the line is missing. Only 3.9 uses it.
+    pub inter_broker_protocol_version: Option<String>,
+    /// `zookeeper.metadata.migration.enable`. Only 3.9 uses it.
+    pub zookeeper_migration: ZookeeperMigration,
+    /// All lines of the file. They include the default configuration of topics.
+    pub lines: BTreeMap<String, String>,
+}
+
+/// Whether the controllers will take over a `ZooKeeper` cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ZookeeperMigration {
+    Disabled,
+    Enabled,
+}
+
+impl ServerConfig {
+    /// The address of a node in `controller.quorum.voters`.
+    pub fn quorum_voter(&self, id: NodeId) -> Option<&HostAndPort> {
+        let mut voters = self.quorum_voters.iter();
+        voters.find_map(|(voter, address)| (*voter == id).then_some(address))
+    }
+
+    /// The reason why a process refuses to start, for settings that formatting does not check.
+    pub fn start_problem(&self) -> Option<String> {
+        let log = &self.metadata_log;
+        if log.segment_bytes < log.segment_min_bytes {
+            let (found, least) = (log.segment_bytes, log.segment_min_bytes);
+            return Some(format!(
+                "metadata.log.segment.bytes={found} is less than metadata.log.segment.min.bytes={least}"
+            ));
+        }
+        let mut times = self.quorum.times().into_iter();
+        if let Some((key, value)) = times.find(|(_, value)| *value < 0) {
+            return Some(format!("{key}={value} is negative"));
+        }
+        let mut ports = self.listeners.iter().map(|listener| listener.port);
+        let port = ports.find(|port| u16::try_from(*port).is_err())?;
+        Some(format!(
+            "listeners holds the port {port}, which does not exist"
+        ))
+    }
+
+    /// Whether `process.roles` contains this role.
+    pub fn has_role(&self, role: ProcessRole) -> bool {
+        self.process_roles.contains(&role)
+    }
+
+    /// All directories of the process: the log directories and the metadata directory, sorted and without duplicates.
+    pub fn all_directories(&self) -> Vec<String> {
+        let mut directories = self.log_dirs.clone();
+        directories.push(self.metadata_log_dir.clone());
+        directories.sort();
+        directories.dedup();
+        directories
+    }
+
+    /// The listeners with which other nodes reach this controller, in the order of `controller.listener.names`. The
+    /// first existing value applies: the advertised listener; for a listener on all addresses, the result of
+    /// `unadvertised`; or the listener itself. A missing host means the host name of the machine.
+    pub fn effective_advertised_controller_listeners(
+        &self,
+        unadvertised: UnadvertisedController,
+    ) -> Vec<Listener> {
+        let mut effective = Vec::new();
+        let advertised = self.advertised_listeners.iter().flatten();
+        let advertised: Vec<&Listener> = advertised
+            .filter(|listener| self.is_controller_listener(listener))
+            .collect();
+        for (index, name) in self.controller_listener_names.iter().enumerate() {
+            let named = |listener: &&Listener| listener.name.eq_ignore_ascii_case(name);
+            if let Some(listener) = advertised.iter().copied().find(named) {
+                effective.push(listener.clone());
+                continue;
+            }
+            let Some(listener) = self.controller_listeners().find(named) else {
+                continue;
+            };
+            let own_voter = match unadvertised {
+                UnadvertisedController::AtItsVoterAddress
+                    if index == 0 && listener.binds_everywhere() =>
+                {
+                    self.quorum_voter(self.node_id)
+                }
+                UnadvertisedController::AtItsVoterAddress
+                | UnadvertisedController::AtMachineName => None,
+            };
+            effective.push(match own_voter {
+                Some(address) => Listener {
+                    host: Some(address.host.clone()),
+                    port: i32::from(address.port),
+                    ..listener.clone()
+                },
+                None if listener.binds_everywhere() => Listener {
+                    host: None,
+                    ..listener.clone()
+                },
+                None => listener.clone(),
+            });
+        }
+        effective
+    }
+
+    /// The controller listeners in `listeners`.
+    pub fn controller_listeners(&self) -> impl Iterator<Item = &Listener> {
+        self.listeners
+            .iter()
+            .filter(|listener| self.is_controller_listener(listener))
+    }
+
+    fn is_controller_listener(&self, listener: &Listener) -> bool {
+        self.controller_listener_names.contains(&listener.name)
+    }
+}
