@@ -1,7 +1,7 @@
 //! Includes the simulator as a WebAssembly module in the page, if an environment variable names the module.
 #![expect(
     clippy::disallowed_methods,
-    reason = "the environment decides only about the build, not about a run"
+    reason = "the environment and its file decide only about the build, not about a run"
 )]
 
 use std::path::Path;

@@ -13,14 +13,17 @@ impl Time {
     /// A point in time that never comes.
     pub const MAX: Time = Time(u64::MAX);
 
+    /// A moment that long after the start of a run, or a length of time.
     pub const fn from_micros(micros: u64) -> Self {
         Time(micros)
     }
 
+    /// See [`Self::from_micros`].
     pub const fn from_millis(millis: u64) -> Self {
         Time(millis.saturating_mul(1_000))
     }
 
+    /// See [`Self::from_micros`].
     pub const fn from_secs(secs: u64) -> Self {
         Time(secs.saturating_mul(1_000_000))
     }

@@ -3,6 +3,11 @@
 //! It opens only regular files, and links to them. Opening a FIFO would wait for its writer, and a device may never
 //! end; a link can lead to both. The type is checked before the file is opened, and again after that, because the
 //! file could have been replaced in between. Flags make sure that even then the opening does not wait.
+#![allow(
+    clippy::disallowed_types,
+    clippy::disallowed_methods,
+    reason = "this is the real file system"
+)]
 
 use std::fs::{self, File, FileType, Metadata, OpenOptions};
 use std::io::{self, Read};

@@ -43,7 +43,9 @@ pub use decoded_checkpoint::{DecodedCheckpoint, checkpoint_image};
 pub use delta::{Delta, Part};
 pub use dialect::Dialect;
 pub use error::ApplyError;
-pub use loader::{FaultPolicy, Loader, LoaderConfig, LoadingFault, Manifest, Publication};
+pub use loader::{
+    FaultPolicy, Loader, LoaderConfig, LoadingFault, Manifest, Publication, RecordFault,
+};
 pub use metadata_image::MetadataImage;
 pub use parts::features::{FeaturesImage, feature_record, known_version};
 pub use provenance::{Alignment, Provenance};

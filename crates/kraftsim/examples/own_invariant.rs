@@ -47,7 +47,7 @@ fn rolled(most: u32) -> Result<Vec<String>, Problem> {
     cluster.start("all", Release::V4_3_1)?;
     cluster.run_until("working", Duration::from_secs(10))?;
     cluster.must_hold(FewElections { seen: 0, most });
-    assert!(cluster.roll(Release::V4_4_0)?);
+    cluster.roll(Release::V4_4_0)?;
     Ok(cluster
         .violations()
         .iter()

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use kraftsim::{Cluster, Problem, QuorumKind, Release};
+use kraftsim::{Action, Cluster, Error, NodeId, QuorumKind, Release, State, Target};
 
 const POINTS: [&str; 4] = [
     "append 1 of *.log",
@@ -13,18 +13,18 @@ const POINTS: [&str; 4] = [
     "rename 1 of quorum-state",
 ];
 
-pub fn main() -> Result<(), Problem> {
+pub fn main() -> Result<(), Error> {
+    let (first, limit) = (Target::Node(NodeId(1)), Duration::from_secs(20));
     for point in POINTS {
         let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic)?;
-        cluster.format("all", Release::V4_4_0)?;
+        cluster.apply(Action::Format(Target::All, Release::V4_4_0))?;
         cluster.say(&format!("crash 1 at {point}"))?;
-        cluster.start("all", Release::V4_4_0)?;
-        cluster.run_until("exited 1", Duration::from_secs(10))?;
-        cluster.start("1", Release::V4_4_0)?;
+        cluster.apply(Action::Start(Target::All, Release::V4_4_0))?;
+        cluster.wait_until(State::Down(first), limit)?;
+        cluster.apply(Action::Start(first, Release::V4_4_0))?;
 
-        let works = cluster.run_until("working and running all", Duration::from_secs(20))?;
-        assert!(works, "{}", cluster.scenario());
-        assert_eq!(cluster.violations(), []);
+        cluster.wait_until(State::Quiet, limit)?;
+        cluster.expect(State::Running(Target::All))?;
         let active = cluster
             .active()
             .expect("a cluster that works has an active controller");

@@ -4,8 +4,8 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::command::{
     bench, completions, diagnose, drive, explain, explore, feature_dependencies, format, info,
-    inspect, man, matrix, playground, random_uuid, rehearse, replay, run, shrink, step, sweep,
-    version_mapping,
+    inspect, man, matrix, migrate, playground, random_uuid, rehearse, replay, run, shrink, step,
+    sweep, version_mapping,
 };
 use crate::{CommandError, Console, Exit};
 
@@ -45,6 +45,8 @@ pub enum CliCommand {
     Sweep(sweep::SweepArgs),
     /// Run a scenario again with another release or build, and show the first difference
     Replay(replay::ReplayArgs),
+    /// Bring scenarios of an earlier kraftsim to the current version
+    Migrate(migrate::MigrateArgs),
     /// Go through a scenario event by event in the terminal, forward and back, and change it on the way
     Step(step::StepArgs),
     /// Write a page in which the reader runs and changes scenarios, without installing anything
@@ -86,6 +88,7 @@ impl CliCommand {
             CliCommand::Shrink(args) => shrink::run(args, console),
             CliCommand::Sweep(args) => sweep::run(args, console),
             CliCommand::Replay(args) => replay::run(args, console),
+            CliCommand::Migrate(args) => migrate::run(args, console),
             CliCommand::Step(args) => step::run(args, console),
             CliCommand::Playground(args) => playground::run(args, console),
             CliCommand::Drive(args) => drive::run(args, console),

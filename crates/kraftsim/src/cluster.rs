@@ -1,21 +1,30 @@
+mod typed;
+
 use std::time::Duration;
 
+use determinism::Time;
 use records::NodeId;
 use releases::{Release, Rules};
+use simulator::Down;
 use simulator::invariants::{OwnInvariant, Violation};
-use simulator::observer::{Happening, JournalEntry};
+use simulator::observer::{EventData, Happening, JournalEntry, ResponseCode};
 use simulator::run::action::QuorumKind;
-use simulator::scenario::Problem;
+use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
+use simulator::scenario::verbs::judging::Judging;
+use simulator::scenario::{Command, Problem, VERSION, parse_command};
 
-/// How long a step of a roll may take.
+pub use self::typed::{Action, Error, Request, Response, State, Target};
+
+/// How long a step of a roll, or a request, may take.
 const STEP_LIMIT: Duration = Duration::from_secs(30);
 
-/// A cluster of controllers that Rust code takes through what it likes.
+/// A simulated cluster of controllers, driven from Rust.
 ///
-/// Nodes are named as in scenarios: by number (`"2"`, `"1 3"`) or by the part that they play (`"leader"`, `"followers"`, `"active"`, `"all"`).
-/// Each method is a command of the [scenario language](https://docs.rs/kraftsim); [`Self::say`] takes any other. All
-/// [invariants](crate::Invariants) are checked after every event, and [`Self::scenario`] is the whole run as a file.
+/// There are two interfaces. The typed one ([`Self::apply`], [`Self::wait_until`], [`Self::expect`], [`Self::request`]) returns an
+/// [`Error`] for everything that goes wrong, including a violated invariant. The other methods take the words of the scenario
+/// language (`docs/scenario-language.md`), such as `"1 3"`, `"leader"` or `"all"` for nodes. They return an error for a failed
+/// expectation or a timeout, and leave violations to [`Self::check`] and [`Self::violations`].
 ///
 /// ```
 /// use std::time::Duration;
@@ -49,27 +58,69 @@ impl Cluster {
     pub fn new(seed: u64, voters: u8, quorum: QuorumKind) -> Result<Self, Problem> {
         let ids: Vec<String> = (1..=voters).map(|id| id.to_string()).collect();
         let (ids, name) = (ids.join(" "), quorum.name());
-        let header = format!("seed {seed}\ncontrollers {ids}\nquorum {name}\nrandom delays\n");
+        Self::described(&format!(
+            "seed {seed}\ncontrollers {ids}\nquorum {name}\nrandom delays"
+        ))
+    }
+
+    /// A cluster from the declarations of a scenario, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`, one a line.
+    ///
+    /// # Errors
+    ///
+    /// Where they are not valid.
+    pub fn described(declarations: &str) -> Result<Self, Problem> {
+        let located = |problem: Problem| problem.located(declarations);
+        let scenario = simulator::scenario::parse(declarations).map_err(located)?;
+        simulator::scenario::check(&scenario).map_err(located)?;
+        if let Some(other) = scenario
+            .statements()
+            .find(|one| !matches!(one.command.value, Command::Declaration(_)))
+        {
+            let problem = Problem::new(
+                other.command.span.clone(),
+                "this command does not describe the cluster",
+            );
+            return Err(located(problem.suggesting("give it to `Cluster::say`")));
+        }
+        let version = simulator::run::action::Declaration::Version(VERSION);
+        let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
         // A closure without content takes no memory: nothing is leaked.
         let no_files = |path: &str| -> Result<Files, String> {
             Err(format!("{path}: only a scenario file can load"))
         };
         let no_files = Box::leak(Box::new(no_files));
-        Ok(Cluster {
-            session: Session::begin(&header, no_files)?,
-            quorum,
-        })
+        let session = Session::begin(&header, no_files)?;
+        let quorum = session.run().setting().quorum;
+        Ok(Cluster { session, quorum })
     }
 
     // ── Doing ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Carries out any command of the scenario language, and gives back what it prints.
+    /// Executes commands of the scenario language, one a line, and returns what they print.
     ///
     /// # Errors
     ///
-    /// Where the command is not understood, or makes no sense now.
-    pub fn say(&mut self, command: &str) -> Result<Vec<String>, Problem> {
-        self.session.say(command)
+    /// Where a command is not understood or impossible, an expectation fails, a wait times out, or the condition of an earlier
+    /// `never` holds. The error has the number of the line in `commands`.
+    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+        let said = self.judged(|session| session.say(commands));
+        said.and_then(|printed| printed)
+            .map_err(|problem| problem.located(commands))
+    }
+
+    /// The outer error is bad input, the inner one a failed expectation.
+    fn judged<T>(
+        &mut self,
+        act: impl FnOnce(&mut Session<'static, 'static>) -> Result<T, Problem>,
+    ) -> Result<Result<T, Problem>, Problem> {
+        let before = self.session.failures().len();
+        let result = act(&mut self.session)?;
+        Ok(self
+            .session
+            .failures()
+            .get(before)
+            .cloned()
+            .map_or(Ok(result), Err))
     }
 
     /// Formats disks with a release's `kafka-storage`, as voters, with its defaults. Other options: `say("format 4 …")`.
@@ -112,20 +163,18 @@ impl Cluster {
         self.say(&format!("crash {nodes}"))
     }
 
-    /// Restarts one node after the other on a release, the leader last, and waits after each until the cluster works again;
-    /// whether it always did.
+    /// Restarts one node after the other on a release, the leader last. After each, it waits until that node has registered and all
+    /// have caught up. The result is always `true`.
     ///
     /// # Errors
     ///
-    /// None that a caller can cause.
+    /// Where a node does not come back within 30 seconds.
     pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
         let (leader, mut ids) = (self.leader(), self.nodes());
         ids.sort_by_key(|id| (Some(*id) == leader, *id));
         for id in ids {
             self.say(&format!("upgrade {id} to {release}"))?;
-            if !self.run_until(&format!("working and running {id}"), STEP_LIMIT)? {
-                return Ok(false);
-            }
+            self.run_until(&format!("running {id} and working and quiet"), STEP_LIMIT)?;
         }
         Ok(true)
     }
@@ -135,17 +184,31 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Where the request is not understood.
+    /// Where the request is not understood, cannot be sent, or gets no response.
     pub fn ask(&mut self, request: &str) -> Result<String, Problem> {
+        self.response_to(request).map(|response| response.message)
+    }
+
+    fn response_to(&mut self, request: &str) -> Result<Response, Problem> {
         let asked_at = self.journal().len();
-        self.say(request)?;
+        let printed = self.say(request)?;
         self.run_until("answered", STEP_LIMIT)?;
         let mut happened = self.journal()[asked_at..].iter().rev();
-        let answer = happened.find_map(|entry| match &entry.what {
-            Happening::Answered { outcome, .. } => Some(outcome.clone()),
+        let response = happened.find_map(|entry| match (&entry.what, &entry.data) {
+            (Happening::Answered { outcome, .. }, EventData::Response(_, code))
+                if *code != ResponseCode::DISCONNECTED =>
+            {
+                Some(Response {
+                    code: *code,
+                    message: outcome.clone(),
+                })
+            }
             _ => None,
         });
-        Ok(answer.unwrap_or_else(|| "no answer".to_owned()))
+        response.ok_or_else(|| {
+            let problem = Problem::new(0..request.len(), format!("`{request}` got no response"));
+            printed.into_iter().fold(problem, Problem::suggesting)
+        })
     }
 
     // ── Letting time pass ───────────────────────────────────────────────────────────────────────────────────────────
@@ -159,17 +222,57 @@ impl Cluster {
         self.say(&format!("run {}us", length.as_micros())).map(drop)
     }
 
-    /// Lets simulated time pass until a condition of the scenario language holds: `working`, `active 2`, `in-step`; whether it
-    /// came to that in time.
+    /// Lets simulated time pass until a condition of the scenario language holds: `working`, `active 2`, `in-step`.
+    /// [`Self::try_run_until`] is for a condition that may not come.
+    ///
+    /// The result is `true`, with one exception: a wait for `exited N` gives `false` if the node crashed at a planned disk
+    /// operation. It is down then, although not by itself.
     ///
     /// # Errors
     ///
-    /// Where the condition is not understood.
+    /// Where the condition is not understood, or does not hold in time.
     pub fn run_until(&mut self, condition: &str, within: Duration) -> Result<bool, Problem> {
-        let failures = self.session.failures().len();
-        let micros = within.as_micros();
-        self.say(&format!("run until {condition} within {micros}us"))?;
-        Ok(self.session.failures().len() == failures)
+        let parsed = condition_of(condition)?;
+        if self.try_run_until(condition, within)? {
+            return Ok(true);
+        }
+        let run = self.session.run();
+        let has_crashed = |id| {
+            run.world()
+                .machine(id)
+                .and_then(simulator::Machine::down)
+                .is_some_and(Down::crashed_at_disk)
+        };
+        if let [only] = &parsed.clauses[..]
+            && let Fact::Exited(nodes, None) = &only.fact
+            && nodes
+                .0
+                .iter()
+                .flat_map(|one| run.select(one.value))
+                .all(has_crashed)
+        {
+            return Ok(false);
+        }
+        // The scenario must fail here, too.
+        self.say(&format!("expect {parsed}"))
+            .map(|_| true)
+            .map_err(|unmet| {
+                Problem::new(
+                    0..condition.len(),
+                    format!("timed out after {within:?}: {}", unmet.message),
+                )
+            })
+    }
+
+    /// Like [`Self::run_until`], but a timeout is `false`.
+    ///
+    /// # Errors
+    ///
+    /// Where the condition is not understood, or the condition of an earlier `never` holds.
+    pub fn try_run_until(&mut self, condition: &str, within: Duration) -> Result<bool, Problem> {
+        let condition = condition_of(condition)?;
+        let within = Time::from_micros(u64::try_from(within.as_micros()).unwrap_or(u64::MAX / 2));
+        self.judged(|session| session.poll(&condition, within))?
     }
 
     // ── Looking ─────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -208,12 +311,27 @@ impl Cluster {
 
     /// From now on this must hold, too.
     pub fn must_hold(&mut self, invariant: impl OwnInvariant + 'static) {
+        let id = invariant.id();
+        self.session.remark(&format!(
+            "From here on, a program checks its own invariant {id}. This file does not."
+        ));
         self.session.run_mut().add_invariant(invariant);
     }
 
     /// Changes the rules of every release, for processes that start from now on: what a proposal would do to Kafka. The scenario of
     /// the run does not hold the change.
     pub fn propose(&mut self, change: fn(&mut Rules)) {
+        self.session.remark("From here on, a program changes the rules. This file does not, so its output can differ.");
         self.session.run_mut().change_rules(change);
+    }
+}
+
+fn condition_of(text: &str) -> Result<Condition, Problem> {
+    match parse_command(&format!("expect {text}"))? {
+        Command::Judging(Judging::Expect(condition, None)) => Ok(condition),
+        _ => Err(Problem::new(
+            0..text.len(),
+            format!("`{text}` is not a condition"),
+        )),
     }
 }

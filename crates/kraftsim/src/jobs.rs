@@ -1,7 +1,10 @@
 //! Several runs at once, until Ctrl-C.
 
-use std::sync::OnceLock;
+use std::collections::BTreeMap;
+use std::ops::{ControlFlow, Range};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, OnceLock, mpsc};
+use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use rayon::ThreadPool;
@@ -58,6 +61,51 @@ impl Jobs {
         self.install(all)
     }
 
+    /// Runs numbers while `may_begin` says so, and hands each result to `take` on this thread, in order and as soon as it can.
+    /// The first number always runs. Returns how many results were taken; none is taken after Ctrl-C or a break.
+    pub(crate) fn stream<R: Send>(
+        &self,
+        numbers: Range<u64>,
+        may_begin: impl Fn() -> bool + Sync,
+        run: impl Fn(u64) -> R + Sync,
+        mut take: impl FnMut(R) -> ControlFlow<()>,
+    ) -> u64 {
+        let first = numbers.start;
+        let numbers = Mutex::new(numbers);
+        let next = || {
+            numbers
+                .lock()
+                .ok()?
+                .next()
+                .filter(|number| *number == first || may_begin())
+        };
+        let (sender, results) = mpsc::sync_channel(self.count());
+        std::thread::scope(|scope| {
+            for sender in std::iter::repeat_n(sender, self.count()) {
+                let (next, run) = (&next, &run);
+                scope.spawn(move || {
+                    while let Some(number) = next() {
+                        let result = until_interrupted(|| run(number));
+                        if self.interrupted() || sender.send((number, result)).is_err() {
+                            return;
+                        }
+                    }
+                });
+            }
+            let (mut waiting, mut taken) = (BTreeMap::new(), 0);
+            for (number, result) in results {
+                waiting.insert(number, result);
+                while let Some(result) = waiting.remove(&(first + taken)) {
+                    taken += 1;
+                    if take(result).is_break() {
+                        return taken;
+                    }
+                }
+            }
+            taken
+        })
+    }
+
     /// While a worker of another pool waits for this one, it takes up its own pool's next job on the same stack. A caller that
     /// runs hundreds of commands in parallel would overflow that stack, so a plain thread waits instead.
     fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
@@ -105,14 +153,19 @@ pub(crate) struct Interrupt(&'static AtomicBool);
 static CAME: AtomicBool = AtomicBool::new(false);
 static AWAITED: OnceLock<()> = OnceLock::new();
 
+/// `timeout` signals the program and then its process group. Signals within this time are one request.
+const SAME_SIGNAL: Duration = Duration::from_millis(500);
+
 /// What a shell shows of a program that was ended by Ctrl-C.
 const ENDED_BY_INTERRUPT: i32 = 130;
 
 impl Interrupt {
     pub(crate) fn awaited() -> Self {
         AWAITED.get_or_init(|| {
-            let noted = ctrlc::set_handler(|| {
-                if CAME.swap(true, Ordering::Relaxed) {
+            let mut first = None;
+            let noted = ctrlc::set_handler(move || {
+                CAME.store(true, Ordering::Relaxed);
+                if first.get_or_insert_with(Instant::now).elapsed() > SAME_SIGNAL {
                     std::process::exit(ENDED_BY_INTERRUPT);
                 }
             });

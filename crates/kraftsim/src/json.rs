@@ -99,9 +99,17 @@ pub(crate) fn violation(violation: &Violation) -> Value {
         "id": violation.id,
         "node": violation.node.map(|node| node.0),
         "at_us": violation.at.as_micros(),
+        "symptom": violation.breach.symptom().name(),
         "what": violation.what,
         "says": violation.sentence,
     })
+}
+
+/// A violation with the known bugs that cause it.
+pub(crate) fn attributed(one: &Violation, bugs: &[&str]) -> Value {
+    let mut value = violation(one);
+    value["known_bugs"] = bugs.into();
+    value
 }
 
 #[cfg(test)]

@@ -37,9 +37,14 @@
 //! JSON lines), `release_args` (the release and its quirks), `output_args` and `trace_args` (options for
 //! printing), `config_file` (`server.properties`), `given` (the nodes of a command), `system_draws` (random
 //! numbers and the clock of the real machine).
+#![allow(
+    clippy::float_arithmetic,
+    reason = "rates and progress are printed, and are no part of a run"
+)]
 
 mod cluster;
 mod scenario;
+mod shell;
 pub mod upgrade;
 
 #[cfg(feature = "cli")]
@@ -60,6 +65,8 @@ pub mod diagnosis;
 pub mod drive;
 #[cfg(feature = "cli")]
 pub mod exit;
+#[cfg(feature = "cli")]
+mod format_version;
 #[cfg(feature = "cli")]
 pub mod given;
 #[cfg(feature = "cli")]
@@ -93,15 +100,16 @@ mod topic_data;
 #[cfg(feature = "cli")]
 pub mod trace_args;
 
-pub use cluster::Cluster;
-pub use scenario::play;
+pub use cluster::{Action, Cluster, Error, Request, Response, State, Target};
+pub use scenario::{play, verify};
 pub use upgrade::Path;
 
 pub use records::NodeId;
 pub use releases::{Release, Rules};
 pub use simulator::invariants::{
-    Invariant, Invariants, Observation, Observed, Violation, logs::Logs,
+    Breach, Invariant, Invariants, Observation, Observed, Symptom, Violation, logs::Logs,
 };
+pub use simulator::observer::{EventData, ResponseCode};
 pub use simulator::run::action::QuorumKind;
 pub use simulator::scenario::run::ScenarioOutcome;
 pub use simulator::scenario::{Problem, Scenario};

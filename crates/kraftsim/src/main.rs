@@ -17,7 +17,8 @@ fn main() -> ExitCode {
         std::env::var_os("NO_COLOR").as_deref(),
     );
     let mut out = BufWriter::new(stdout.lock());
-    let mut err = io::stderr().lock();
+    // Not locked: other threads draw progress bars there.
+    let mut err = io::stderr();
     let mut console = Console::new(&mut out, &mut err, style);
     kraftsim::run(std::env::args_os(), &mut console).into()
 }

@@ -20,16 +20,29 @@ mod strategy;
 #[cfg(feature = "proptest")]
 pub use strategy::{Paths, Shrinking, any_paths, paths};
 
+pub use simulator::rehearse::Step;
+pub use simulator::run::Quirks;
 pub use simulator::upgrade::{
-    Beyond, CRASH_POINTS, Checkpoints, Ending, Leg, Outcome, Path, Scope, Standing, Start, run,
-    run_with,
+    Beyond, CRASH_POINTS, Checkpoints, Ending, Leg, Outcome, Path, PathBuilder, PathError, Scope,
+    Standing, Start, run, run_with,
 };
 
-/// Writes the run as a scenario into `file`, and says what went wrong. While a path is shrunk each shorter one that fails
-/// replaces the one before it.
+/// Writes the run as a scenario with its output into `file`, and says what went wrong. While a path is shrunk each shorter one
+/// that fails replaces the one before it.
+///
+/// `kraftsim run` repeats the file, and fails only if the run has a violation.
 pub fn kept(outcome: &Outcome, file: &str) -> String {
-    match fs::write(file, outcome.scenario().to_string()) {
-        Ok(()) => format!("{outcome}the run: kraftsim run --trace {file}"),
+    let text = outcome.scenario().to_string();
+    let blessed = crate::play(&text)
+        .and_then(|run| Ok(simulator::scenario::parse(&text)?.bless(&text, &run.printed)));
+    let folder = std::path::Path::new(file)
+        .parent()
+        .map_or(Ok(()), fs::create_dir_all);
+    match folder.and_then(|()| fs::write(file, blessed.unwrap_or(text))) {
+        Ok(()) => format!(
+            "{outcome}the run: kraftsim run --trace {}",
+            crate::shell::path(file)
+        ),
         Err(error) => format!("{outcome}{file} cannot be written: {error}"),
     }
 }

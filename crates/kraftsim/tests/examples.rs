@@ -16,7 +16,7 @@ fn a_scenario_from_rust() {
 
 #[test]
 fn an_upgrade_property() {
-    upgrade_property::main();
+    upgrade_property::main().expect("the property holds");
 }
 
 #[test]

@@ -193,7 +193,17 @@ impl BrokenContract {
 
 impl fmt::Display for BrokenContract {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: ", self.id())?;
+        write!(f, "{}: {}", self.id(), self.description())
+    }
+}
+
+impl BrokenContract {
+    /// What happened, without the id.
+    pub fn description(self) -> impl fmt::Display {
+        fmt::from_fn(move |f| self.describe(f))
+    }
+
+    fn describe(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             BrokenContract::Gap {
                 expected,

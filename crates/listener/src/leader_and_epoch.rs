@@ -19,6 +19,7 @@ impl LeaderAndEpoch {
         epoch: 0,
     };
 
+    /// The leader is `None` while it is not known.
     pub const fn new(leader: Option<NodeId>, epoch: i32) -> Self {
         LeaderAndEpoch { leader, epoch }
     }

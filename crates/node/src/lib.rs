@@ -64,6 +64,7 @@ mod directories;
 #[cfg(test)]
 mod directories_tests;
 mod ended;
+mod exit_reason;
 mod heard;
 mod inputs;
 mod message;
@@ -82,6 +83,7 @@ pub use chance::NodeChance;
 pub use config::{Advertised, NodeConfig, Reach};
 pub use directories::DirectoryRefusal;
 pub use ended::Ended;
+pub use exit_reason::ExitReason;
 pub use heard::{Heard, Hearer};
 pub use message::{Connection, Destination, Payload, RequestId, Sender, Versions, error_code};
 pub use metadata::ToldFeatures;

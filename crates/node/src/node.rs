@@ -10,6 +10,7 @@ use raft::{MessageQueue, Replica, Role};
 use records::NodeId;
 use releases::Rules;
 
+use crate::ExitReason;
 use crate::asker::{Asker, ControllerAsker};
 use crate::message::{Destination, Payload};
 use crate::metadata::Metadata;
@@ -61,6 +62,7 @@ pub struct Node {
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
     pub(crate) violation: Option<listener::BrokenContract>,
+    exit_reason: Option<ExitReason>,
 }
 
 impl Node {
@@ -87,6 +89,7 @@ impl Node {
             heard: Vec::new(),
             request_versions: Vec::new(),
             violation: None,
+            exit_reason: None,
         };
         node.collect_messages();
         node
@@ -139,7 +142,6 @@ impl Node {
         disk: &mut impl Disk,
         watcher: &mut impl SeamWatcher,
     ) -> Result<(), Ended> {
-        let fault = |reason: String| Ended::Fault { thread, reason };
         self.heard.clear();
         let outcome = match (thread, &mut self.listeners.metadata) {
             (Thread::Raft, _) => {
@@ -152,12 +154,16 @@ impl Node {
                     RaftEvent::Iteration => self.replica.poll(now, disk, inbox),
                 };
                 self.tell_listeners(now, watcher);
-                outcome.map_err(ended).and_then(|()| self.end_stop(disk))
+                let outcome = outcome.and_then(|()| self.end_stop(disk));
+                outcome.map_err(|fault| self.fails((&fault).into(), ended(fault)))
             }
             (Thread::Controller, _) => self.run_controller(now, watcher),
-            (Thread::Loader, Some(metadata)) => metadata
-                .load(now, &mut self.replica)
-                .map_err(|error| fault(error.to_string())),
+            (Thread::Loader, Some(metadata)) => {
+                metadata.load(now, &mut self.replica).map_err(|fault| {
+                    let reason = fault.to_string();
+                    self.fails((&fault).into(), Ended::Fault { thread, reason })
+                })
+            }
             (Thread::Registration, _) => {
                 self.run_registration(now);
                 Ok(())
@@ -171,6 +177,17 @@ impl Node {
         self.collect_messages();
         self.watch(now);
         outcome
+    }
+
+    /// Other threads can fail too before the process halts. The first fault is the reason.
+    fn fails(&mut self, reason: ExitReason, ended: Ended) -> Ended {
+        self.exit_reason.get_or_insert(reason);
+        ended
+    }
+
+    /// The kind of the first fatal fault.
+    pub fn exit_reason(&self) -> Option<ExitReason> {
+        self.exit_reason
     }
 
     /// Makes a call that normally comes from a listener of raft or from the surrounding server: an append, a
@@ -240,9 +257,9 @@ impl Node {
         {
             metadata.snapshots.controller_renounced();
         }
-        let event = event.map_err(|error| Ended::Fault {
-            thread: Thread::Controller,
-            reason: error.to_string(),
+        let event = event.map_err(|fault| {
+            let (thread, reason) = (Thread::Controller, fault.to_string());
+            self.fails((&fault).into(), Ended::Fault { thread, reason })
         })?;
         if let Some(event) = event {
             watcher.ran(event);
@@ -252,10 +269,10 @@ impl Node {
     }
 
     /// If the process was asked to stop and raft has shut down, this closes the log.
-    fn end_stop(&mut self, disk: &mut impl Disk) -> Result<(), Ended> {
+    fn end_stop(&mut self, disk: &mut impl Disk) -> Result<(), raft::RaftFault> {
         if self.lifecycle == Lifecycle::Stopping && !self.replica.is_running() {
             self.lifecycle = Lifecycle::Stopped;
-            self.replica.close(disk).map_err(ended)?;
+            self.replica.close(disk)?;
         }
         Ok(())
     }

@@ -24,7 +24,7 @@ use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
-use crate::{Node, NodeChance, NodeConfig};
+use crate::{ExitReason, Node, NodeChance, NodeConfig};
 
 /// The input for starting a process.
 #[derive(Clone, Debug)]
@@ -398,6 +398,19 @@ fn new_incarnation(mut rng: Rng) -> Uuid {
     loop {
         if let Some(id) = Uuid::generate_from(rng.bytes16()) {
             return id;
+        }
+    }
+}
+
+impl From<&StartRefusal> for ExitReason {
+    fn from(refusal: &StartRefusal) -> Self {
+        match refusal {
+            StartRefusal::Config(_) => ExitReason::Configuration,
+            StartRefusal::Directories(_) => ExitReason::Directories,
+            StartRefusal::LegacyFile { .. } => ExitReason::DamagedFile,
+            StartRefusal::Bootstrap(refusal) => refusal.into(),
+            StartRefusal::Raft(fault) => fault.into(),
+            StartRefusal::Disk(_) => ExitReason::DiskError,
         }
     }
 }

@@ -181,7 +181,9 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     if let Some(text) = push_zk_state(input, transactions, &name, &mut records)? {
         message.push(text);
     }
-    push_elr_config(input, &mut records);
+    if !mutants.has(Mutant::MinIsrNotWritten) {
+        push_elr_config(input, &mut records);
+    }
     if marked && !mutants.has(Mutant::BootstrapWithoutEnd) {
         records.push(VersionedRecord::new(0, EndTransactionRecord::default()));
     }

@@ -80,7 +80,7 @@ pub use chance::{Chance, Ids};
 pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
 pub use control_state::ControlState;
 pub use controller::{Controller, EventKind};
-pub use fault::{CountedFault, FatalFault};
+pub use fault::{CheckpointError, CountedFault, FatalFault};
 pub use periodic_task::PeriodicTask;
 pub use registration_manager::{RegistrationConfig, RegistrationManager};
 pub use replay_error::ReplayError;

@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use records::NodeId;
 use records::metadata::{PartitionRecord, VersionedRecord};
 
+use releases::replication::CordonedAssignment;
+
 use crate::api_error::{ApiError, ErrorCode};
 use crate::broker_partitions::TopicPartition;
 use crate::partition_change::Election;
@@ -150,7 +152,10 @@ fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), ApiError> {
             .as_deref()
             .unwrap_or_default();
         let directories = &registration.log_dirs;
-        if !directories.is_empty() && directories.iter().all(|id| cordoned.contains(id)) {
+        if view.rules.replication.cordoned_assignment == CordonedAssignment::Refused
+            && !directories.is_empty()
+            && directories.iter().all(|id| cordoned.contains(id))
+        {
             return refuse(format!(
                 "all log directories of broker {broker} are cordoned"
             ));

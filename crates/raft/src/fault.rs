@@ -43,12 +43,40 @@ pub enum RaftFault {
     /// A violated assumption of raft, described in words (`IllegalStateException` and similar exceptions in Kafka).
     #[error("{0}")]
     Illegal(String),
+    /// A violated assumption that some release of Kafka is known to reach.
+    #[error("{1}")]
+    Assertion(Assertion, String),
+}
+
+/// An assumption of Kafka's raft client whose violation is fatal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Assertion {
+    /// A replica that handles a fetch response with a leader is a follower.
+    IsFollower,
+    /// A leader does not become a candidate.
+    IsNotLeader,
+    /// Only a voter stands for election.
+    IsVoter,
+    /// A replica knows the address of the leader that it is to follow.
+    LeaderHasEndpoints,
+    /// A message does not contradict the known leader of its epoch.
+    LeaderIsConsistent,
+    /// Only voters acknowledge a new epoch.
+    ResponderIsVoter,
+    /// No peer rejects a request as invalid.
+    RequestIsValid,
 }
 
 impl RaftFault {
     /// An error for a violated assumption.
     pub(crate) fn illegal(reason: impl Into<String>) -> Self {
         RaftFault::Illegal(reason.into())
+    }
+
+    /// Names the assumption that this error violates.
+    pub(crate) fn asserting(self, assertion: Assertion) -> Self {
+        RaftFault::Assertion(assertion, self.to_string())
     }
 }
 

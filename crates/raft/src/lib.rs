@@ -74,7 +74,7 @@ pub mod wire;
 pub use config::{AutoJoinSetting, RaftConfig, SharedBatches, VoterAbility, WallClock};
 pub use determinism::{Draw, Draws};
 pub use endpoints::{Address, Endpoints, ListenerName};
-pub use fault::RaftFault;
+pub use fault::{Assertion, RaftFault};
 pub use message_queue::MessageQueue;
 pub use replica::{CreateSnapshotError, Replica, Waiting};
 pub use role::Role;

@@ -115,6 +115,7 @@ impl Replica {
             self.shared.partition.last_voter_set(),
         );
         self.wrong(to, &format!("replica {key} is none of the voters {voters}"))
+            .asserting(crate::Assertion::IsVoter)
     }
 
     /// Changes to Unattached, after a new epoch without a known leader, or after a lost pre-vote.
@@ -226,7 +227,9 @@ impl Replica {
         let current = self.role.epoch();
         let to = format!("Follower of {leader} in epoch {epoch}");
         if endpoints.is_empty() {
-            return Err(self.wrong(&to, "its endpoints are not known"));
+            return Err(self
+                .wrong(&to, "its endpoints are not known")
+                .asserting(crate::Assertion::LeaderHasEndpoints));
         } else if leader == self.shared.config.node_id {
             return Err(self.wrong(&to, "that is the local node"));
         } else if epoch < current {
@@ -282,7 +285,9 @@ impl Replica {
             (State::Prospective(state), _) => state.retries,
             (_, PreVote::Asked) => return Err(self.wrong("Candidate", "without a pre-vote")),
             (State::Leader(_), PreVote::Absent) => {
-                return Err(self.wrong("Candidate", "it leads already"));
+                return Err(self
+                    .wrong("Candidate", "it leads already")
+                    .asserting(crate::Assertion::IsNotLeader));
             }
             (State::Candidate(state), PreVote::Absent) => state.retries + 1,
             (_, PreVote::Absent) => 1,

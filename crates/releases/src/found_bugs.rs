@@ -49,7 +49,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         summary: "If the log ends within the bootstrap transaction, after metadata.version, the next controller \
                   aborts the transaction and does not write it again. The log stays without metadata.version.",
         source: "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; Kafka does so: \
-                 tests/golden/g-partial-transaction-1-static-4.4.0",
+                 tests/reproduced/partial-bootstrap-transaction@4.4.0.json",
         scenario: Some("simulations/museum/PARTIAL-BOOTSTRAP.scenario"),
         apply: |rules| {
             rules.controller.open_transaction_records = OpenTransactionRecords::Counted;
@@ -124,10 +124,10 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         id: "SILENT-LEADER",
         affects: SINCE_AUTO_JOIN,
         field: "safeguards.joins_only_a_live_leader",
-        summary: "A controller that wants to become a voter asks a leader that no longer answers, again and again. It \
-                  never finds the new leader.",
-        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (pollFollowerAsObserver); Kafka's own \
-                 classes do so: oracle/schedules/observer-of-a-silent-leader.jsonl",
+        summary: "A controller that wants to become a voter asks a leader that no longer answers again, instead of looking \
+                  for the new one. It goes on only when its network client fails a request.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (pollFollowerAsObserver); \
+                 docs/findings/observer-of-a-silent-leader.md",
         scenario: Some("simulations/findings/observer-of-a-silent-leader.scenario"),
         apply: |rules| rules.safeguards.joins_only_a_live_leader = Safeguard::Missing,
     },

@@ -237,6 +237,10 @@ mutants! {
             "A follower does not truncate its log where it differs from the log of the leader.";
         TwoVoterChanges "TWO-VOTER-CHANGES" in "raft/src/replica/voter_changes.rs":
             "A leader changes the voters although their last change is not committed.";
+        ZeroCheckpointIgnored "ZERO-CHECKPOINT-IGNORED" in "quorum-controller/src/controller/listener_events.rs":
+            "A controller ignores the bootstrap records of the zero checkpoint.";
+        MinIsrNotWritten "MIN-ISR-NOT-WRITTEN" in "quorum-controller/src/activation.rs":
+            "An activation that enables eligible leader replicas does not write min.insync.replicas.";
         BootstrapLacksARecord "BOOTSTRAP-LACKS-A-RECORD" in "quorum-controller/src/activation.rs":
             "An activation does not write the last bootstrap record.";
         MetadataVersionIsLast "METADATA-VERSION-IS-LAST" in "quorum-controller/src/activation.rs":

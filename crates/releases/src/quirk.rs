@@ -11,31 +11,9 @@ use crate::raft::{
     ObserverFetchTimeout,
 };
 use crate::storage::{FormatKRaftVersion, StaticVotersWithDynamicFlag};
-use crate::{Release, Rules, Safeguard};
+use crate::{Mutant, Release, Rules, Safeguard};
 
-/// A known bug of some releases. It sets one field of the rules to its deviant behaviour.
-#[derive(Clone, Copy)]
-pub struct Quirk {
-    /// Kafka's number of the bug, such as `KAFKA-20839`, or a name if there is no number.
-    pub id: &'static str,
-    /// The releases with this bug.
-    pub affects: &'static [Release],
-    /// The affected rule, as `room.field`.
-    pub field: &'static str,
-    /// Description of the bug and of the events that lead to it.
-    pub summary: &'static str,
-    /// The place in Kafka's source.
-    pub source: &'static str,
-    /// A scenario in the repository that shows the bug, if there is one.
-    pub scenario: Option<&'static str>,
-    pub(crate) apply: fn(&mut Rules),
-}
-
-impl std::fmt::Debug for Quirk {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(self.id)
-    }
-}
+pub use crate::rules::Quirk;
 
 /// All quirks: those of the simulated releases, those that kraftsim found, and those of early releases.
 pub const QUIRKS: &[Quirk] = &{
@@ -270,7 +248,7 @@ pub struct UnknownQuirk {
 }
 
 /// Bugs that only delay something.
-const DELAYS: [&str; 2] = ["KAFKA-14145", "KAFKA-19354"];
+const DELAYS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
 
 /// Bugs that need faults outside of the fault contract of random runs.
 const OUTSIDE_THE_CONTRACT: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
@@ -303,5 +281,57 @@ impl Quirk {
     /// Whether a release itself has the bug.
     pub fn is_in(&self, release: Release) -> bool {
         self.affects.contains(&release)
+    }
+}
+
+impl Rules {
+    /// The rules of a release with its own quirks.
+    pub fn of(release: Release) -> Self {
+        let own = QUIRKS
+            .iter()
+            .filter(|quirk| quirk.is_in(release))
+            .map(|quirk| (quirk.id, quirk))
+            .collect();
+        Self::plain(release, release.rule_set()).rebuilt(own)
+    }
+
+    /// The same rules with an additional quirk or mutant. If it is already active, nothing changes.
+    pub fn with(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
+        if let Some(mutant) = Mutant::named(quirk) {
+            let mut rules = self.clone();
+            rules.mutants.plant(mutant);
+            return Ok(rules);
+        }
+        let quirk = Quirk::named(quirk)?;
+        let mut quirks = self.quirks.clone();
+        quirks.insert(quirk.id, quirk);
+        Ok(self.rebuilt(quirks))
+    }
+
+    /// The same rules without this quirk or mutant. If it is not active, nothing changes.
+    pub fn without(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
+        if let Some(mutant) = Mutant::named(quirk) {
+            let mut rules = self.clone();
+            rules.mutants.remove(mutant);
+            return Ok(rules);
+        }
+        let mut quirks = self.quirks.clone();
+        quirks.remove(Quirk::named(quirk)?.id);
+        Ok(self.rebuilt(quirks))
+    }
+
+    /// The id of a quirk or mutant that [`Self::with`] accepts.
+    pub fn known_bug(given: &str) -> Result<&'static str, UnknownQuirk> {
+        match Mutant::named(given) {
+            Some(mutant) => Ok(mutant.name()),
+            None => Quirk::named(given).map(|quirk| quirk.id),
+        }
+    }
+}
+
+impl Release {
+    /// The rules of this release with its own quirks.
+    pub fn rules(self) -> Rules {
+        Rules::of(self)
     }
 }

@@ -95,6 +95,13 @@ behaviours! {
         /// Also registered controllers.
         RegisteredControllersToo,
     }
+    /// A reassignment to a broker whose log directories are all cordoned.
+    CordonedAssignment {
+        /// It is accepted.
+        Accepted,
+        /// It is refused (KAFKA-20832).
+        Refused,
+    }
     /// Whether `cordoned.log.dirs` has a special meaning.
     CordonedLogDirs {
         /// It has no special meaning.
@@ -149,6 +156,9 @@ room! {
         /// Which names can nodes have in the configurations of the log?
         configured_node_names: ConfiguredNodeNames = Any, since V4_0 NodeIds;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
+        /// May a partition be reassigned to a broker whose log directories are all cordoned?
+        cordoned_assignment: CordonedAssignment = Accepted, since V4_4 Refused;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// Does cordoned.log.dirs have a special meaning?
         cordoned_log_dirs: CordonedLogDirs = Unknown, since V4_3 Checked;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";

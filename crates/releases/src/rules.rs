@@ -6,8 +6,7 @@ use records::feature::FeatureTable;
 
 use crate::{
     BootstrapRules, ConfigRules, ControllerRules, ListenerRules, LoaderRules, Mutant, Mutants,
-    QUIRKS, Quirk, RaftRules, Release, ReplicationRules, RuleRow, RuleSet, SafeguardRules,
-    StorageRules, UnknownQuirk,
+    RaftRules, Release, ReplicationRules, RuleRow, RuleSet, SafeguardRules, StorageRules,
 };
 
 /// The behaviour of a release, grouped by component. A process reads these rules at its start, and they do not change
@@ -36,7 +35,7 @@ pub struct Rules {
     pub loader: LoaderRules,
     /// Steps and checks that Kafka once lacked.
     pub safeguards: SafeguardRules,
-    quirks: BTreeMap<&'static str, &'static Quirk>,
+    pub(crate) quirks: BTreeMap<&'static str, &'static Quirk>,
     /// Planted bugs, which no release has.
     pub mutants: Mutants,
     /// How long a leader may delay the response to a fetch, in ms. Every server has 500; only Kafka's tests choose another time
@@ -46,7 +45,7 @@ pub struct Rules {
 
 impl Rules {
     /// The rules of a rule set without any quirk. `release` is the name for them.
-    fn plain(release: Release, rule_set: RuleSet) -> Self {
+    pub(crate) fn plain(release: Release, rule_set: RuleSet) -> Self {
         Rules {
             release,
             features: FeatureTable::of(rule_set.line()),
@@ -65,17 +64,7 @@ impl Rules {
         }
     }
 
-    /// The rules of a release with its own quirks.
-    pub fn of(release: Release) -> Self {
-        let own = QUIRKS
-            .iter()
-            .filter(|quirk| quirk.is_in(release))
-            .map(|quirk| (quirk.id, quirk))
-            .collect();
-        Self::plain(release, release.rule_set()).rebuilt(own)
-    }
-
-    fn rebuilt(&self, quirks: BTreeMap<&'static str, &'static Quirk>) -> Self {
+    pub(crate) fn rebuilt(&self, quirks: BTreeMap<&'static str, &'static Quirk>) -> Self {
         let mut rules = Self::plain(self.release, self.release.rule_set());
         for quirk in quirks.values() {
             (quirk.apply)(&mut rules);
@@ -90,39 +79,6 @@ impl Rules {
     #[inline]
     pub fn has(&self, mutant: Mutant) -> bool {
         self.mutants.has(mutant)
-    }
-
-    /// The same rules with an additional quirk or mutant. If it is already active, nothing changes.
-    pub fn with(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
-        if let Some(mutant) = Mutant::named(quirk) {
-            let mut rules = self.clone();
-            rules.mutants.plant(mutant);
-            return Ok(rules);
-        }
-        let quirk = Quirk::named(quirk)?;
-        let mut quirks = self.quirks.clone();
-        quirks.insert(quirk.id, quirk);
-        Ok(self.rebuilt(quirks))
-    }
-
-    /// The same rules without this quirk or mutant. If it is not active, nothing changes.
-    pub fn without(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
-        if let Some(mutant) = Mutant::named(quirk) {
-            let mut rules = self.clone();
-            rules.mutants.remove(mutant);
-            return Ok(rules);
-        }
-        let mut quirks = self.quirks.clone();
-        quirks.remove(Quirk::named(quirk)?.id);
-        Ok(self.rebuilt(quirks))
-    }
-
-    /// The id of a quirk or mutant that [`Self::with`] accepts.
-    pub fn known_bug(given: &str) -> Result<&'static str, UnknownQuirk> {
-        match Mutant::named(given) {
-            Some(mutant) => Ok(mutant.name()),
-            None => Quirk::named(given).map(|quirk| quirk.id),
-        }
     }
 
     /// The active quirks, ordered by number.
@@ -147,9 +103,26 @@ impl Rules {
     }
 }
 
-impl Release {
-    /// The rules of this release with its own quirks.
-    pub fn rules(self) -> Rules {
-        Rules::of(self)
+/// A known bug of some releases. It sets one field of the rules to its deviant behaviour.
+#[derive(Clone, Copy)]
+pub struct Quirk {
+    /// Kafka's number of the bug, such as `KAFKA-20839`, or a name if there is no number.
+    pub id: &'static str,
+    /// The releases with this bug.
+    pub affects: &'static [Release],
+    /// The affected rule, as `room.field`.
+    pub field: &'static str,
+    /// Description of the bug and of the events that lead to it.
+    pub summary: &'static str,
+    /// The place in Kafka's source.
+    pub source: &'static str,
+    /// A scenario in the repository that shows the bug, if there is one.
+    pub scenario: Option<&'static str>,
+    pub(crate) apply: fn(&mut Rules),
+}
+
+impl std::fmt::Debug for Quirk {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(self.id)
     }
 }

@@ -1,8 +1,6 @@
 // Shows the steps of each controller that became active. Most readers look for this first.
 
 const MOST_ACTIVATIONS = 12, MOST_TOLD = 8, MOST_RECORDS = 16;
-// The texts of the records that raft writes itself.
-const CONTROL = /^(snapshot|kraft\.version|voters|leader) /;
 const STEPS = ["finds", "receives", "log empty?", "decides", "writes", "result"];
 
 // The indexes of the activations in order.
@@ -14,7 +12,7 @@ function activationsOf(run) {
 function foundAt(run, node, start, log) {
   const { files } = statesAt(run, start - 1).get(node);
   const texts = [...files].filter(([path]) => path.endsWith(".checkpoint")).map(([path, file]) => {
-    const records = partsOf(file).filter((part) => part >= 0).flatMap((part) => run.batches[part].slice(3)).filter((text) => !CONTROL.test(text));
+    const records = partsOf(file).filter((part) => part >= 0 && !batchFactsOf(run, part).control).flatMap((part) => run.batches[part].slice(3));
     const some = records.slice(0, 2).join(", ") + (records.length > 2 ? ` and ${records.length - 2} more` : "");
     return `${path.split("/").at(-1).replace(/^0+-0+\./, "0-0.")} (${partsOf(file).some((part) => part.omitted) ? `${file.size} bytes` : some || "no metadata records"})`;
   });
@@ -33,20 +31,21 @@ function batchAt(run, place) {
 
 // Callbacks as one text. Commits that follow each other are joined.
 function toldIn(run, places) {
-  const texts = [];
+  const joined = [];
   for (const place of places) {
-    const text = run.events[place][4], joins = [text, texts.at(-1)].every((one) => one?.startsWith("handleCommit"));
-    texts.push(joins ? texts.pop().replace(/\d+$/, /\d+$/.exec(text)[0]) : text);
+    const { first, next } = factsOf(run.events[place]), last = joined.at(-1);
+    if (first !== undefined && last?.first !== undefined) last.next = next; else joined.push({ first, next, text: run.events[place][4] });
   }
+  const texts = joined.map(({ first, next, text }) => (first === undefined ? text : `handleCommit of ${offsets([first, next - 1])}`));
   if (texts.length > MOST_TOLD + 1) texts.splice(1, texts.length - MOST_TOLD, `${texts.length - MOST_TOLD} other commits, snapshots and leader changes`);
-  return texts.join("\n").replace(/offsets (\d+) to \1\b/g, "offset $1");
+  return texts.join("\n");
 }
 
 // The appends of an activation: one batch, or the batches of a transaction. `isWhole` is false if records are missing.
 function writtenBy(run, active, end) {
-  const [, node, , epoch, decision] = run.events[active], has = (place, pattern) => batchAt(run, place).slice(3).some((text) => pattern.test(text));
-  const appends = eventsOf(run, node, "append", active, end).filter((place) => batchAt(run, place)[2] === epoch && !has(place, CONTROL));
-  const last = appends.findIndex((place) => !decision.includes("in a transaction") || has(place, /^end transaction/));
+  const [, node, , epoch] = run.events[active], facts = (place) => batchFactsOf(run, run.events[place][3]);
+  const appends = eventsOf(run, node, "append", active, end).filter((place) => batchAt(run, place)[2] === epoch && !facts(place).control);
+  const last = appends.findIndex((place) => !factsOf(run.events[active]).inTransaction || facts(place).endsTransaction);
   return { places: last < 0 ? appends : appends.slice(0, last + 1), isWhole: last >= 0 };
 }
 
@@ -69,7 +68,7 @@ function resultOf(run, active, end, { places, isWhole }) {
   const cut = eventsOf(run, node, "cut", first, Infinity).find((place) => events[place][4] <= batchAt(run, first)[0]);
   if (begun && !holds(run, begun, first)) return [cut ?? begun, "reverted", `${who(begun)} commits other records at these offsets${cut ? `, and node ${node} truncates its log` : ""}`];
   const abort = activationsOf(run).find((place) => {
-    const offset = Number(/aborts the transaction that began at offset (\d+)/.exec(events[place][4])?.[1]);
+    const offset = factsOf(events[place]).aborts ?? -1;
     return place > last && offset >= batchAt(run, first)[0] && offset <= batchAt(run, last)[1];
   });
   if (abort) return [abort, "aborted", `${who(abort)} finds only a part of the transaction in epoch ${events[abort][3]}`];
@@ -79,8 +78,8 @@ function resultOf(run, active, end, { places, isWhole }) {
 
 // The steps "writes" and "result".
 function endOf(run, active) {
-  const [, node, , , decision] = run.events[active];
-  if (decision.includes("nothing to write")) return [{ name: "result", place: active, text: "nothing to commit" }];
+  const [, node] = run.events[active];
+  if (factsOf(run.events[active]).records === 0) return [{ name: "result", place: active, text: "nothing to commit" }];
   const end = Math.min(...["renounce", "end", "active"].map((kind) => eventsOf(run, node, kind, active, Infinity)[0] ?? Infinity));
   const written = writtenBy(run, active, end), [place, answer, reason] = resultOf(run, active, end, written);
   const records = written.places.flatMap((one) => batchAt(run, one).slice(3)), rest = records.length - MOST_RECORDS;
@@ -90,20 +89,20 @@ function endOf(run, active) {
 
 // The steps of one activation. Each step has the index of an event, a name and a text. If it has an answer, runs are compared by it.
 function wayOf(run, active) {
-  const [, node, , , decision] = run.events[active], start = eventsOf(run, node, "start", -1, active).at(-1);
+  const [, node] = run.events[active], { logIsEmpty, writes } = factsOf(run.events[active]), start = eventsOf(run, node, "start", -1, active).at(-1);
   const [role] = eventsOf(run, node, "role", start, active), earlier = eventsOf(run, node, "active", start, active).at(-1);
   // A process reads its log before it takes a role, so earlier appends were already in the log.
   const found = eventsOf(run, node, "append", start, role).at(-1), log = found ? `a log up to offset ${batchAt(run, found)[1]}` : "an empty log";
   const told = eventsOf(run, node, "callback", earlier ?? start, active).filter((place) => run.events[place][3] === "controller");
   // Earlier elections do not change the decision, so they are no difference between runs.
-  const data = told.filter((place) => !run.events[place][4].startsWith("handleLeaderChange"));
-  const [content, ...rest] = decision.split(", "), rule = run.logRules[activationsOf(run).indexOf(active)];
+  const data = told.filter((place) => factsOf(run.events[place]).next !== undefined);
+  const rule = run.logRules[activationsOf(run).indexOf(active)];
   const finds = earlier ? `the same process was already active, in epoch ${run.events[earlier][3]}` : foundAt(run, node, start, log);
   return [
     { name: "finds", place: earlier ?? start, text: finds },
     { name: "receives", place: told.at(-1), text: toldIn(run, told), answer: `data: ${toldIn(run, data)}` },
-    { name: "log empty?", place: active, text: `${content === "log empty" ? "yes" : "no"}. ${rule}`, answer: content },
-    { name: "decides", place: active, text: rest.join(", ") || "no bootstrap records, but other records" },
+    { name: "log empty?", place: active, text: `${logIsEmpty ? "yes" : "no"}. ${rule}`, answer: logIsEmpty ? "log empty" : "log not empty" },
+    { name: "decides", place: active, text: writes || "no bootstrap records, but other records" },
     ...endOf(run, active),
   ].filter(({ place }) => place !== undefined);
 }

@@ -1,7 +1,7 @@
 // The run for other programs.
 
 const HEADLINES = ["refuse", "end", "role", "active", "renounce", "bootstrap", "cut", "answer", "violation"];
-const MOST_IN_DIAGRAM = 150;
+const MOST_IN_DIAGRAM = 150, MAX_NOTE_LENGTH = 90;
 
 // For ui.perfetto.dev and chrome://tracing: one track for each node, an arrow for each message.
 function chromeTrace(run, { bands, messages }) {
@@ -22,12 +22,15 @@ function chromeTrace(run, { bands, messages }) {
 // A sequence diagram of the events between two places, without the fetches that repeat all the time.
 function mermaid(run, { messages }, first, last) {
   const seen = (place) => place >= first && place <= last;
-  const safe = (text) => text.replace(/[;#\n]/g, ",").slice(0, 90);
+  // Mermaid reads `#59;` as the character with this code. Anything but plain text could end the line, or be markup.
+  const escaped = (text) => text.replace(/[^\p{L}\p{N} .,'_()/=-]/gu, (letter) => `#${letter.codePointAt(0)};`);
+  const safe = (text) => escaped([...text].slice(0, MAX_NOTE_LENGTH).join("")) + ([...text].length > MAX_NOTE_LENGTH ? "…" : "");
   const notes = run.events.flatMap((event, place) => (seen(place) && event[1] && HEADLINES.includes(event[2])
     ? [[place, `Note over n${event[1]}: ${safe(words(run, event))}`]] : []));
   const arrows = messages.filter((one) => seen(one.left) && !one.kind.includes("fetch") && run.nodes.includes(one.to))
     .map((one) => [one.left, `n${one.from}${one.came === null ? "--x" : "->>"}n${one.to}: ${one.kind}`]);
-  const rows = [...notes, ...arrows].sort((one, other) => one[0] - other[0]).slice(0, MOST_IN_DIAGRAM);
+  const rows = [...notes, ...arrows].sort((one, other) => one[0] - other[0]), dropped = rows.splice(MOST_IN_DIAGRAM).length;
+  if (dropped) rows.push([last, `Note over n${run.nodes[0]}: truncated, ${dropped} later events are left out. Zoom in, and export again`]);
   return ["sequenceDiagram", ...run.nodes.map((id) => `participant n${id} as node ${id}`), ...rows.map(([, text]) => text)].join("\n  ") + "\n";
 }
 

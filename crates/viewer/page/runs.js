@@ -29,6 +29,15 @@ function restored(run) {
   return run;
 }
 
+// The typed content of an event, and of a batch: see `facts` in `viewer/src/events.rs` and `batches.rs`.
+function factsOf(event) {
+  return event[5] ?? {};
+}
+
+function batchFactsOf(run, batch) {
+  return run.batchFacts[batch] ?? {};
+}
+
 function numberOf(run) {
   return RUNS.findIndex((entry) => entry.run === run);
 }

@@ -22,7 +22,7 @@ class States {
     return nodes;
   }
 
-  take(nodes, { 1: id, 2: kind, 3: a, 4: b }) {
+  take(nodes, { 1: id, 2: kind, 3: a, 4: b, 5: facts }) {
     const node = nodes.get(id);
     if (!node) return;
     switch (kind) {
@@ -36,9 +36,7 @@ class States {
       case "commit": node.committed = a; break;
       case "callback": {
         node.heard = { ...node.heard, [a]: b };
-        // A snapshot ends before its offset, a batch at its last offset.
-        const next = /^handleCommit .* (\d+)$/.exec(b)?.[1], loaded = /^handleLoad.* (\d+)-\d+$/.exec(b)?.[1];
-        if (next ?? loaded) node.position = { ...node.position, [a]: next ? Number(next) + 1 : Number(loaded) };
+        if (facts) node.position = { ...node.position, [a]: facts.next };
         break;
       }
       // A log can also begin again behind its old end, after a snapshot.

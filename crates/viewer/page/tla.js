@@ -3,14 +3,14 @@
 // specification does not know, such as checkpoints and the controller's own work, are left out.
 
 const TLA_ROLES = { Prospective: "VoterElectionTimeout", Candidate: "RequestVote", Leader: "BecomeLeader", Resigned: "CheckQuorumResign" };
+const TLA_COMMANDS = { connectivity: "ChangeNetworkConnectivity", wipe: "CrashLoseState", "add-voter": "AcceptAddVoterRequest", "remove-voter": "AcceptRemoveVoterRequest" };
 
 // The ids of the voters in the newest record of the node's log that names them. Only the new part of the log is read.
 function votersOf(run, node) {
   const { log, voters } = node, end = voters?.end ?? 0;
   const known = end > 0 && log[end - 1] === voters.last ? voters : { end: 0, ids: null };
-  const texts = log.slice(known.end).flatMap((batch) => run.batches[batch].slice(3));
-  const found = texts.map((text) => /voters \{(.*)\}/.exec(text)?.[1]).findLast((ids) => ids !== undefined);
-  node.voters = { end: log.length, last: log.at(-1), ids: found?.split(", ").map(Number) ?? known.ids };
+  const found = log.slice(known.end).map((batch) => batchFactsOf(run, batch).voters).findLast(Boolean);
+  node.voters = { end: log.length, last: log.at(-1), ids: found ?? known.ids };
   return node.voters.ids;
 }
 
@@ -35,14 +35,13 @@ function tlaFetch(run, state, asker, diverges) {
 
 // The action of an event, and its peer. `nodes` is the state before the event, `started` has the nodes that ran before, and `diverges`
 // says whether the event is a fetch that diverges.
-function tlaAction(run, [, id, kind, a, b], nodes, started, diverges) {
+function tlaAction(run, [, id, kind, a, b, facts], nodes, started, diverges) {
   const state = nodes.get(id);
   switch (kind) {
     case "start": return started.has(id) ? ["RestartWithState"] : ["StartNewServer"];
     case "role": return TLA_ROLES[a] && state.role !== a ? [TLA_ROLES[a]] : null;
     case "append": return state.active !== null ? ["ClientRequest"] : null;
-    case "act": return /^(cut|isolate|split|mend|heal)\b/.test(a) ? ["ChangeNetworkConnectivity"] : /^wipe\b/.test(a) ? ["CrashLoseState"] : null;
-    case "answer": return /^add-voter\b/.test(a) ? ["AcceptAddVoterRequest"] : /^remove-voter\b/.test(a) ? ["AcceptRemoveVoterRequest"] : null;
+    case "act": case "answer": return facts ? [TLA_COMMANDS[facts.command]] : null;
     case "send": return b === "fetch-request" ? ["SendFetchRequest", a] : null;
     case "receive": {
       // A prospective node asks for pre-votes, which do not change an epoch.

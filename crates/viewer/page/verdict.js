@@ -8,7 +8,7 @@ function showCause(run, go) {
   section.append(element("h3", `How it came to this: ${decisions.length} of ${run.events.length} events`), ...eventLinks(run, decisions, MOST_CAUSES, go));
   if (decisions.length < run.cause.length) {
     const all = button("With the messages between them", () => {
-      section.replaceChildren(element("h3", `The ${run.cause.length} events without which it could not happen`), ...eventLinks(run, run.cause, run.cause.length, go));
+      section.replaceChildren(element("h3", `The ${run.cause.length} events that led to it`), ...eventLinks(run, run.cause, run.cause.length, go));
     });
     section.append(all);
   }
@@ -23,7 +23,7 @@ function commandOf({ file, request }) {
 }
 
 // A name as a shell reads it.
-const shellWord = (name) => /^[\w./:=@%+,-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
+const shellWord = (name) => name.startsWith("-") ? shellWord(`./${name}`) : /^[\w./:=@%+,-]+$/.test(name) ? name : `'${name.replaceAll("'", "'\\''")}'`;
 
 // The id and the summary of the known bug that the scenario shows or plants, unless it is mended.
 function bugOf({ text, choices }) {
@@ -35,16 +35,15 @@ function bugOf({ text, choices }) {
 function violationArticle(run, one, go) {
   const article = element("article", "", one.expected ? "expected" : ""), what = element("div");
   const where = one.node ? ` on node ${one.node}` : "";
-  const place = run.events.findIndex(([at, , kind, text]) => kind === "violation" && at === one.at && text.includes(one.id));
+  const place = run.events.findIndex((event) => factsOf(event).invariant === one.id);
   const rule = element("p", `This breaks the rule ${one.id}: ${one.rule} `);
   rule.append(element("small", one.source ? `Source: ${one.source}` : "", "soft"));
   const tools = element("p", "", "tools");
   tools.append(button("Show the event", () => { go(Math.max(place, 0)); by("lanes").focus(); }), button("Save the scenario", () => exportRun("scenario", run)));
   what.append(element("h2", `${one.expected ? "The bug that this scenario shows" : "What went wrong"}, at ${seconds(one.at)}${where}`),
     element("p", sentence(one.node ? one.what.replace(/^it /, `node ${one.node} `) : one.what), "what"), rule, tools);
-  // A scenario with `shows` explains its bug in its introduction.
-  const bug = one === run.violations[0] && !/^shows /m.test(run.text) && bugOf(run);
-  if (bug) rule.before(element("p", `This run has the planted bug ${bug[0]}. ${sentence(bug[1])}`));
+  const summary = (id) => `This is the known bug ${id}. ${sentence(ABOUT.quirks.find(([known]) => known === id)?.[1] ?? "")}`;
+  if (one.knownBugs) rule.before(element("p", one.knownBugs.map(summary).join(" ") || "No known bug explains this."));
   article.append(what);
   return article;
 }

@@ -6,6 +6,8 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
 use raft_log::batch::{BATCH_OVERHEAD, Batch, Checksum, read_batches_with};
+use records::control::ControlRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
 use serde::Serialize;
 use serde_json::{Value, json};
 use simulator::describe::{RecordField, batch_lines, counted, record_fields};
@@ -150,6 +152,41 @@ impl Batches {
             let parts = first.map(Value::from).into_iter().chain(records);
             parts.collect::<Vec<_>>()
         })
+    }
+
+    /// The typed content of the batches that have any, by their index.
+    pub(crate) fn facts(&self) -> BTreeMap<usize, Value> {
+        let listed = self.list.iter().enumerate();
+        listed
+            .filter_map(|(at, Listed { batch, has_records })| {
+                if batch.is_control() {
+                    let voters = batch
+                        .control_records()
+                        .unwrap_or_default()
+                        .into_iter()
+                        .rev()
+                        .find_map(|record| match record {
+                            ControlRecord::KRaftVoters(set) => Some(
+                                set.voters
+                                    .iter()
+                                    .map(|one| one.voter_id)
+                                    .collect::<Vec<_>>(),
+                            ),
+                            _ => None,
+                        });
+                    return Some((at, json!({ "control": true, "voters": voters })));
+                }
+                let mut values = batch
+                    .records()
+                    .map_while(Result::ok)
+                    .filter_map(|record| record.value);
+                let ends = |value: Bytes| {
+                    VersionedRecord::decode(&value)
+                        .is_ok_and(|one| matches!(one.record, MetadataRecord::EndTransaction(_)))
+                };
+                (*has_records && values.any(ends)).then(|| (at, json!({ "endsTransaction": true })))
+            })
+            .collect()
     }
 
     /// `[bytes, values of the header, fields of each record]` for each batch. The fields are `position, size, name, value`,

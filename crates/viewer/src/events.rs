@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use simulator::Sight;
-use simulator::observer::{Happening, JournalEntry};
+use simulator::observer::{CommandKind, EventData, Happening, Heard, JournalEntry};
 
 use crate::batches::{Batches, signed};
 
@@ -26,6 +26,10 @@ impl Events {
         let mut event = vec![json!(since), json!(entry.node.map_or(0, |node| node.0))];
         if let Value::Array(details) = details(&entry.what, batches) {
             event.extend(details);
+        }
+        if let Some(facts) = facts(entry) {
+            event.resize(FACTS, Value::Null);
+            event.push(facts);
         }
         let has_name = matches!(entry.what, Happening::Saw(_) | Happening::Callback(..));
         for place in [2, 4].into_iter().take(if has_name { 2 } else { 1 }) {
@@ -49,6 +53,38 @@ impl Events {
         });
         signed(place)
     }
+}
+
+/// The index of the typed content in an event. The page reads this, and never the texts before it.
+const FACTS: usize = 5;
+
+fn facts(entry: &JournalEntry) -> Option<Value> {
+    Some(match (&entry.what, &entry.data) {
+        (Happening::Callback(_, Heard::Commit(first, last)), _) => {
+            json!({ "first": first, "next": last.saturating_add(1) })
+        }
+        (Happening::Callback(_, Heard::LoadSnapshot(id) | Heard::LoadBootstrap(id)), _) => {
+            json!({ "next": id.offset })
+        }
+        (_, EventData::Activation(decision)) => json!({
+            "logIsEmpty": decision.log_is_empty,
+            "aborts": decision.aborted_transaction,
+            "records": decision.records,
+            "inTransaction": decision.in_transaction,
+            "writes": decision.writes(),
+        }),
+        (_, EventData::Command(kind) | EventData::Response(kind, _)) => {
+            json!({ "command": match kind {
+            CommandKind::Connectivity => "connectivity",
+            CommandKind::Wipe => "wipe",
+            CommandKind::AddVoter => "add-voter",
+            CommandKind::RemoveVoter => "remove-voter",
+            _ => return None,
+        } })
+        }
+        (_, EventData::Violation(id, _)) => json!({ "invariant": id }),
+        _ => return None,
+    })
 }
 
 /// The kind of an event and its details.

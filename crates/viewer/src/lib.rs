@@ -15,6 +15,7 @@
 mod answer;
 mod batches;
 mod budget;
+mod each;
 mod embedded;
 mod events;
 #[cfg(target_arch = "wasm32")]
@@ -22,6 +23,7 @@ mod exports;
 mod grid;
 mod recording;
 mod redact;
+mod report;
 mod verdict;
 
 use std::io::{self, BufWriter, Write};
@@ -39,9 +41,11 @@ use simulator::scenario::run::{Options, States};
 use recording::PageRun;
 
 pub use answer::answer;
+pub use each::Each;
 pub use embedded::Embedding;
 pub use grid::{Grid, GridCell, GridRow};
-pub use recording::{Each, Recording};
+pub use recording::Recording;
+pub use report::Report;
 pub use verdict::{Status, Verdict};
 
 /// The placeholders in [`PAGE`].
@@ -120,18 +124,6 @@ pub fn write(
         ..Report::default()
     }
     .write(out, runs)
-}
-
-/// What a page has besides its runs.
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct Report<'a> {
-    /// Stands on top. The runs then only illustrate it, and get no verdict of their own.
-    pub verdict: Option<&'a Verdict>,
-    pub grids: &'a [Grid],
-    /// The command that made the runs.
-    pub made_by: Option<&'a str>,
-    pub embedding: Embedding,
 }
 
 impl Report<'_> {

@@ -11,13 +11,13 @@ use simulator::scenario::run::{
     Changed, Files, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
 };
 use simulator::scenario::{Place, Scenario};
-use simulator::search::cause_of_violation;
+use simulator::search::{cause_of_violation, known_causes};
 
 use crate::batches::{Batches, signed};
 use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::Events;
-use crate::{Report, Status};
+use crate::{Each, Report, Status};
 
 /// A run of a scenario, in the format that the page reads. The events are in the form of `Events`. An event refers to a batch by
 /// its index in `batches`. A change of a file or of the metadata is `[event, node, kind, …]`.
@@ -33,16 +33,6 @@ pub struct Recording<'a> {
     pub options: &'a Options,
     /// The files of each `load` command, by path. The page needs them to run the scenario again.
     pub loaded: &'a BTreeMap<String, Files>,
-}
-
-/// Serializes a list item by item, so that a long list is never in memory as JSON.
-#[derive(Debug)]
-pub struct Each<'a, T, F>(pub &'a [T], pub F);
-
-impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for Each<'a, T, F> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.0.iter().map(&self.1))
-    }
 }
 
 impl<'a> Recording<'a> {
@@ -130,7 +120,7 @@ impl Serialize for PageRun<'_> {
             .map(|problem| json!([problem.place(text).line, problem.message]));
         let failures = failures.chain(other_output(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
-        map.serialize_entry("violations", &violations(outcome))?;
+        map.serialize_entry("violations", &violations(self.recording))?;
         let rules = outcome.activations.iter().map(|one| one.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;
         map.serialize_entry("cause", &cause)?;
@@ -194,6 +184,7 @@ impl PageRun<'_> {
         let is_large = files.any(|(_, content)| content.len() as u64 > MAX_RECORDED_BYTES);
         omissions.extend(is_large.then_some(Omission::Records));
         map.serialize_entry("batches", &batches.records())?;
+        map.serialize_entry("batchFacts", &batches.facts())?;
         map.serialize_entry("header", &batches.header())?;
         map.serialize_entry("bytes", &batches.bytes())?;
         Ok(omissions)
@@ -209,9 +200,20 @@ fn choices(options: &Options) -> Value {
     })
 }
 
-fn violations(outcome: &ScenarioOutcome) -> Vec<Value> {
-    let violations = outcome.violations.iter().map(|one| {
+fn violations(run: Recording<'_>) -> Vec<Value> {
+    let outcome = run.outcome;
+    // Loaded directories can be too large to run them several more times.
+    let causes = run.loaded.is_empty().then(|| {
+        known_causes(
+            run.scenario,
+            run.options,
+            run.loaded,
+            (&outcome.violations, outcome.events),
+        )
+    });
+    let violations = outcome.violations.iter().enumerate().map(|(at, one)| {
         json!({
+            "knownBugs": causes.as_ref().map(|causes| causes[at].iter().map(|bug| bug.id).collect::<Vec<_>>()),
             "id": one.id,
             "at": one.at.as_micros(),
             "node": one.node.map(|node| node.0),
@@ -252,10 +254,7 @@ fn other_output(text: &str, scenario: &Scenario, outcome: &ScenarioOutcome) -> V
 
 /// Like the verdict. But a scenario without any expected output cannot differ from it.
 fn holds(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
-    outcome.verdict() == Verdict::Held
-        || (!has_output(scenario)
-            && outcome.failures.is_empty()
-            && outcome.unexpected_violations().next().is_none())
+    outcome.verdict() == Verdict::Held || (!has_output(scenario) && outcome.expectations_hold())
 }
 
 /// The event is the last one before the end of the change; −1 before the first event.

@@ -1,3 +1,4 @@
+#![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 use super::*;
 use crate::{Entry, MemDisk, ReadOnlyDisk, StdDisk};
 

@@ -10,6 +10,6 @@ mod publication;
 mod replay;
 
 pub use batch_loader::{BatchLoader, TransactionState};
-pub use fault::{FaultPolicy, LoadingFault};
+pub use fault::{FaultPolicy, LoadingFault, RecordFault};
 pub use metadata_loader::{Loader, LoaderConfig};
 pub use publication::{Manifest, Publication};

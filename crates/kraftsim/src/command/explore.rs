@@ -28,6 +28,7 @@ use self::failures::KeptFailure;
 pub use self::profile::{SeedKind, shipped};
 use self::runner::Runner;
 use self::seeds::Seeds;
+use self::summary::FailingSeeds;
 use crate::command::run;
 use crate::new_folder::{check_different, check_folder, check_new_file};
 use crate::output_args::OutputForm;
@@ -91,6 +92,10 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check(args)?;
     let mut runner = Runner::new(args.jobs, args.length)?;
+    runner.new_only = args.new_only;
+    if args.writes_failures() && !args.table && args.profile != SeedKind::UpgradePath {
+        runner.for_shrinking = args.length.unwrap_or_default() / 4;
+    }
     runner.until_saturated = args.counting.until_saturated;
     if args.table {
         return table::run(args, &runner, console);
@@ -140,16 +145,20 @@ fn explore(
         return Ok(earlier);
     }
     let progress = runner.progress(seeds.iter().map(|range| range.count()).sum());
-    let count = |outcome: &SeedOutcome| counts.take(outcome);
+    let count = |outcome: &SeedOutcome, first_found: &[&FailingSeeds]| {
+        counts.take(outcome);
+        for first in first_found.iter().filter(|_| args.seeds.count() > 1) {
+            // If the stream stays broken, printing the summary fails.
+            let _ = progress.suspend(|| page::at_once(console, args, &page::found(first)));
+        }
+    };
     let summary = runner.run(exploration, &seeds, &progress, count);
     progress.finish_and_clear();
     // If something cannot be written, the results are printed first.
-    let kept = if args.writes_failures() {
-        failures::keep(args, &summary, &runner.jobs)
-    } else {
-        Ok(Vec::new())
-    };
-    let noted = counts.finish(kept.is_ok());
+    let kept = failures::keep(args, &summary, runner);
+    let is_written =
+        |all: &Vec<KeptFailure>| !args.writes_failures() || all.iter().all(KeptFailure::has_folder);
+    let noted = counts.finish(kept.as_ref().is_ok_and(is_written));
     let report = match &summary.last {
         Some(outcome) if args.shows_one_seed() => {
             Some(as_scenario::report(args, outcome, &console.typed)?)
@@ -179,7 +188,7 @@ fn explore(
     let kept = kept?;
     noted?;
     if let Some(path) = args.report_of_several() {
-        let runs = failures::runs_to_show(args, &summary, kept, &runner.jobs)?;
+        let runs = failures::runs_to_show(args, &summary, kept, runner)?;
         as_scenario::save_page(path, &runs, console)?;
     }
     let exit = Exit::failed_if(summary.failed).max(earlier);

@@ -17,6 +17,7 @@ pub mod info;
 pub mod inspect;
 pub mod man;
 pub mod matrix;
+pub mod migrate;
 pub mod playground;
 pub mod random_uuid;
 pub mod rehearse;

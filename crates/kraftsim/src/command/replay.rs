@@ -65,11 +65,16 @@ struct Replayed {
     failures: Vec<Said>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 struct ReplayedEvent {
     at_us: u64,
     node: Option<i32>,
     what: String,
+    /// Recordings of release 0.1.0 lack this and `release`: see [`Self::complete`].
+    #[serde(default)]
+    kind: String,
+    #[serde(default)]
+    release: Option<String>,
 }
 
 /// A command without effect, or an expectation that failed.
@@ -83,6 +88,11 @@ struct Said {
 #[derive(Deserialize)]
 struct Recorded {
     scenarios: Vec<Replayed>,
+}
+
+#[derive(Deserialize)]
+struct Versioned {
+    version: Option<u64>,
 }
 
 /// Runs the command.
@@ -159,18 +169,10 @@ impl From<Diagnosis> for Refusal {
 impl Replayed {
     /// What the trace contains besides the usual events: `--trace=messages,disk` adds messages and disk operations.
     fn detail(&self) -> Detail {
-        let has = |verb: &str| {
-            self.trace.iter().any(|event| {
-                let after_node = event.node.and_then(|node| {
-                    let rest = event.what.strip_prefix("node ")?;
-                    rest.strip_prefix(&node.to_string())
-                });
-                after_node.is_some_and(|rest| rest.starts_with(verb))
-            })
-        };
+        let has = |kind: &str| self.trace.iter().any(|event| event.kind == kind);
         Detail {
-            messages: has(" sends "),
-            disk: has("'s disk: "),
+            messages: has("message"),
+            disk: has("disk"),
             progress: true,
         }
     }
@@ -199,6 +201,12 @@ fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
     };
     let bytes = regular::read(path, MOST_RECORDED_RUN_BYTES);
     let bytes = bytes.map_err(|error| unreadable(error.to_string()))?;
+    if let Ok(Versioned {
+        version: Some(version),
+    }) = serde_json::from_slice(&bytes)
+    {
+        crate::format_version::check(version).map_err(|newer| newer.at(path))?;
+    }
     let recorded: Recorded = serde_json::from_slice(&bytes).map_err(|error| {
         let (line, column) = (error.line(), error.column());
         unreadable(match error.classify() {
@@ -208,7 +216,10 @@ fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
     })?;
     let (count, mut runs) = (recorded.scenarios.len(), recorded.scenarios.into_iter());
     match (runs.next(), count) {
-        (Some(run), 1) => Ok(run),
+        (Some(mut run), 1) => {
+            run.trace.iter_mut().for_each(ReplayedEvent::complete);
+            Ok(run)
+        }
         _ => Err(unreadable(format!("{count} scenarios"))),
     }
 }
@@ -284,7 +295,10 @@ fn compare(
 
 /// The releases that started at the same moments: `4.4.0 is 4.3.1 in the second run`, each pair once.
 fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<String> {
-    let pairs = first.iter().zip(second).filter(|(one, other)| one != other);
+    let pairs = first
+        .iter()
+        .zip(second)
+        .filter(|(one, other)| one.what != other.what);
     let pairs: BTreeSet<_> = pairs
         .filter_map(|(one, other)| Some((one.release()?, other.release()?)))
         .collect();
@@ -295,16 +309,29 @@ fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<Stri
 impl ReplayedEvent {
     /// Whether both events are the same. Another release of a process that starts does not count: [`other_releases`] tells it.
     fn is_like(&self, other: &ReplayedEvent) -> bool {
-        self == other
-            || (self.at_us, self.node) == (other.at_us, other.node)
-                && self.release().is_some()
-                && other.release().is_some()
+        (self.at_us, self.node) == (other.at_us, other.node)
+            && (self.what == other.what || self.release.is_some() && other.release.is_some())
     }
 
-    /// The release on which a process starts here.
     fn release(&self) -> Option<&str> {
-        self.node?;
-        Some(self.what.split_once(" starts on ")?.1)
+        self.release.as_deref()
+    }
+
+    /// Migrates an event of release 0.1.0, which stored only its text.
+    fn complete(&mut self) {
+        let node = self
+            .node
+            .filter(|_| self.kind.is_empty())
+            .map(|node| format!("node {node}"));
+        let Some(rest) = node.and_then(|node| self.what.strip_prefix(&node)) else {
+            return;
+        };
+        self.release = rest.strip_prefix(" starts on ").map(str::to_owned);
+        let kinds = [(" sends ", "message"), ("'s disk: ", "disk")].into_iter();
+        self.kind = kinds
+            .filter(|(verb, _)| rest.starts_with(verb))
+            .map(|(_, kind)| kind)
+            .collect();
     }
 
     /// The one field that differs, or that the events have nothing to do with each other.

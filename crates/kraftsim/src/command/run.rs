@@ -8,6 +8,7 @@ pub(crate) mod parsed;
 pub(crate) mod problems;
 pub(crate) mod report;
 pub(crate) mod scenarios;
+mod schedules;
 pub(crate) mod viewed;
 
 use std::path::PathBuf;
@@ -17,7 +18,7 @@ use releases::Release;
 use simulator::observer::JournalEntry;
 use simulator::scenario::run::Options;
 use simulator::scenario::{Scenario, parse, run as simulated};
-use simulator::search::cause_of_violation;
+use simulator::search::{cause_of_violation, known_causes};
 use simulator::{Detail, Wire};
 
 use self::report::RunReport;
@@ -42,6 +43,12 @@ pub struct RunArgs {
     /// Write what the commands print into the scenarios as their expected output
     #[arg(long, conflicts_with_all = ["kafka", "planted", "mended"])]
     pub bless: bool,
+    /// Also check the expectations under N other schedules: the seeds 1 to N, each with random delays
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    pub seeds: Option<u32>,
+    /// Run under this one of the schedules of --seeds; the output is not compared then
+    #[arg(long, value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
+    pub schedule: Option<u64>,
     /// Let every process run this release, whatever the scenarios say; their output is not compared then
     #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
@@ -105,7 +112,8 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
     let mut reports = Vec::new();
     let mut unreadable = 0;
     for source in sources {
-        match report(source, &options) {
+        let load = loader::Loader::beside(&source.path);
+        match report_under(source, &options, load, args.schedule) {
             Ok(report) => reports.push(report),
             Err(said) => {
                 unreadable += 1;
@@ -113,6 +121,10 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
             }
         }
     }
+    let is_interrupted = match args.seeds {
+        Some(count) => schedules::check(&mut reports, count)?,
+        None => false,
+    };
     if args.bless {
         bless(&mut reports, console)?;
     }
@@ -125,20 +137,7 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
     {
         Access::OwnerOnly.warn(dir, console);
     }
-    let is_changed = options.release.is_some()
-        || options.wire.is_some()
-        || options.quirks != simulator::run::Quirks::default();
-    let typed = is_changed.then(|| console.typed.clone());
-    let page = viewed::PageOptions {
-        typed: typed.as_deref(),
-        secrets: json::Secrets::shown_if(args.show_secrets),
-        ..viewed::PageOptions::PLAIN
-    };
-    let save = |file| {
-        page.save(file, &reports)
-            .map(|access| access.warn(file, console))
-    };
-    let saved = args.report.as_deref().map_or(Ok(()), save);
+    let saved = save_page(args, &options, &reports, unreadable, console);
     match args.output.form() {
         OutputForm::Json => {
             let document = document::Document {
@@ -150,9 +149,45 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
         }
         OutputForm::Text => page::print(console, &reports, unreadable, args.trace.is_on())?,
     }
-    kept.and(saved)?;
+    kept?;
+    saved?;
     let failed = reports.iter().filter(|report| !report.held()).count();
-    Ok(Exit::failed_if(failed as u64).max(Exit::bad_input_if(unreadable as u64)))
+    Ok(Exit::failed_if(failed as u64)
+        .max(Exit::interrupted_if(is_interrupted))
+        .max(Exit::bad_input_if(unreadable as u64)))
+}
+
+/// Writes the page of `--report`.
+fn save_page(
+    args: &RunArgs,
+    options: &Options,
+    reports: &[RunReport],
+    unreadable: usize,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let Some(file) = &args.report else {
+        return Ok(());
+    };
+    // A page without the unreadable scenario would look complete, and block the next attempt.
+    if unreadable > 0 {
+        writeln!(
+            console.err,
+            "--report is not written, because a scenario cannot be read"
+        )?;
+        return Ok(());
+    }
+    let is_changed = options.release.is_some()
+        || args.schedule.is_some()
+        || options.wire.is_some()
+        || options.quirks != simulator::run::Quirks::default();
+    let typed = is_changed.then(|| console.typed.clone());
+    let page = viewed::PageOptions {
+        typed: typed.as_deref(),
+        secrets: json::Secrets::shown_if(args.show_secrets),
+        ..viewed::PageOptions::PLAIN
+    };
+    page.save(file, reports)?.warn(file, console);
+    Ok(())
 }
 
 /// Parses and runs one scenario.
@@ -168,19 +203,46 @@ pub(crate) fn report(
 pub(crate) fn report_with(
     source: ScenarioText,
     options: &Options,
+    load: loader::Loader,
+) -> Result<RunReport, problems::LocatedProblem> {
+    report_under(source, options, load, None)
+}
+
+fn report_under(
+    source: ScenarioText,
+    options: &Options,
     mut load: loader::Loader,
+    schedule: Option<u64>,
 ) -> Result<RunReport, problems::LocatedProblem> {
     let said = |problem| problems::LocatedProblem::new(&source, problem);
-    let scenario = parse(&source.text).map_err(said)?;
+    let mut scenario = parse(&source.text).map_err(said)?;
+    if let Some(seed) = schedule {
+        scenario = scenario.with_schedule(seed);
+    }
     let shared = load.shared.clone();
-    let outcome =
+    let mut outcome =
         simulated::run_with_shared_files(&scenario, options, &mut |path| load.load(path), shared)
             .map_err(said)?;
     let cause = match outcome.unexpected_violations().next() {
         Some(_) => cause(&scenario, options, &load),
         None => Vec::new(),
     };
+    if schedule.is_some() {
+        outcome.mismatches.clear();
+    }
+    let unexpected: Vec<_> = outcome.unexpected_violations().cloned().collect();
+    let causes = known_causes(
+        &scenario,
+        options,
+        &load.loaded,
+        (&unexpected, outcome.events),
+    );
+    let ids = causes
+        .iter()
+        .map(|bugs| bugs.iter().map(|bug| bug.id).collect());
     Ok(RunReport {
+        known_bugs: unexpected.iter().map(|one| one.id).zip(ids).collect(),
+        schedules: None,
         source,
         scenario,
         outcome,

@@ -6,20 +6,20 @@ use std::time::Instant;
 use clap::Args;
 use serde_json::json;
 use simulator::describe::{counted, visible};
-use simulator::scenario::{Problem, Scenario};
-use simulator::search::{self, EFFORT, Given, Shrunk};
+use simulator::scenario::{Problem, Scenario, versioned};
+use simulator::search::{EFFORT, Given, Shrunk, one_by_one, shrink_violation, triage};
 
 use super::run::parsed::with_files;
 use super::run::problems::LocatedProblem;
 use super::run::scenarios::{self, ScenarioText, moved, write_new};
-use super::run::{self, report::RunReport};
+use super::run::{self, report::RunReport, report::cause_words};
 use crate::jobs::{Jobs, MOST_JOBS, progress_bar, until_interrupted};
 use crate::new_folder::check_new_file;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::{CommandError, Console, Diagnosis, Exit};
 
 const AFTER_HELP: &str = "\
-The first violation of the scenario is the one that stays: the same invariant, broken at the same place. Whatever is not needed \
+The first violation that no known bug explains stays, or else the first one: the same invariant, broken in the same way. Whatever is not needed \
 for it goes: commands, nodes, settings, the seed. Times become round. The same scenario always becomes the same one, however \
 many jobs there are. Ctrl-C ends the search, and the shortest scenario so far is the result.\n\n\
 Exit status: 0 a shorter scenario was found, or there is none; 1 nothing is violated; 2 the scenario cannot be read, or bad \
@@ -77,7 +77,7 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
             return Ok(Exit::BadInput);
         }
     };
-    let Some(shrunk) = shrunk else {
+    let Some((shrunk, bugs)) = shrunk else {
         writeln!(console.err, "{}: no invariant is violated", source.name)?;
         return Ok(Exit::Failed);
     };
@@ -85,6 +85,11 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
         source.text.clone()
     } else {
         report_of(&shrunk, source)?.blessed()
+    };
+    let text = if shrunk.is_given {
+        text
+    } else {
+        versioned(&text)
     };
     let written = match &args.write {
         Some(path) => moved(&text, &source.path, path)
@@ -98,7 +103,7 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
         OutputForm::Json => {
             let document = json!({
                 "file": source.name,
-                "violation": crate::json::violation(&shrunk.violation),
+                "violation": crate::json::attributed(&shrunk.violation, &bugs),
                 "commands_before": shrunk.commands_before,
                 "commands": shrunk.commands,
                 "runs": shrunk.runs,
@@ -114,6 +119,12 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
                 write!(console.out, "{text}")?;
             }
             writeln!(console.err, "{}", summary(&shrunk, interrupted))?;
+            writeln!(
+                console.err,
+                "{}: {}",
+                shrunk.violation.id,
+                cause_words(&bugs)
+            )?;
         }
     }
     written?;
@@ -153,11 +164,14 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
         if jobs.interrupted() {
             return Ok(Exit::Interrupted);
         }
-        let Some(shrunk) = shrunk else { continue };
+        let Some((shrunk, bugs)) = shrunk else {
+            continue;
+        };
         let seconds = began.elapsed().as_secs_f64();
         rows.push(json!({
             "file": source.name,
             "violation": shrunk.violation.id,
+            "known_bugs": bugs,
             "commands_before": shrunk.commands_before,
             "commands": shrunk.commands,
             "seconds": seconds,
@@ -183,34 +197,78 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
     Ok(Exit::Held)
 }
 
+/// The shortest scenario, and the known bugs that cause its failure.
 fn shrink(
     source: &ScenarioText,
     jobs: &Jobs,
     effort: u64,
-) -> Result<Option<Shrunk>, LocatedProblem> {
+) -> Result<Option<(Shrunk, Vec<&'static str>)>, LocatedProblem> {
     let (scenario, given) = with_files(source)?;
+    let located = |problem| LocatedProblem::new(source, problem);
+    let failures = until_interrupted(|| triage(&scenario, &given));
+    let Some((failure, bugs)) = failures.iter().min_by_key(|(_, bugs)| !bugs.is_empty()) else {
+        // There is no violation, or the scenario is impossible. Its run says which.
+        let none = until_interrupted(|| shrink_violation(&scenario, None, &given, &one_by_one, 0));
+        return none.map(|_| None).map_err(located);
+    };
+    let bugs: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
     let what = format!("looking for a shorter {}", visible(&source.name));
-    let shrunk = with_progress(&scenario, &given, jobs, effort, &what);
-    shrunk.map_err(|problem| LocatedProblem::new(source, problem))
+    let search = Shrinking {
+        jobs,
+        effort,
+        until: None,
+        what,
+    };
+    let shrunk = search
+        .run(&scenario, &given, (failure.id, &bugs))
+        .map_err(located)?;
+    Ok(shrunk.map(|shrunk| (shrunk, bugs)))
 }
 
-/// Shrinks a scenario until Ctrl-C. Meanwhile, a line on standard error says `what` happens, if that is a terminal.
-pub(crate) fn with_progress(
-    scenario: &Scenario,
-    given: &Given,
-    jobs: &Jobs,
-    effort: u64,
-    what: &str,
-) -> Result<Option<Shrunk>, Problem> {
-    let progress = progress_bar(0, "{msg}, {elapsed}");
-    progress.set_message(what.to_owned());
-    let first_of = |count: usize, fails: &(dyn Fn(usize) -> bool + Sync)| {
-        progress.tick();
-        jobs.first_of(count, fails)
-    };
-    let shrunk = until_interrupted(|| search::shrink(scenario, given, &first_of, effort));
-    progress.finish_and_clear();
-    shrunk
+/// A search for a shorter scenario, which ends with its effort, at Ctrl-C or at a deadline.
+pub(crate) struct Shrinking<'a> {
+    pub(crate) jobs: &'a Jobs,
+    pub(crate) effort: u64,
+    pub(crate) until: Option<Instant>,
+    /// What a line on standard error says meanwhile, if that is a terminal.
+    pub(crate) what: String,
+}
+
+impl Shrinking<'_> {
+    pub(crate) fn is_over(&self) -> bool {
+        self.jobs.interrupted() || self.until.is_some_and(|until| Instant::now() >= until)
+    }
+
+    /// Shrinks the violation of an invariant that these known bugs cause. If the shorter scenario has another cause, the
+    /// result is the given one.
+    pub(crate) fn run(
+        &self,
+        scenario: &Scenario,
+        given: &Given,
+        (id, bugs): (&'static str, &[&str]),
+    ) -> Result<Option<Shrunk>, Problem> {
+        let progress = progress_bar(0, "{msg}, {elapsed}");
+        progress.set_message(self.what.clone());
+        let first_of = |count: usize, fails: &(dyn Fn(usize) -> bool + Sync)| {
+            progress.tick();
+            self.jobs
+                .first_of(count, &|at| !self.is_over() && fails(at))
+        };
+        let shrunk = shrink_violation(scenario, Some(id), given, &first_of, self.effort);
+        progress.finish_and_clear();
+        let has_same_cause = |shrunk: &Shrunk| {
+            let causes = triage(&shrunk.scenario, given)
+                .into_iter()
+                .find(|(failure, _)| failure.id == id);
+            causes.is_some_and(|(_, found)| found.iter().map(|bug| bug.id).eq(bugs.iter().copied()))
+        };
+        match shrunk? {
+            Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
+                shrink_violation(scenario, Some(id), given, &one_by_one, 0)
+            }
+            shrunk => Ok(shrunk),
+        }
+    }
 }
 
 /// Runs the shrunk scenario, with its violation as a comment above it.

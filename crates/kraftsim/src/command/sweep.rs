@@ -265,6 +265,7 @@ fn write(
             let name = format!("{}.scenario", at + 1);
             let (scenario, ending) = (sweep.with(row.first), visible(&row.text));
             let text = format!("# {}.\n# {ending}.\n{scenario}", row.first);
+            let text = simulator::scenario::versioned(&text);
             let text = moved(&text, &source.path, &folder.path().join(&name))?;
             folder
                 .file(&name, text.as_bytes())

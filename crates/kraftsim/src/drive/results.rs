@@ -176,7 +176,7 @@ fn reassigned(factor: FactorChange, topics: &PartitionOutcomes<String, ()>, line
         "throttleTimeMs": 0, "errorCode": 0, "errorMessage": null,
         "responses": topics.collect::<Vec<_>>(),
     });
-    if !matches!(line, Line::V3_9 | Line::V4_0) {
+    if line.is_since(Line::V4_1) {
         told["allowReplicationFactorChange"] = (factor == FactorChange::Allowed).into();
     }
     told

@@ -165,7 +165,7 @@ impl Controller {
         };
         let records = read_all(SnapshotRecords::of(reader, &self.rules.safeguards))
             .map_err(|text| failed(CheckpointError::Unreadable(text)))?;
-        if records.is_empty() {
+        if records.is_empty() || self.rules.has(Mutant::ZeroCheckpointIgnored) {
             return Ok(());
         }
         let found = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)

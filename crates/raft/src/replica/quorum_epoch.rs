@@ -152,7 +152,8 @@ impl Replica {
             let voter = source.id;
             return Err(RaftFault::illegal(format!(
                 "{voter} acknowledges the epoch and is no voter"
-            )));
+            ))
+            .asserting(crate::Assertion::ResponderIsVoter));
         }
         Ok(ResponseOutcome::Handled)
     }

@@ -59,9 +59,10 @@ impl Replica {
         let role = self.role.role();
         match &mut self.role {
             State::Follower(follower) => Ok((follower, &mut self.shared)),
-            _ => Err(RaftFault::illegal(format!(
-                "expected to be Follower, but is {role}"
-            ))),
+            _ => Err(
+                RaftFault::illegal(format!("expected to be Follower, but is {role}"))
+                    .asserting(crate::Assertion::IsFollower),
+            ),
         }
     }
 
@@ -108,7 +109,8 @@ impl Replica {
             Errors::INVALID_VOTER_KEY => Ok(Some(ResponseOutcome::Handled)),
             Errors::INVALID_REQUEST => Err(RaftFault::illegal(
                 "an answer says INVALID_REQUEST to a request of our own",
-            )),
+            )
+            .asserting(crate::Assertion::RequestIsValid)),
             _ => Ok(None),
         }
     }
@@ -126,7 +128,8 @@ impl Replica {
                 "a message says {}, known is {}",
                 LeaderAndEpoch { leader, epoch },
                 self.role.leader_and_epoch()
-            )));
+            ))
+            .asserting(crate::Assertion::LeaderIsConsistent));
         }
         if epoch > self.role.epoch() {
             return match leader {

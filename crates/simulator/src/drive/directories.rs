@@ -18,7 +18,7 @@ const DIRECTORY: &str = "/kafka";
 const PARTITION: &str = "/kafka/__cluster_metadata-0";
 /// The time of formatting, in ms since 1970. The driver formats with the clock of its real machine, which shows a
 /// later time than the clocks of the schedules. The checkpoint of offset 0 therefore never becomes too old.
-const FORMATTED_AT_MS: i64 = 1_796_000_000_000;
+const FORMATTED_AT_MS: i64 = 4_102_444_800_000;
 
 /// The directory id that the driver gives to a node.
 pub(super) fn directory_id(node: NodeId) -> Uuid {

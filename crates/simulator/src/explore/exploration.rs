@@ -137,6 +137,26 @@ impl Exploration {
         }
     }
 
+    /// For each violation of one of its seeds, the known bugs that cause it. A violation without any is new.
+    pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static releases::Quirk>> {
+        if outcome.violations.is_empty() {
+            return Vec::new();
+        }
+        let redraw = |without: &[&str]| {
+            let mut fixed = self.clone();
+            for id in without {
+                fixed.quirks.without.push((*id).to_owned());
+                for rules in &mut fixed.rules {
+                    *rules = rules.without(id).expect("the id is that of a known bug");
+                }
+            }
+            let run = fixed.seed(outcome.seed);
+            (run.violations, run.events)
+        };
+        let run = (&outcome.violations[..], outcome.events);
+        crate::search::known_causes_of_seed(&outcome.scenario(), run, &redraw)
+    }
+
     fn shape(&self, seed: u64, sizes: &[u64]) -> ClusterShape {
         let chosen = (self.selection.quorum, self.selection.voters);
         ClusterShape::drawn(seed, sizes, (&self.rules, &self.quirks), chosen)

@@ -9,7 +9,7 @@ use releases::{RuleInForce, Rules};
 
 use crate::cluster::Cluster;
 use crate::describe::without_numbers;
-use crate::observer::Happening;
+use crate::observer::{EventData, Happening};
 use crate::scenario::verbs::network::MESSAGE_KINDS;
 
 /// Something that happened at least once in a run.
@@ -134,8 +134,11 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
                 all.insert(reached("end of a process", without_numbers(why)));
                 continue;
             }
-            Happening::Answered { command, outcome } => {
-                let error = outcome.split(':').next().unwrap_or_default();
+            Happening::Answered { command, .. } => {
+                let EventData::Response(_, code) = entry.data else {
+                    continue;
+                };
+                let error = code.name;
                 let what = format!("{}: {error}", without_numbers(command));
                 all.insert(reached("answer", what));
                 continue;

@@ -26,7 +26,7 @@ impl SeedOutcome {
                 ..Options::default()
             };
             let mut load = |_: &str| Err("a seed loads no files".to_owned());
-            let tried = trial(&scenario, &options, self.events, &mut load);
+            let tried = trial(&scenario, &options, (None, self.events), &mut load);
             tried.ok().map(|tried| tried.run.hash())
         };
         let original = if self.violations.is_empty() {

@@ -1,7 +1,7 @@
 //! DUR-1.
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// Before a process sends a message, the facts in the message must be durable: the vote and the epoch in
 /// quorum-state, and the batches that it appended to its log.
@@ -10,7 +10,7 @@ use super::{Invariant, Observation, Observed};
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedIsDurable;
 
-impl Invariant for AcknowledgedIsDurable {
+impl Checker for AcknowledgedIsDurable {
     fn id(&self) -> &'static str {
         "DUR-1"
     }
@@ -25,11 +25,9 @@ impl Invariant for AcknowledgedIsDurable {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
-            Observed::NotDurable(what) => Err(format!(
-                "{what} was written, and is not durable when the process goes on"
-            )),
+            Observed::NotDurable(what) => Err(Breach::NotDurable { what }),
             _ => Ok(()),
         }
     }

@@ -11,7 +11,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::content::CommittedBatch;
 use super::logs::Logs;
 use super::observation::{Answer, Wish};
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///
@@ -48,7 +48,7 @@ struct Open {
     held: bool,
 }
 
-impl Invariant for AnswersAreTrue {
+impl Checker for AnswersAreTrue {
     fn id(&self) -> &'static str {
         "LIN-1"
     }
@@ -63,7 +63,7 @@ impl Invariant for AnswersAreTrue {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::Asked { number, wish } => {
                 let open = Open {
@@ -82,7 +82,7 @@ impl Invariant for AnswersAreTrue {
 }
 
 impl AnswersAreTrue {
-    fn answered(&mut self, number: u32, answer: Answer) -> Result<(), String> {
+    fn answered(&mut self, number: u32, answer: Answer) -> Result<(), Breach> {
         let Some(Open { wish, since, held }) = self.open.remove(&number) else {
             return Ok(());
         };
@@ -94,12 +94,11 @@ impl AnswersAreTrue {
             Answer::Confirmed => {
                 let is_committed =
                     held || self.holds(&wish) || self.changes[since..].contains(&wish);
-                let text = wish.to_string();
-                self.possible.insert(wish);
+                self.possible.insert(wish.clone());
                 if is_committed {
                     return Ok(());
                 }
-                Err(format!("{text}: confirmed, but not committed"))
+                Err(Breach::ConfirmedNotCommitted { change: wish })
             }
             Answer::Refused => {
                 let came_about = self.changes[since..].contains(&wish);
@@ -129,7 +128,7 @@ impl AnswersAreTrue {
         }
     }
 
-    fn committed(&mut self, batch: &CommittedBatch) -> Result<(), String> {
+    fn committed(&mut self, batch: &CommittedBatch) -> Result<(), Breach> {
         if batch.is_control() {
             let records = batch.control_records().unwrap_or_default();
             return records.iter().try_for_each(|record| match record {
@@ -182,7 +181,7 @@ impl AnswersAreTrue {
             })
     }
 
-    fn voters_committed(&mut self, record: &VotersRecord) -> Result<(), String> {
+    fn voters_committed(&mut self, record: &VotersRecord) -> Result<(), Breach> {
         let voters = record.voters.iter();
         let now: BTreeSet<ReplicaKey> = voters
             .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id))
@@ -196,13 +195,13 @@ impl AnswersAreTrue {
         changes.iter().try_for_each(|change| self.changed(change))
     }
 
-    fn changed(&mut self, change: &Wish) -> Result<(), String> {
+    fn changed(&mut self, change: &Wish) -> Result<(), Breach> {
         self.changes.push(change.clone());
         self.judge(change)
     }
 
     /// Checks whether the last such change can have another cause than a refused request.
-    fn judge(&self, change: &Wish) -> Result<(), String> {
+    fn judge(&self, change: &Wish) -> Result<(), Breach> {
         let at = self.changes.iter().rposition(|one| one == change);
         let mut refused = self.refused.iter();
         let was_refused = refused.any(|(wish, since)| wish == change && Some(*since) <= at);
@@ -210,9 +209,9 @@ impl AnswersAreTrue {
         if !was_refused || self.possible.contains(change) || open.any(|open| open.wish == *change) {
             return Ok(());
         }
-        Err(format!(
-            "{change}: refused, or only checked, and committed all the same"
-        ))
+        Err(Breach::RefusedButCommitted {
+            change: change.clone(),
+        })
     }
 }
 

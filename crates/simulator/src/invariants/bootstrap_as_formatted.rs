@@ -1,36 +1,42 @@
 //! BOOT-3.
 
+use std::collections::BTreeMap;
+
 use records::metadata::MetadataRecord;
 use records::metadata::VersionedRecord;
 
 use super::content::sets_metadata_version;
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed, ObservedActivation};
+use super::{Breach, Checker, ExpectedBootstrap, Observation, Observed, ObservedActivation};
 use crate::invariants::SourceKind;
 
-/// The committed bootstrap records must be those that the formatter wrote for the leader. They must be committed only
+/// The committed bootstrap records must be those that the leader's disk and release prescribe. They must be committed only
 /// once, and either all or none of them.
 #[derive(Clone, Debug, Default)]
 pub struct BootstrapAsFormatted {
     /// Epoch and start offset of the open bootstrap transaction.
     open: Option<(i32, i64)>,
+    /// The committed records of this transaction.
+    in_transaction: Vec<VersionedRecord>,
     /// Offset of the valid bootstrap records.
     done_at: Option<i64>,
     /// Epochs in which an activation wrote bootstrap records without a transaction, and their number.
     wrote: Vec<(i32, usize)>,
+    /// What the activation of each epoch had to write.
+    expected: BTreeMap<i32, ExpectedBootstrap>,
 }
 
 /// The controller's name for its bootstrap transaction.
 const TRANSACTION: &str = "Bootstrap records";
 
-impl Invariant for BootstrapAsFormatted {
+impl Checker for BootstrapAsFormatted {
     fn id(&self) -> &'static str {
         "BOOT-3"
     }
 
     fn sentence(&self) -> &'static str {
-        "The committed bootstrap records are those that the formatter wrote for the leader, plus those \
-                that its release adds; they are committed only once, and all of them or none."
+        "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
+                those that the release adds; they are committed only once, and all of them or none."
     }
 
     fn source(&self) -> &'static str {
@@ -38,7 +44,7 @@ impl Invariant for BootstrapAsFormatted {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::Activated(activation) => self.activated(activation),
             Observed::Committed(batch) if !batch.is_control() => {
@@ -54,7 +60,7 @@ impl Invariant for BootstrapAsFormatted {
 }
 
 impl BootstrapAsFormatted {
-    fn activated(&mut self, activation: &ObservedActivation) -> Result<(), String> {
+    fn activated(&mut self, activation: &ObservedActivation) -> Result<(), Breach> {
         if activation.source == SourceKind::None {
             return Ok(());
         }
@@ -64,40 +70,54 @@ impl BootstrapAsFormatted {
             self.wrote
                 .push((activation.epoch, activation.written.len()));
         }
-        let bootstrap: Vec<&VersionedRecord> = activation
+        let (epoch, used) = (activation.epoch, activation.source);
+        let Some(expected) = activation.expected.iter().find(|one| one.source == used) else {
+            // A second activation in one epoch violates CB-1, and cannot append anything.
+            if self.expected.contains_key(&epoch) {
+                return Ok(());
+            }
+            let expected = activation
+                .expected
+                .first()
+                .map_or(SourceKind::None, |one| one.source);
+            return Err(Breach::OtherBootstrapSource {
+                epoch,
+                used,
+                expected,
+            });
+        };
+        self.expected.insert(epoch, expected.clone());
+        let written = activation
             .written
             .iter()
-            .filter(|record| !added(record))
-            .collect();
-        let as_formatted = match activation.source {
-            SourceKind::Default | SourceKind::Configured => {
-                matches!(bootstrap.as_slice(), [only] if sets_metadata_version(only))
-            }
-            _ => bootstrap.iter().copied().eq(activation.formatted.iter()),
-        };
-        if as_formatted {
-            return Ok(());
+            .filter(|record| !is_marker(record));
+        self.compare(epoch, &written.cloned().collect::<Vec<_>>())
+    }
+
+    fn compare(&self, epoch: i32, written: &[VersionedRecord]) -> Result<(), Breach> {
+        match self.expected.get(&epoch) {
+            Some(expected) if expected.records != written => Err(Breach::OtherBootstrapRecords {
+                epoch,
+                source: expected.source,
+                written: written.len(),
+                expected: expected.records.len(),
+            }),
+            _ => Ok(()),
         }
-        Err(format!(
-            "{} bootstrap records were written in epoch {} from the {}, which holds {}",
-            bootstrap.len(),
-            activation.epoch,
-            activation.source,
-            activation.formatted.len()
-        ))
     }
 
     /// Without a transaction, only one batch can be committed as a whole.
-    fn is_whole(&self, epoch: i32, offset: i64, records: &[VersionedRecord]) -> Result<(), String> {
+    fn is_whole(&self, epoch: i32, offset: i64, records: &[VersionedRecord]) -> Result<(), Breach> {
         let mut wrote = self.wrote.iter();
         let written = wrote.find(|(wrote, _)| *wrote == epoch);
         match written.filter(|_| self.open.is_none() && records.iter().any(sets_metadata_version)) {
-            Some((_, count)) if records.len() < *count => Err(format!(
-                "{count} bootstrap records were written without a transaction, and the batch at offset {offset} has \
-                 only {} of them",
-                records.len()
-            )),
-            _ => Ok(()),
+            Some((_, count)) if records.len() < *count => Err(Breach::BootstrapSplit {
+                written: *count,
+                offset,
+                in_batch: records.len(),
+            }),
+            Some((_, count)) => self.compare(epoch, &records[..*count]),
+            None => Ok(()),
         }
     }
 
@@ -106,11 +126,12 @@ impl BootstrapAsFormatted {
         epoch: i32,
         offset: i64,
         record: &VersionedRecord,
-    ) -> Result<(), String> {
+    ) -> Result<(), Breach> {
         match &record.record {
             MetadataRecord::BeginTransaction(begin) => {
                 let bootstrap = begin.name.as_deref() == Some(TRANSACTION);
                 self.open = bootstrap.then_some((epoch, offset));
+                self.in_transaction.clear();
                 Ok(())
             }
             MetadataRecord::AbortTransaction(_) => {
@@ -118,7 +139,10 @@ impl BootstrapAsFormatted {
                 Ok(())
             }
             MetadataRecord::EndTransaction(_) => match self.open.take() {
-                Some((_, began)) => self.done(began),
+                Some((began_in, began)) => {
+                    self.done(began)?;
+                    self.compare(began_in, &self.in_transaction)
+                }
                 None => Ok(()),
             },
             _ => self.inside(epoch, offset, record),
@@ -126,12 +150,17 @@ impl BootstrapAsFormatted {
     }
 
     /// Handles a record that is not a transaction record.
-    fn inside(&mut self, epoch: i32, offset: i64, record: &VersionedRecord) -> Result<(), String> {
+    fn inside(&mut self, epoch: i32, offset: i64, record: &VersionedRecord) -> Result<(), Breach> {
         if let Some((began_in, began)) = self.open.filter(|(began_in, _)| *began_in != epoch) {
-            return Err(format!(
-                "the bootstrap transaction that began at offset {began} in epoch {began_in} was neither ended nor \
-                 aborted before offset {offset} in epoch {epoch}"
-            ));
+            return Err(Breach::BootstrapLeftOpen {
+                began,
+                began_in,
+                offset,
+                epoch,
+            });
+        }
+        if self.open.is_some() {
+            self.in_transaction.push(record.clone());
         }
         // Without a transaction, the batch must belong to an activation that wrote its records in one atomic batch.
         let atomic = self.open.is_none() && sets_metadata_version(record);
@@ -142,33 +171,30 @@ impl BootstrapAsFormatted {
         Ok(())
     }
 
-    fn done(&mut self, at: i64) -> Result<(), String> {
+    fn done(&mut self, at: i64) -> Result<(), Breach> {
         match self.done_at.replace(at) {
-            Some(first) => Err(format!(
-                "bootstrap records are committed twice, at offset {first} and at offset {at}"
-            )),
+            Some(first) => Err(Breach::BootstrapTwice { first, second: at }),
             None => Ok(()),
         }
     }
 }
 
-/// Whether the activation added this record to the bootstrap records: transaction records, the `ZooKeeper` state of
-/// 3.9, and min.insync.replicas for the cluster (4.0 and later, if eligible leader replicas are enabled).
-fn added(record: &VersionedRecord) -> bool {
-    match &record.record {
+fn is_marker(record: &VersionedRecord) -> bool {
+    matches!(
+        record.record,
         MetadataRecord::BeginTransaction(_)
-        | MetadataRecord::EndTransaction(_)
-        | MetadataRecord::AbortTransaction(_)
-        | MetadataRecord::ZkMigrationState(_) => true,
-        MetadataRecord::Config(config) => config.name == "min.insync.replicas",
-        _ => false,
-    }
+            | MetadataRecord::EndTransaction(_)
+            | MetadataRecord::AbortTransaction(_)
+    )
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::testing::{Bench, abort, begin, data, end, metadata_version, no_op};
-    use super::{BootstrapAsFormatted, Observed, ObservedActivation, SourceKind, VersionedRecord};
+    use super::{
+        BootstrapAsFormatted, ExpectedBootstrap, Observed, ObservedActivation, SourceKind,
+        VersionedRecord,
+    };
 
     fn activation(
         formatted: &[VersionedRecord],
@@ -177,6 +203,10 @@ mod tests {
         ObservedActivation {
             epoch: 1,
             source: SourceKind::LegacyFile,
+            expected: vec![ExpectedBootstrap {
+                source: SourceKind::LegacyFile,
+                records: formatted.to_vec(),
+            }],
             formatted: formatted.to_vec(),
             written: written.to_vec(),
             end_offset: 9,
@@ -215,11 +245,23 @@ mod tests {
             see(&[begin(), second, first, end()]).is_err(),
             "another order"
         );
-        let mut default = activation(&[], &[metadata_version(20)]);
-        default.source = SourceKind::Default;
-        assert_eq!(bench.see(1, Observed::Activated(&default)), Ok(()));
-        default.written.push(no_op());
-        assert!(bench.see(1, Observed::Activated(&default)).is_err());
+        let mut default = activation(&formatted, &formatted);
+        (default.source, default.epoch) = (SourceKind::Default, 2);
+        assert!(
+            bench.see(1, Observed::Activated(&default)).is_err(),
+            "another source"
+        );
+    }
+
+    #[test]
+    fn the_log_counts_and_not_the_report_of_the_controller() {
+        let reported = [begin(), metadata_version(20), end()];
+        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let wrote = activation(&[metadata_version(20)], &reported);
+        assert_eq!(bench.see(1, Observed::Activated(&wrote)), Ok(()));
+        let batch = data(0, 1, &[begin(), metadata_version(21), end()]);
+        assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+        assert!(bench.see(1, Observed::HighWatermark(3)).is_err());
     }
 
     #[test]

@@ -1,13 +1,13 @@
 //! CB-1, CB-2, CB-3: `listener::Contract` finds these violations inside every node, and this module reports them.
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// `CB-K`.
 #[derive(Clone, Debug, Default)]
 pub struct CallbackContract<const K: u8>;
 
-impl<const K: u8> Invariant for CallbackContract<K> {
+impl<const K: u8> Checker for CallbackContract<K> {
     fn id(&self) -> &'static str {
         match K {
             1 => "CB-1",
@@ -41,14 +41,10 @@ impl<const K: u8> Invariant for CallbackContract<K> {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
-            Observed::Contract(violation) if violation.id() == self.id() => {
-                let text = violation.to_string();
-                let said = text
-                    .strip_prefix(self.id())
-                    .map(|rest| rest.trim_start_matches(": "));
-                Err(said.unwrap_or(&text).to_owned())
+            Observed::Contract(broken) if broken.id() == self.id() => {
+                Err(Breach::Contract { broken })
             }
             _ => Ok(()),
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use records::NodeId;
 
+use super::breach::Breach;
 use super::invariant::{Invariant, OwnInvariant};
 use super::judged::JUDGED;
 use super::logs::Logs;
@@ -52,8 +53,8 @@ macro_rules! checkers {
             }
 
             /// Each invariant ignores most observations. With direct calls, the compiler removes that work.
-            fn observe(&mut self, logs: &Logs, seen: &Observation<'_>, broken: &mut dyn FnMut(&dyn Invariant, String)) {
-                $(if let Err(what) = self.$name.observe(logs, seen) {
+            fn observe(&mut self, logs: &Logs, seen: &Observation<'_>, broken: &mut dyn FnMut(&dyn Invariant, Breach)) {
+                $(if let Err(what) = super::Checker::check(&mut self.$name, logs, seen) {
                     broken(&self.$name, what);
                 })*
             }
@@ -114,7 +115,7 @@ impl Invariants {
             self.checkers.observe(&self.logs, seen, &mut broken);
             for own in &mut self.own {
                 if let Err(what) = own.now.observe(&self.logs, seen) {
-                    broken(&*own.now, what);
+                    broken(&*own.now, Breach::Own { what });
                 }
             }
         };
@@ -158,7 +159,9 @@ impl Invariants {
             record(&mut self.violations, now, node, log_matching, what);
         }
         for what in batches.quorum_changes().map(Observed::Appended) {
-            if let Err(what) = one_voter_change.observe(&self.logs, &Observation { node, what }) {
+            if let Err(what) =
+                super::Checker::check(one_voter_change, &self.logs, &Observation { node, what })
+            {
                 record(&mut self.violations, now, node, one_voter_change, what);
             }
         }
@@ -194,6 +197,10 @@ impl Invariants {
 
     /// Records the violation of an invariant that is checked by waiting. Returns whether the violation is new.
     pub fn judge(&mut self, now: Time, id: &str, what: String) -> bool {
+        self.judge_as(now, id, Breach::NoProgress { unmet: what })
+    }
+
+    pub(crate) fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
         let judged = JUDGED.iter().find(|judged| judged.id == id);
         let judged = judged.expect("only invariants that waiting judges are named so");
         let is_new = self.violations.iter().all(|known| known.id != judged.id);
@@ -202,7 +209,8 @@ impl Invariants {
                 id: judged.id,
                 at: now,
                 node: None,
-                what,
+                what: breach.to_string(),
+                breach,
                 sentence: judged.sentence,
                 source: judged.source,
             });
@@ -251,7 +259,7 @@ fn record(
     at: Time,
     node: NodeId,
     invariant: &dyn Invariant,
-    what: String,
+    breach: Breach,
 ) {
     let id = invariant.id();
     if violations.iter().all(|known| known.id != id) {
@@ -259,7 +267,8 @@ fn record(
             id,
             at,
             node: Some(node),
-            what,
+            what: breach.to_string(),
+            breach,
             sentence: invariant.sentence(),
             source: invariant.source(),
         });

@@ -5,7 +5,7 @@ use records::Uuid;
 use records::control::{ControlRecord, VotersRecord};
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// The voter set in a checkpoint must be the one that applies at its end offset. Who begins with this checkpoint has no
 /// other information about the voters.
@@ -18,7 +18,7 @@ pub struct CheckpointVoters {
 /// Voters, sorted by node id and directory id.
 type Members = Vec<(i32, Uuid)>;
 
-impl Invariant for CheckpointVoters {
+impl Checker for CheckpointVoters {
     fn id(&self) -> &'static str {
         "SNAP-4"
     }
@@ -32,7 +32,7 @@ impl Invariant for CheckpointVoters {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::Committed(batch) if batch.is_control() => {
                 self.committed.extend(voter_sets(batch));
@@ -45,7 +45,7 @@ impl Invariant for CheckpointVoters {
 }
 
 impl CheckpointVoters {
-    fn judge(&self, end_offset: i64, voters: Option<&VotersRecord>) -> Result<(), String> {
+    fn judge(&self, end_offset: i64, voters: Option<&VotersRecord>) -> Result<(), Breach> {
         let before = self.committed.iter().rev();
         let Some((at, expected)) = before.into_iter().find(|(at, _)| *at < end_offset) else {
             return Ok(());
@@ -55,15 +55,17 @@ impl CheckpointVoters {
             Some(found) => {
                 let ids =
                     |members: &Members| -> Vec<i32> { members.iter().map(|(id, _)| *id).collect() };
-                Err(format!(
-                    "the snapshot that ends at {end_offset} has the voters {:?}, and those of offset {at} are {:?}",
-                    ids(&found),
-                    ids(expected)
-                ))
+                Err(Breach::SnapshotVoters {
+                    end: end_offset,
+                    found: ids(&found),
+                    offset: *at,
+                    expected: ids(expected),
+                })
             }
-            None => Err(format!(
-                "the snapshot that ends at {end_offset} has no voters, and the log has some at offset {at}"
-            )),
+            None => Err(Breach::SnapshotWithoutVoters {
+                end: end_offset,
+                offset: *at,
+            }),
         }
     }
 }

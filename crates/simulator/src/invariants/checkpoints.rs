@@ -5,13 +5,13 @@ use releases::raft::SnapshotAlignment;
 
 use super::logs::Logs;
 use super::observation::LogBegin;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// A checkpoint must cover only committed records, and must end at the end of a batch in the log.
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointOfCommitted;
 
-impl Invariant for CheckpointOfCommitted {
+impl Checker for CheckpointOfCommitted {
     fn id(&self) -> &'static str {
         "SNAP-1"
     }
@@ -26,37 +26,36 @@ impl Invariant for CheckpointOfCommitted {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let Observed::Checkpoint { id, alignment } = seen.what else {
             return Ok(());
         };
         if id.offset > logs.committed_end() {
-            return Err(format!(
-                "a snapshot ends at offset {}, and only what is before {} is committed",
-                id.offset,
-                logs.committed_end()
-            ));
+            return Err(Breach::SnapshotUncommitted {
+                end: id.offset,
+                committed: logs.committed_end(),
+            });
         }
         let last = logs.committed_at(id.offset - 1);
         let epoch = last
             .map(Batch::leader_epoch)
             .or_else(|| logs.forgotten_epoch_at(id.offset - 1));
         if let Some(epoch) = epoch.filter(|epoch| *epoch != id.epoch) {
-            return Err(format!(
-                "a snapshot that ends at offset {} says epoch {}, and what is before it is of epoch {}",
-                id.offset, id.epoch, epoch
-            ));
+            return Err(Breach::SnapshotEpoch {
+                end: id.offset,
+                epoch: id.epoch,
+                expected: epoch,
+            });
         }
         if alignment == SnapshotAlignment::BatchBoundary
             && let Some(last) = last
             && last.next_offset() != id.offset
         {
-            return Err(format!(
-                "a snapshot ends at offset {}, inside the batch from {} to {}",
-                id.offset,
-                last.base_offset(),
-                last.last_offset()
-            ));
+            return Err(Breach::SnapshotInsideBatch {
+                end: id.offset,
+                first: last.base_offset(),
+                last: last.last_offset(),
+            });
         }
         Ok(())
     }
@@ -66,7 +65,7 @@ impl Invariant for CheckpointOfCommitted {
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointAtLogStart;
 
-impl Invariant for CheckpointAtLogStart {
+impl Checker for CheckpointAtLogStart {
     fn id(&self) -> &'static str {
         "SNAP-2"
     }
@@ -80,20 +79,15 @@ impl Invariant for CheckpointAtLogStart {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let Observed::LogBegins(LogBegin { start, latest }) = seen.what else {
             return Ok(());
         };
         if start == 0 || latest.is_some_and(|id| id.offset >= start) {
             return Ok(());
         }
-        Err(match latest {
-            Some(id) => format!(
-                "the log starts at offset {start}, and the latest durable snapshot ends at {}",
-                id.offset
-            ),
-            None => format!("the log starts at offset {start}, and there is no durable snapshot"),
-        })
+        let snapshot = latest.map(|id| id.offset);
+        Err(Breach::LogStartUncovered { start, snapshot })
     }
 }
 

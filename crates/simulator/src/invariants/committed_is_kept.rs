@@ -7,7 +7,7 @@ use records::NodeId;
 
 use super::content::is_no_op;
 use super::logs::{Logs, identity};
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// Records below a high watermark must never be lost or changed.
 ///
@@ -24,7 +24,7 @@ struct ProcessState {
     compared_to: i64,
 }
 
-impl Invariant for CommittedIsKept {
+impl Checker for CommittedIsKept {
     fn id(&self) -> &'static str {
         "LOG-1"
     }
@@ -39,7 +39,7 @@ impl Invariant for CommittedIsKept {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let process = self.processes.entry(seen.node).or_default();
         match seen.what {
             Observed::Started | Observed::DiskReplaced => {
@@ -47,17 +47,19 @@ impl Invariant for CommittedIsKept {
                 Ok(())
             }
             Observed::Truncated(end) => match process.high_watermark {
-                Some(high_watermark) if end < high_watermark => Err(format!(
-                    "the log was truncated to {end}, below the high watermark {high_watermark}"
-                )),
+                Some(high_watermark) if end < high_watermark => Err(Breach::CommittedTruncated {
+                    end,
+                    high_watermark,
+                }),
                 _ => Ok(()),
             },
             Observed::HighWatermark(offset) => {
                 let before = process.high_watermark.replace(offset);
                 if let Some(before) = before.filter(|before| *before > offset) {
-                    return Err(format!(
-                        "the high watermark went from {before} down to {offset}"
-                    ));
+                    return Err(Breach::HighWatermarkDecreased {
+                        from: before,
+                        to: offset,
+                    });
                 }
                 let from = process.compared_to;
                 process.compared_to = offset;
@@ -70,7 +72,7 @@ impl Invariant for CommittedIsKept {
 }
 
 /// Checks that a node's log contains the committed batches from `from` up to `end`.
-fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String> {
+fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach> {
     let Some(log) = logs.of(node) else {
         return Ok(());
     };
@@ -100,10 +102,10 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String>
             return match log.batch_at(offset) {
                 Some(_) => Ok(()),
                 None if offset < log.end_offset() => Ok(()),
-                None => Err(format!(
-                    "the high watermark is {end} and the log ends at {}",
-                    log.end_offset()
-                )),
+                None => Err(Breach::HighWatermarkBeyondLog {
+                    high_watermark: end,
+                    end: log.end_offset(),
+                }),
             };
         };
         offset = committed.next_offset();
@@ -116,26 +118,26 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), String>
             // Before the start of the log, a snapshot covers the batch.
             None if committed.base_offset() < log.end_offset() => {}
             None => {
-                return Err(format!(
-                    "offset {} was committed, and this log ends at {}",
-                    committed.base_offset(),
-                    log.end_offset()
-                ));
+                return Err(Breach::CommittedMissing {
+                    offset: committed.base_offset(),
+                    end: log.end_offset(),
+                });
             }
         }
     }
     Ok(())
 }
 
-fn another_batch(offset: i64, epoch: i32, held: &Batch) -> String {
-    format!(
-        "offset {offset} was committed in epoch {epoch}, and this log holds another batch of epoch {} there",
-        held.leader_epoch()
-    )
+fn another_batch(offset: i64, epoch: i32, held: &Batch) -> Breach {
+    Breach::CommittedReplaced {
+        offset,
+        epoch,
+        found: held.leader_epoch(),
+    }
 }
 
 /// Checks that a new leader has the last committed batch. Log matching then implies all earlier batches.
-fn complete(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), String> {
+fn complete(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), Breach> {
     let (Some(log), Some(last)) = (logs.of(node), logs.committed().last()) else {
         return Ok(());
     };
@@ -150,12 +152,12 @@ fn complete(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), String> {
     if held.is_some_and(|held| identity(&held.batch) == identity(last)) {
         return Ok(());
     }
-    Err(format!(
-        "it leads epoch {epoch} without offset {}, which was committed in epoch {}; its log ends at {}",
-        last.last_offset(),
-        last.leader_epoch(),
-        log.end_offset()
-    ))
+    Err(Breach::LeaderIncomplete {
+        epoch,
+        offset: last.last_offset(),
+        committed_in: last.leader_epoch(),
+        end: log.end_offset(),
+    })
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use records::metadata::MetadataRecord;
 
 use super::logs::Logs;
 use super::observation::FormattedDisk;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// The storage tool must write all given voters, and the default level of each feature for which no other level was given.
 ///
@@ -14,7 +14,7 @@ use super::{Invariant, Observation, Observed};
 #[derive(Clone, Debug, Default)]
 pub struct FormattedAsAsked;
 
-impl Invariant for FormattedAsAsked {
+impl Checker for FormattedAsAsked {
     fn id(&self) -> &'static str {
         "TOOL-1"
     }
@@ -28,7 +28,7 @@ impl Invariant for FormattedAsAsked {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::Formatted(disk) => judge(&disk),
             _ => Ok(()),
@@ -36,15 +36,12 @@ impl Invariant for FormattedAsAsked {
     }
 }
 
-fn judge(disk: &FormattedDisk<'_>) -> Result<(), String> {
-    if let Some(found) = disk.voters {
-        let found: BTreeSet<i32> = found.voters.iter().map(|voter| voter.voter_id).collect();
-        let given: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
-        if found != given {
-            return Err(format!(
-                "the voters {given:?} were given, and {found:?} written"
-            ));
-        }
+fn judge(disk: &FormattedDisk<'_>) -> Result<(), Breach> {
+    let found = disk.voters.iter().flat_map(|record| &record.voters);
+    let found: BTreeSet<i32> = found.map(|voter| voter.voter_id).collect();
+    let given: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
+    if found != given {
+        return Err(Breach::FormattedVoters { given, found });
     }
     let is_written = |name: &str, level: i16| {
         disk.records.iter().any(|record| match &record.record {
@@ -57,7 +54,10 @@ fn judge(disk: &FormattedDisk<'_>) -> Result<(), String> {
     let mut expected = disk.levels.iter();
     match expected.find(|(name, level)| !is_written(name, *level)) {
         None => Ok(()),
-        Some((name, level)) => Err(format!("{name} {level} is not written")),
+        Some((name, level)) => Err(Breach::FormattedLevel {
+            name: (*name).to_owned(),
+            level: *level,
+        }),
     }
 }
 

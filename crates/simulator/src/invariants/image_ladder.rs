@@ -6,14 +6,14 @@ use super::ladders::Rung;
 use super::logs::Logs;
 use super::observation::KnownUpTo;
 use super::plain_state::PlainState;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// SNAP-3 (`K` = 3), TXN-1 (1) and BOOT-2 (2). All three use the same two replays: one with Kafka's rules and the same
 /// types as the nodes, and a plain one.
 #[derive(Clone, Debug, Default)]
 pub struct ImageLadder<const K: u8>;
 
-impl<const K: u8> Invariant for ImageLadder<K> {
+impl<const K: u8> Checker for ImageLadder<K> {
     fn id(&self) -> &'static str {
         match K {
             1 => "TXN-1",
@@ -50,7 +50,7 @@ impl<const K: u8> Invariant for ImageLadder<K> {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match (K, seen.what) {
             (1 | 3, Observed::Image(known)) | (2, Observed::Stable(known)) => {
                 Self::compare(logs, &known)
@@ -64,7 +64,7 @@ impl<const K: u8> Invariant for ImageLadder<K> {
 }
 
 impl<const K: u8> ImageLadder<K> {
-    fn compare(logs: &Logs, known: &KnownUpTo<'_>) -> Result<(), String> {
+    fn compare(logs: &Logs, known: &KnownUpTo<'_>) -> Result<(), Breach> {
         if !is_known(logs, known.offset) {
             return Ok(());
         }
@@ -73,14 +73,17 @@ impl<const K: u8> ImageLadder<K> {
         match (K, ladders.rung(known)) {
             // The active controller has replayed the end of its own transaction before the first part is committed, so
             // its stable state may be from inside it.
-            (1, Some(Rung::InsideTransaction)) if logs.forgotten_epoch_at(offset).is_none() => Err(
-                format!("what is known at offset {offset} is from inside a transaction"),
-            ),
-            (2 | 3, Some(Rung::Hash(hash))) if hash != known.hash => Err(format!(
-                "what is known at offset {offset} is not what a replay of the committed log gives"
-            )),
+            (1, Some(Rung::InsideTransaction)) if logs.forgotten_epoch_at(offset).is_none() => {
+                Err(Breach::TransactionVisible { offset })
+            }
+            (2 | 3, Some(Rung::Hash(hash))) if hash != known.hash => {
+                Err(Breach::ImageDiffers { offset })
+            }
             (2 | 3, Some(Rung::Hash(_))) => match ladders.plain_difference() {
-                Some(what) => Err(format!("in what is known at offset {offset}, {what}")),
+                Some(what) => Err(Breach::ReplayDiffers {
+                    offset,
+                    difference: what.to_owned(),
+                }),
                 None => Ok(()),
             },
             _ => Ok(()),
@@ -94,7 +97,7 @@ fn is_known(logs: &Logs, offset: i64) -> bool {
 }
 
 /// Compares a checkpoint with the committed log before its end offset.
-fn checkpoint(logs: &Logs, end_offset: i64, records: &[VersionedRecord]) -> Result<(), String> {
+fn checkpoint(logs: &Logs, end_offset: i64, records: &[VersionedRecord]) -> Result<(), Breach> {
     let Some(plain) = logs.ladders().plain() else {
         return Ok(());
     };
@@ -104,7 +107,10 @@ fn checkpoint(logs: &Logs, end_offset: i64, records: &[VersionedRecord]) -> Resu
     let expected = plain.state(logs.committed(), plain.number_at(end_offset - 1));
     let difference = expected.difference(&PlainState::of_records(records));
     difference.map_or(Ok(()), |what| {
-        Err(format!("in the snapshot that ends at {end_offset}, {what}"))
+        Err(Breach::SnapshotDiffers {
+            end: end_offset,
+            difference: what,
+        })
     })
 }
 

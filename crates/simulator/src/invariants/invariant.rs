@@ -1,5 +1,6 @@
 use std::fmt;
 
+use super::breach::Breach;
 use super::logs::Logs;
 use super::observation::Observation;
 
@@ -13,6 +14,32 @@ pub trait Invariant {
     fn source(&self) -> &'static str;
     /// Handles an observation. `logs` already includes it. Returns the description of a violation, if there is one.
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String>;
+}
+
+/// A built-in invariant. It reports a typed [`Breach`], which [`Invariant::observe`] renders.
+pub trait Checker {
+    fn id(&self) -> &'static str;
+    fn sentence(&self) -> &'static str;
+    fn source(&self) -> &'static str;
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach>;
+}
+
+impl<T: Checker> Invariant for T {
+    fn id(&self) -> &'static str {
+        Checker::id(self)
+    }
+
+    fn sentence(&self) -> &'static str {
+        Checker::sentence(self)
+    }
+
+    fn source(&self) -> &'static str {
+        Checker::source(self)
+    }
+
+    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+        self.check(logs, seen).map_err(|breach| breach.to_string())
+    }
 }
 
 /// An invariant that a caller of the library wrote. Every [`Invariant`] that can be copied is one.

@@ -20,7 +20,8 @@ pub const JUDGED: [Judged; 2] = [
     Judged {
         id: "LIVE-1",
         sentence: "Within 60 simulated seconds after the last fault, a controller is active, the committed log \
-                contains a metadata.version, and the high watermark increases.",
+                contains a metadata.version, the high watermark increases, and a repeated request to change the \
+                voters succeeds.",
         source: "Kafka's own simulation of raft (`4.4:raft/src/test/…/RaftEventSimulationTest.java`), and the bound of this one",
     },
 ];

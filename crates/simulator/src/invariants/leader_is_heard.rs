@@ -6,7 +6,7 @@ use records::NodeId;
 
 use super::logs::Logs;
 use super::observation::{Answer, Leadership, Wish};
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// A leader must resign if no majority of the voters fetches from it any more, and if an administrator removed it from the
 /// voters.
@@ -29,7 +29,7 @@ const PATIENCE: u32 = 4;
 /// The time between two observations of a leader.
 pub(crate) const LOOK_MS: u64 = 500;
 
-impl Invariant for LeaderIsHeard {
+impl Checker for LeaderIsHeard {
     fn id(&self) -> &'static str {
         "LDR-4"
     }
@@ -44,7 +44,7 @@ impl Invariant for LeaderIsHeard {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let leadership = match seen.what {
             Observed::Leading(leadership) => leadership,
             Observed::Asked { number, wish } => {
@@ -83,14 +83,12 @@ impl Invariant for LeaderIsHeard {
             return Ok(());
         }
         if is_removed {
-            return Err(format!(
-                "it still leads epoch {epoch}, and it was removed from the voters"
-            ));
+            return Err(Breach::RemovedLeaderStays { epoch });
         }
-        Err(format!(
-            "it still leads epoch {epoch}, and no majority has fetched from it for {} ms",
-            unheard_for.as_millis()
-        ))
+        Err(Breach::UnheardLeaderStays {
+            epoch,
+            millis: unheard_for.as_millis(),
+        })
     }
 }
 

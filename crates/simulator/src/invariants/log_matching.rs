@@ -6,7 +6,7 @@ use records::NodeId;
 use super::logs::{Held, Logs, identity};
 use super::replica_log::HeldRange;
 use super::shared_batches::SharedBatches;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
 ///
@@ -74,7 +74,7 @@ impl LogMatching {
             })
     }
 
-    fn compare(&mut self, logs: &Logs, new: SeenBatch) -> Result<(), String> {
+    fn compare(&mut self, logs: &Logs, new: SeenBatch) -> Result<(), Breach> {
         let is_forgotten = |batch: &SeenBatch| batch.place.0 < logs.forgotten_before();
         if self.seen.first().is_some_and(is_forgotten) {
             self.seen.retain(|batch| !is_forgotten(batch));
@@ -87,22 +87,17 @@ impl LogMatching {
         if first.identity == new.identity && !prefixes_differ {
             return Ok(());
         }
-        Err(format!(
-            "the logs of nodes {} and {} both hold offset {} in epoch {}, and differ {}",
-            first.node,
-            new.node,
-            new.place.0,
-            new.place.1,
-            if first.identity == new.identity {
-                "before it"
-            } else {
-                "there"
-            }
-        ))
+        Err(Breach::LogsDiffer {
+            first: first.node,
+            second: new.node,
+            offset: new.place.0,
+            epoch: new.place.1,
+            earlier: first.identity == new.identity,
+        })
     }
 
     /// Handles the shared batches that were just appended to the log of a node. Only those are compared at which a difference can begin.
-    pub(super) fn observe_shared(&mut self, logs: &Logs, node: NodeId) -> Result<(), String> {
+    pub(super) fn observe_shared(&mut self, logs: &Logs, node: NodeId) -> Result<(), Breach> {
         let Some((log, held)) = logs
             .of(node)
             .and_then(|log| Some((log, log.ranges.last()?)))
@@ -167,7 +162,7 @@ fn meeting_points(one: &SharedBatches, other: &SharedBatches, mut offset: i64) -
     points
 }
 
-impl Invariant for LogMatching {
+impl Checker for LogMatching {
     fn id(&self) -> &'static str {
         "LOG-2"
     }
@@ -181,7 +176,7 @@ impl Invariant for LogMatching {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let Observed::Appended(_) = seen.what else {
             return Ok(());
         };

@@ -3,14 +3,14 @@
 use records::NodeId;
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// Records that a leader treats as committed must be in the logs of a majority of the current voters. DUR-1 checks
 /// that they were durable there.
 #[derive(Clone, Debug, Default)]
 pub struct MajorityHolds;
 
-impl Invariant for MajorityHolds {
+impl Checker for MajorityHolds {
     fn id(&self) -> &'static str {
         "LOG-3"
     }
@@ -24,7 +24,7 @@ impl Invariant for MajorityHolds {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let Observed::Commits { offset, voters } = seen.what else {
             return Ok(());
         };
@@ -33,10 +33,11 @@ impl Invariant for MajorityHolds {
         if holding > voters.count / 2 {
             return Ok(());
         }
-        Err(format!(
-            "the high watermark is {offset}, and {holding} of {} voters have everything before it",
-            voters.count
-        ))
+        Err(Breach::NoMajority {
+            offset,
+            holding,
+            voters: voters.count,
+        })
     }
 }
 

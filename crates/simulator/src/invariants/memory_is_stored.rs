@@ -2,14 +2,14 @@
 
 use super::logs::Logs;
 use super::observation::Beliefs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// After every event, the durable files of a process must say what the process believes: its epoch, the leader, its
 /// vote, and the end of its log. Otherwise the next process on this disk contradicts the messages of this one.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryIsStored;
 
-impl Invariant for MemoryIsStored {
+impl Checker for MemoryIsStored {
     fn id(&self) -> &'static str {
         "DUR-2"
     }
@@ -24,7 +24,7 @@ impl Invariant for MemoryIsStored {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let Observed::Beliefs { memory, files } = seen.what else {
             return Ok(());
         };
@@ -32,34 +32,35 @@ impl Invariant for MemoryIsStored {
     }
 }
 
-fn difference(memory: &Beliefs, files: &Beliefs) -> Option<String> {
-    let id = |node: Option<records::NodeId>| node.map_or("nobody".to_owned(), |id| id.to_string());
+fn difference(memory: &Beliefs, files: &Beliefs) -> Option<Breach> {
     if memory.epoch != files.epoch {
         let (epoch, stored) = (memory.epoch, files.epoch);
-        return Some(format!(
-            "the process is in epoch {epoch}, and quorum-state says epoch {stored}"
-        ));
+        return Some(Breach::EpochNotStored { epoch, stored });
     }
     let epoch = memory.epoch;
     if memory.leader != files.leader {
-        let (leader, stored) = (id(memory.leader), id(files.leader));
-        return Some(format!(
-            "the leader of epoch {epoch} is {leader}, and quorum-state says {stored}"
-        ));
+        let (leader, stored) = (memory.leader, files.leader);
+        return Some(Breach::LeaderNotStored {
+            epoch,
+            leader,
+            stored,
+        });
     }
     let voted = |beliefs: &Beliefs| beliefs.voted.map(|key| key.id);
     // quorum-state contains no directory id while kraft.version is 0.
     let directory = |beliefs: &Beliefs| beliefs.voted.and_then(|key| key.directory_id);
     let other_directory = directory(files).is_some() && directory(files) != directory(memory);
     if voted(memory) != voted(files) || other_directory {
-        let (vote, stored) = (id(voted(memory)), id(voted(files)));
-        return Some(format!(
-            "the process voted for {vote} in epoch {epoch}, and quorum-state says {stored}"
-        ));
+        let (vote, stored) = (voted(memory), voted(files));
+        return Some(Breach::VoteNotStored {
+            epoch,
+            vote,
+            stored,
+        });
     }
     (memory.log_end != files.log_end).then(|| {
         let (end, stored) = (memory.log_end, files.log_end);
-        format!("the log of the process ends at {end}, and its files end at {stored}")
+        Breach::LogEndNotStored { end, stored }
     })
 }
 

@@ -9,7 +9,7 @@ use records::metadata::VersionedRecord;
 use super::content::{CommittedBatch, from_offset, sets_metadata_version};
 use super::logs::Logs;
 use super::observation::SnapshotContent;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// The first committed metadata record must set metadata.version.
 ///
@@ -33,10 +33,10 @@ pub struct MetadataVersionFirst {
 #[derive(Clone, Debug, Default)]
 struct Open {
     known: bool,
-    problem: Option<String>,
+    problem: Option<Breach>,
 }
 
-impl Invariant for MetadataVersionFirst {
+impl Checker for MetadataVersionFirst {
     fn id(&self) -> &'static str {
         "BOOT-1"
     }
@@ -51,7 +51,7 @@ impl Invariant for MetadataVersionFirst {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::Started => {
                 self.by_snapshot.remove(&seen.node);
@@ -90,7 +90,7 @@ impl MetadataVersionFirst {
     }
 
     /// Checks the activation of a node as soon as its own high watermark has passed it.
-    fn judge(&mut self, logs: &Logs, node: NodeId) -> Result<(), String> {
+    fn judge(&mut self, logs: &Logs, node: NodeId) -> Result<(), Breach> {
         let Some((epoch, end_offset)) = self.waiting.get(&node).copied() else {
             return Ok(());
         };
@@ -110,13 +110,10 @@ impl MetadataVersionFirst {
         if untold || self.knows(node) {
             return Ok(());
         }
-        Err(format!(
-            "it is active in epoch {epoch}, all that it wrote is committed up to offset {end_offset}, and the \
-             committed log has no metadata.version"
-        ))
+        Err(Breach::ActiveWithoutVersion { epoch, end_offset })
     }
 
-    fn committed(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), String> {
+    fn committed(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), Breach> {
         self.begins_later |= self.told == 0 && batch.base_offset() > 0;
         self.told = batch.next_offset();
         batch
@@ -129,7 +126,7 @@ impl MetadataVersionFirst {
         node: NodeId,
         offset: i64,
         record: &VersionedRecord,
-    ) -> Result<(), String> {
+    ) -> Result<(), Breach> {
         match &record.record {
             MetadataRecord::BeginTransaction(_) => self.open = Some(Open::default()),
             MetadataRecord::AbortTransaction(_) => self.open = None,
@@ -142,8 +139,8 @@ impl MetadataVersionFirst {
                 let known = self.knows(node) || self.open.as_ref().is_some_and(|open| open.known);
                 let sets = sets_metadata_version(record);
                 let problem = (!known && !sets).then(|| {
-                    let name = other.kind().name();
-                    format!("{name} at offset {offset} is committed before any metadata.version")
+                    let record = other.kind().name();
+                    Breach::RecordBeforeVersion { record, offset }
                 });
                 if let Some(open) = &mut self.open {
                     open.known |= sets;
@@ -182,6 +179,7 @@ mod tests {
         ObservedActivation {
             epoch: 1,
             source: SourceKind::None,
+            expected: Vec::new(),
             formatted: Vec::new(),
             written: Vec::new(),
             end_offset,

@@ -41,6 +41,7 @@
 pub mod acknowledged_is_durable;
 pub mod answers_are_true;
 pub mod bootstrap_as_formatted;
+mod breach;
 mod by_offset;
 pub mod callback_contract;
 mod checkers;
@@ -73,12 +74,14 @@ pub mod told_features;
 pub mod versions_allowed;
 mod violation;
 
+pub use breach::{Breach, Symptom};
 pub use checkers::Invariants;
 pub use content::CommittedBatch;
 pub(crate) use content::{is_no_op, records, sets_metadata_version};
+use invariant::Checker;
 pub use invariant::{Invariant, OwnInvariant};
 pub use judged::{JUDGED, Judged};
-pub use observation::{Observation, Observed, ObservedActivation};
+pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub(crate) use shared_batches::SharedBatches;
 pub use source_kind::SourceKind;
 pub use violation::Violation;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
 #[derive(Clone, Debug, Default)]
@@ -14,7 +14,7 @@ pub struct MonotonicEpoch {
     on_disk: BTreeMap<NodeId, i32>,
 }
 
-impl Invariant for MonotonicEpoch {
+impl Checker for MonotonicEpoch {
     fn id(&self) -> &'static str {
         "LDR-2"
     }
@@ -28,7 +28,7 @@ impl Invariant for MonotonicEpoch {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let node = seen.node;
         let (place, epochs, epoch) = match seen.what {
             Observed::DiskReplaced => {
@@ -41,9 +41,11 @@ impl Invariant for MonotonicEpoch {
             _ => return Ok(()),
         };
         match epochs.insert(node, epoch) {
-            Some(before) if before > epoch => Err(format!(
-                "the epoch in {place} went from {before} down to {epoch}"
-            )),
+            Some(before) if before > epoch => Err(Breach::EpochDecreased {
+                place,
+                from: before,
+                to: epoch,
+            }),
             _ => Ok(()),
         }
     }

@@ -250,10 +250,20 @@ pub struct ObservedActivation {
     pub epoch: i32,
     /// The source of the bootstrap records.
     pub source: SourceKind,
+    /// What the node's disk and its release prescribe. If the disk does not decide it, there are several.
+    pub expected: Vec<ExpectedBootstrap>,
     /// The records that the formatter wrote to this source on the node's disk; empty for a default.
     pub formatted: Vec<VersionedRecord>,
     /// All records of the activation, in order.
     pub written: Vec<VersionedRecord>,
     /// The log end offset after the activation.
     pub end_offset: i64,
+}
+
+/// The records that an activation must write into an empty log, without the markers of its transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExpectedBootstrap {
+    pub source: SourceKind,
+    pub records: Vec<VersionedRecord>,
 }

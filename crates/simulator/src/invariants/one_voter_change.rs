@@ -7,7 +7,7 @@ use records::control::ControlRecord;
 use records::{NodeId, Uuid};
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// A leader must not change the members of a voter set before the previous set is committed. Then any two majorities
 /// overlap. A new leader can write the same members again immediately, with new addresses for itself.
@@ -22,7 +22,7 @@ pub struct OneVoterChange {
 /// Voters, sorted by node id and directory id.
 type Members = Vec<(i32, Uuid)>;
 
-impl Invariant for OneVoterChange {
+impl Checker for OneVoterChange {
     fn id(&self) -> &'static str {
         "Q-1"
     }
@@ -37,7 +37,7 @@ impl Invariant for OneVoterChange {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let sets = self.sets.entry(seen.node).or_default();
         match seen.what {
             Observed::Started | Observed::DiskReplaced => {
@@ -70,19 +70,23 @@ impl Invariant for OneVoterChange {
 }
 
 /// Checks whether one voter set can follow another.
-fn judge(logs: &Logs, before: (i64, &Members), after: (i64, &Members)) -> Result<(), String> {
+fn judge(logs: &Logs, before: (i64, &Members), after: (i64, &Members)) -> Result<(), Breach> {
     let gone = before.1.iter().filter(|one| !after.1.contains(one)).count();
     let new = after.1.iter().filter(|one| !before.1.contains(one)).count();
     let (at, was_at) = (after.0, before.0);
     if gone + new > 1 {
-        return Err(format!(
-            "the voter set at offset {at} has {new} new members and lacks {gone} of the one at offset {was_at}"
-        ));
+        return Err(Breach::SeveralVoterChanges {
+            offset: at,
+            before: was_at,
+            new,
+            gone,
+        });
     }
     if gone + new > 0 && was_at >= logs.committed_end() {
-        return Err(format!(
-            "other voters were written at offset {at}, and those at offset {was_at} are not committed"
-        ));
+        return Err(Breach::VoterChangeTooEarly {
+            offset: at,
+            before: was_at,
+        });
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
 #[derive(Clone, Debug, Default)]
@@ -14,7 +14,7 @@ pub struct SingleLeader {
     votes: BTreeMap<NodeId, (i32, NodeId)>,
 }
 
-impl Invariant for SingleLeader {
+impl Checker for SingleLeader {
     fn id(&self) -> &'static str {
         "LDR-1"
     }
@@ -28,7 +28,7 @@ impl Invariant for SingleLeader {
     }
 
     #[inline]
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         let node = seen.node;
         match seen.what {
             Observed::DiskReplaced => {
@@ -37,7 +37,11 @@ impl Invariant for SingleLeader {
             Observed::Leads(epoch) => {
                 let first = *self.leaders.entry(epoch).or_insert(node);
                 if first != node {
-                    return Err(format!("epoch {epoch} has two leaders, {first} and {node}"));
+                    return Err(Breach::TwoLeaders {
+                        epoch,
+                        first,
+                        second: node,
+                    });
                 }
             }
             Observed::Election {
@@ -49,9 +53,12 @@ impl Invariant for SingleLeader {
                     && before_epoch == epoch
                     && before != voted
                 {
-                    return Err(format!(
-                        "node {node} voted for {before} and then for {voted} in epoch {epoch}"
-                    ));
+                    return Err(Breach::TwoVotes {
+                        node,
+                        epoch,
+                        first: before,
+                        second: voted,
+                    });
                 }
             }
             _ => {}

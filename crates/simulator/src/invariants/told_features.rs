@@ -6,7 +6,7 @@ use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 type Levels = BTreeMap<String, i16>;
 
@@ -26,7 +26,7 @@ pub struct ToldFeatures {
     incomplete: bool,
 }
 
-impl Invariant for ToldFeatures {
+impl Checker for ToldFeatures {
     fn id(&self) -> &'static str {
         "FEAT-1"
     }
@@ -41,7 +41,7 @@ impl Invariant for ToldFeatures {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::RecordsFromZeroCheckpoint => self.incomplete = true,
             Observed::Committed(batch) => {
@@ -85,13 +85,14 @@ impl ToldFeatures {
         }
     }
 
-    fn judge(&self, epoch: Option<i64>, levels: &Levels) -> Result<(), String> {
+    fn judge(&self, epoch: Option<i64>, levels: &Levels) -> Result<(), Breach> {
         let Some(offset) = epoch else {
             return match levels.iter().next() {
                 None => Ok(()),
-                Some((name, level)) => Err(format!(
-                    "a node that knows no metadata tells a client {name} {level}"
-                )),
+                Some((name, level)) => Err(Breach::FeaturesGuessed {
+                    name: name.clone(),
+                    level: *level,
+                }),
             };
         };
         let known = self.history.partition_point(|(at, _)| *at <= offset);
@@ -99,9 +100,7 @@ impl ToldFeatures {
         if expected.is_some_and(|expected| expected == levels) {
             return Ok(());
         }
-        Err(format!(
-            "the features for a client, up to offset {offset}, are not those of the committed log"
-        ))
+        Err(Breach::FeaturesDiffer { offset })
     }
 }
 

@@ -8,7 +8,7 @@ use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Breach, Checker, Observation, Observed};
 
 /// Every committed record must have a version that the current metadata.version allows. While kraft.version is 0, no
 /// voter set must be committed.
@@ -21,7 +21,7 @@ pub struct VersionsAllowed {
     kraft_version: i16,
 }
 
-impl Invariant for VersionsAllowed {
+impl Checker for VersionsAllowed {
     fn id(&self) -> &'static str {
         "FEAT-2"
     }
@@ -36,7 +36,7 @@ impl Invariant for VersionsAllowed {
     }
 
     #[inline]
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::Committed(batch) if batch.is_control() => self.control(logs, batch),
             Observed::Committed(batch) => batch
@@ -52,19 +52,21 @@ impl Invariant for VersionsAllowed {
     }
 }
 
-fn request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), String> {
+fn request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Breach> {
     let supported = receiver.raft.api_versions.versions(api.code());
     if supported.is_some_and(|range| range.contains(&version)) {
         return Ok(());
     }
     let release = receiver.release;
-    Err(format!(
-        "it received {api} in version {version}, which {release} does not support"
-    ))
+    Err(Breach::RequestVersion {
+        api,
+        version,
+        release,
+    })
 }
 
 impl VersionsAllowed {
-    fn control(&mut self, logs: &Logs, batch: &Batch) -> Result<(), String> {
+    fn control(&mut self, logs: &Logs, batch: &Batch) -> Result<(), Breach> {
         for record in batch.control_records().unwrap_or_default() {
             match record {
                 ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
@@ -72,10 +74,9 @@ impl VersionsAllowed {
                 ControlRecord::KRaftVoters(_)
                     if self.kraft_version == 0 && logs.begins_at_zero() =>
                 {
-                    return Err(format!(
-                        "a voter set is committed at offset {}, and kraft.version is 0",
-                        batch.last_offset()
-                    ));
+                    return Err(Breach::VotersAtLevelZero {
+                        offset: batch.last_offset(),
+                    });
                 }
                 _ => {}
             }
@@ -83,7 +84,7 @@ impl VersionsAllowed {
         Ok(())
     }
 
-    fn data(&mut self, offset: i64, record: &VersionedRecord) -> Result<(), String> {
+    fn data(&mut self, offset: i64, record: &VersionedRecord) -> Result<(), Breach> {
         if self.metadata_version > 0 {
             let version = MetadataVersion(self.metadata_version);
             let kind = record.record.kind();
@@ -96,13 +97,13 @@ impl VersionsAllowed {
             let ever = of_lines(MetadataVersion(i16::MAX)).is_some();
             let most = of_lines(version);
             if ever && most.is_none_or(|most| record.version > most) {
-                return Err(format!(
-                    "a {} of version {} is committed at offset {offset}, and metadata.version {} {}",
-                    kind.name(),
-                    record.version,
-                    version.0,
-                    most.map_or("has none".to_owned(), |most| format!("goes up to {most}"))
-                ));
+                return Err(Breach::RecordVersion {
+                    record: kind.name(),
+                    version: record.version,
+                    offset,
+                    level: version.0,
+                    max: most,
+                });
             }
         }
         match &record.record {

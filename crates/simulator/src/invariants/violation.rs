@@ -3,6 +3,8 @@ use std::fmt;
 use determinism::Time;
 use records::NodeId;
 
+use super::breach::Breach;
+
 /// The violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
@@ -10,7 +12,9 @@ pub struct Violation {
     pub at: Time,
     /// The node on which the violation was observed, if there is a single one.
     pub node: Option<NodeId>,
-    /// Description of the observation.
+    /// What was observed.
+    pub breach: Breach,
+    /// The same as text.
     pub what: String,
     /// The rule in one sentence.
     pub sentence: &'static str,

@@ -11,9 +11,10 @@ use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::Release;
 
+use super::event_data::ActivationDecision;
 use crate::Machine;
 use crate::invariants::observation::SnapshotContent;
-use crate::invariants::{self, SourceKind, sets_metadata_version};
+use crate::invariants::{SourceKind, sets_metadata_version};
 
 /// An activation as a row of a table.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,68 +45,15 @@ pub(crate) fn source(activation: &Activation) -> SourceKind {
     }
 }
 
-/// Describes the activation, such as `log empty, 6 bootstrap records from the zero checkpoint, in a transaction`.
-pub(super) fn words(activation: &Activation) -> String {
-    let mut parts = vec![match activation.log {
-        LogContent::Empty => "log empty".to_owned(),
-        LogContent::NotEmpty => "log not empty".to_owned(),
-    }];
-    if let Some(start) = activation.aborted_transaction {
-        parts.push(format!(
-            "aborts the transaction that began at offset {start}"
-        ));
-    }
-    if source(activation) != SourceKind::None {
-        let count = activation.bootstrap_records;
-        let plural = if count == 1 { "record" } else { "records" };
-        parts.push(format!(
-            "{count} bootstrap {plural} from {}",
-            origin(source(activation))
-        ));
-        parts.push(match activation.shape {
-            Shape::Atomic => "in one atomic batch".to_owned(),
-            Shape::MayBeSplit => "in a transaction".to_owned(),
-        });
-        parts.push(format!("metadata.version {}", activation.metadata_version));
-    } else if activation.records.is_empty() {
-        parts.push("nothing to write".to_owned());
-    }
-    parts.join(", ")
-}
-
-fn origin(source: SourceKind) -> &'static str {
-    match source {
-        SourceKind::LegacyFile => "the legacy file",
-        SourceKind::ZeroCheckpoint => "the zero checkpoint",
-        SourceKind::Default => "the release's default",
-        SourceKind::Configured => "the configuration",
-        SourceKind::None => "nowhere",
-    }
-}
-
-/// Describes the activation for the invariants, with the records in its source on disk.
-pub(super) fn observed(
-    activation: &Activation,
-    machine: &Machine,
-    end_offset: i64,
-) -> invariants::ObservedActivation {
-    let source = source(activation);
-    let disk = machine.disk();
-    let zero = checkpoint::snapshot_file_name(OffsetAndEpoch::new(0, 0));
-    let formatted = match source {
-        SourceKind::LegacyFile => Some(legacy_records(machine)),
-        SourceKind::ZeroCheckpoint => {
-            let file = disk.look(&path::join(machine.partition_dir(), &zero));
-            file.map(|file| data_records(&file).collect())
-        }
-        SourceKind::Default | SourceKind::Configured | SourceKind::None => None,
-    };
-    invariants::ObservedActivation {
-        epoch: activation.epoch,
-        source,
-        formatted: formatted.unwrap_or_default(),
-        written: activation.records.clone(),
-        end_offset,
+pub(super) fn decision(activation: &Activation) -> ActivationDecision {
+    ActivationDecision {
+        log_is_empty: activation.log == LogContent::Empty,
+        aborted_transaction: activation.aborted_transaction,
+        source: source(activation),
+        bootstrap_records: activation.bootstrap_records,
+        records: activation.records.len(),
+        in_transaction: activation.shape == Shape::MayBeSplit,
+        metadata_version: activation.metadata_version.clone(),
     }
 }
 

@@ -3,7 +3,8 @@
 
 use determinism::Time;
 use image::MetadataImage;
-use node::Node;
+use listener::BrokenContract;
+use node::{Heard, Hearer, Node};
 use raft_log::checkpoint::{SnapshotState, parse_name};
 use raft_log::quorum_state;
 use records::{NodeId, OffsetAndEpoch};
@@ -11,45 +12,11 @@ use releases::controller::CheckpointState;
 use releases::raft::VoteMemory;
 
 use super::activation;
-use super::observer::{Look, Seen};
+use super::observer::Look;
+use super::seen::{Leading, Seen};
 use crate::invariants::Observed;
 use crate::invariants::leader_is_heard::LOOK_MS;
 use crate::invariants::observation::{Beliefs, KnownUpTo, Leadership, LogBegin, Voters};
-
-/// The results of the last detailed observation.
-#[derive(Clone, Debug, Default)]
-pub(super) struct SeenDeep {
-    /// The checkpoints on disk; `None` before the first observation of a process.
-    checkpoints: Option<Vec<OffsetAndEpoch>>,
-    /// The latest of them that is durable.
-    durable_checkpoint: Option<OffsetAndEpoch>,
-    /// Whether the log and `quorum-state` were durable.
-    pub(super) is_durable: bool,
-    /// Number of reported versions of requests.
-    request_versions: usize,
-    begins: Option<LogBegin>,
-    /// The log end offset at the start of the process.
-    found_end: Option<i64>,
-    committed: Option<i64>,
-    /// What the process believed, and what its files said.
-    beliefs: Option<(Beliefs, Beliefs)>,
-    leading: Option<Leading>,
-    image: i64,
-    stable: i64,
-    /// The id of the last snapshot that the controller loaded.
-    pub(super) loaded: Option<OffsetAndEpoch>,
-}
-
-/// The last observation of a leader.
-#[derive(Clone, Copy, Debug)]
-struct Leading {
-    epoch: i32,
-    /// The offset of its voter set; `None` for static voters.
-    voters: Option<i64>,
-    /// The time since which it leads these voters.
-    since: Time,
-    next_look: Time,
-}
 
 impl Look<'_> {
     /// Compares the memory of a running process with its files, if one of them changed.
@@ -60,7 +27,7 @@ impl Look<'_> {
             return;
         }
         let replica = node.replica();
-        let remembers = match node.rules().raft.vote_memory {
+        let remembers = match self.machine.started_rules().raft.vote_memory {
             VoteMemory::KeptForEpoch => true,
             VoteMemory::ForgottenWithLeader => replica.leader().is_none(),
         };
@@ -93,7 +60,7 @@ impl Look<'_> {
         if replica.role() != raft::Role::Leader || !works || self.machine.node().is_none() {
             return;
         }
-        let (now, epoch, voters) = (self.now, replica.epoch(), replica.voters_offset());
+        let (now, epoch, voters) = (self.now, replica.epoch(), seen.voters.offset());
         let before = seen.deep.leading;
         let same = before.filter(|one| one.epoch == epoch && one.voters == voters);
         if same.is_some_and(|one| now < one.next_look) {
@@ -106,7 +73,12 @@ impl Look<'_> {
             since,
             next_look: now + Time::from_millis(LOOK_MS),
         });
-        let ids: Vec<NodeId> = replica.voters().voter_ids().collect();
+        let ids: Vec<NodeId> = seen
+            .voters
+            .current(machine)
+            .iter()
+            .map(|key| key.id)
+            .collect();
         let is_voter = ids.contains(&node.id());
         let own = usize::from(is_voter);
         let others = ids.iter().filter(|id| **id != node.id());
@@ -124,7 +96,12 @@ impl Look<'_> {
             Some(at) => heard.get(at).copied().unwrap_or(since),
             None => now,
         };
-        let fetch_timeout_ms = replica.config().fetch_timeout_ms.unsigned_abs();
+        let fetch_timeout_ms = machine
+            .started_config()
+            .server()
+            .quorum
+            .fetch_timeout_ms
+            .unsigned_abs();
         self.check(Observed::Leading(Leadership {
             epoch,
             unheard_for: now.since(last.max(since).max(self.machine.clock_behind_until())),
@@ -141,10 +118,12 @@ impl Look<'_> {
         let alive = self.machine.node().is_some() && !self.machine.is_halting();
         let mut ids: Vec<OffsetAndEpoch> = Vec::new();
         let mut durable: Option<OffsetAndEpoch> = None;
+        let mut first_segment = None;
         let mut log_is_durable = true;
         let mut election_is_durable = true;
         for file in disk.files_in(folder) {
-            if file.name.strip_suffix(".log").is_some() {
+            if let Some(base) = file.name.strip_suffix(".log") {
+                first_segment = first_segment.or(base.parse().ok());
                 log_is_durable &= file.is_kept();
             } else if file.name == quorum_state::FILE_NAME {
                 election_is_durable = file.is_kept();
@@ -167,13 +146,14 @@ impl Look<'_> {
         }
         seen.deep.is_durable = log_is_durable && election_is_durable;
         seen.deep.durable_checkpoint = durable;
-        self.checkpoints(seen, node, ids);
+        seen.deep.first_segment = first_segment.unwrap_or(0);
+        self.checkpoints(seen, ids);
         self.log_begin(seen, node);
     }
 
-    fn checkpoints(&mut self, seen: &mut Seen, node: &Node, ids: Vec<OffsetAndEpoch>) {
+    fn checkpoints(&mut self, seen: &mut Seen, ids: Vec<OffsetAndEpoch>) {
         if let Some(before) = &seen.deep.checkpoints {
-            let alignment = node.rules().raft.snapshot_alignment;
+            let alignment = self.machine.started_rules().raft.snapshot_alignment;
             for id in ids.iter().filter(|id| !before.contains(id)) {
                 self.check(Observed::Checkpoint { id: *id, alignment });
                 self.checkpoint_content(*id);
@@ -185,7 +165,11 @@ impl Look<'_> {
     /// Reports the start of the log and the latest durable checkpoint, if one of them changed.
     pub(super) fn log_begin(&mut self, seen: &mut Seen, node: &Node) {
         let begins = LogBegin {
-            start: node.replica().log().start_offset(),
+            start: node
+                .replica()
+                .log()
+                .start_offset()
+                .max(seen.deep.first_segment),
             latest: seen.deep.durable_checkpoint,
         };
         if self.machine.node().is_some() && seen.deep.begins != Some(begins) {
@@ -194,11 +178,38 @@ impl Look<'_> {
         }
     }
 
+    /// Follows a listener. When it learns that it leads, the log says whether it has passed the start of the epoch.
+    pub(super) fn listener(
+        &mut self,
+        seen: &mut Seen,
+        hearer: Hearer,
+        heard: Heard,
+    ) -> Option<BrokenContract> {
+        let (position, snapshot_epoch) = &mut seen.deep.listeners[hearer as usize];
+        match heard {
+            Heard::Commit(_, last) => *position = last.saturating_add(1),
+            Heard::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
+            Heard::LeaderChange(news) if news.is_leader(self.machine.id()) => {
+                let log = self.notes.invariants.logs().of(self.machine.id())?;
+                let passed = log
+                    .batch_at(*position - 1)
+                    .map_or(*snapshot_epoch, |held| held.batch.leader_epoch());
+                return (passed < news.epoch).then_some(BrokenContract::LedBeforeCaughtUp {
+                    epoch: news.epoch,
+                    epoch_start_offset: None,
+                    position: *position,
+                });
+            }
+            _ => {}
+        }
+        None
+    }
+
     /// Reports the versions in which requests arrived for the first time.
     pub(super) fn request_versions(&mut self, seen: &mut Seen, node: &Node) {
         while let Some(&(api, version)) = node.request_versions().get(seen.deep.request_versions) {
             seen.deep.request_versions += 1;
-            let receiver = node.rules();
+            let receiver = self.machine.started_rules();
             self.check(Observed::Request {
                 api,
                 version,
@@ -233,9 +244,9 @@ impl Look<'_> {
             return;
         }
         seen.deep.committed = Some(offset);
-        let voters = replica.voters();
+        let voters = seen.voters.current(self.machine);
         let at_home: Vec<NodeId> = voters
-            .voter_keys()
+            .iter()
             .filter(|key| {
                 let home = self.notes.directories.get(&key.id).copied();
                 key.directory_id.is_none() || home.is_none() || key.directory_id == home

@@ -7,6 +7,7 @@ use node::{Heard, Hearer};
 use raft_log::batch::Batch;
 use records::NodeId;
 
+use super::event_data::EventData;
 use crate::world::Sight;
 
 /// An event with its time and its node.
@@ -16,6 +17,8 @@ pub struct JournalEntry {
     /// The node; `None` for an event of the whole cluster.
     pub node: Option<NodeId>,
     pub what: Happening,
+    /// The typed form of the texts in `what`.
+    pub data: EventData,
 }
 
 /// An event on a node.
@@ -81,6 +84,30 @@ pub enum Weight {
 }
 
 impl Happening {
+    /// The name of the variant in JSON.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Happening::Started(_) => "start",
+            Happening::Refused(_) | Happening::Ended(_) => "exit",
+            Happening::DiskChanged => "disk-changed",
+            Happening::Acted(_) => "command",
+            Happening::Role(..) | Happening::Leads(_) => "role",
+            Happening::Claimed(_) => "claim",
+            Happening::Active(..) => "activation",
+            Happening::Warned(_) => "warning",
+            Happening::Renounced(_) => "renounce",
+            Happening::BootstrapCommitted(_) => "bootstrap-committed",
+            Happening::Truncated { .. } => "truncation",
+            Happening::Appended(_) => "append",
+            Happening::HighWatermark(_) => "high-watermark",
+            Happening::Callback(..) => "callback",
+            Happening::Answered { .. } => "response",
+            Happening::Saw(Sight::Disk { .. }) => "disk",
+            Happening::Saw(_) => "message",
+            Happening::Violation(_) => "violation",
+        }
+    }
+
     pub fn weight(&self) -> Weight {
         match self {
             Happening::Refused(_)

@@ -11,6 +11,8 @@
 mod activation;
 mod callback_orders;
 mod deep_look;
+mod event_data;
+mod expected_bootstrap;
 mod journal;
 mod log_batches;
 pub(crate) mod log_reader;
@@ -20,11 +22,15 @@ mod notes;
     reason = "the main type's file bears its name"
 )]
 mod observer;
+mod seen;
+mod stored_voters;
 
 pub use activation::ActivationRow;
+pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};
 pub use journal::{Happening, JournalEntry, Weight};
 pub use log_batches::LogBatches;
 pub use log_reader::batches;
+pub use node::Heard;
 pub use observer::Observer;
 
 pub(crate) use activation::{checkpoint_content, legacy_records, source};

@@ -5,8 +5,9 @@ use records::{NodeId, Uuid};
 
 use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
+use super::event_data::EventData;
 use super::journal::{Happening, JournalEntry};
-use crate::invariants::{Invariants, Observation, Observed, SharedBatches};
+use crate::invariants::{Breach, Invariants, Observation, Observed, SharedBatches};
 
 /// The journal has only this many batches of a long given segment, the last ones.
 const MAX_JOURNALED_BATCHES: usize = 50;
@@ -27,15 +28,30 @@ pub(super) struct Notes {
 
 impl Notes {
     pub(super) fn note(&mut self, at: Time, node: Option<NodeId>, what: Happening) {
+        self.note_data(at, node, what, EventData::None);
+    }
+
+    pub(super) fn note_data(
+        &mut self,
+        at: Time,
+        node: Option<NodeId>,
+        what: Happening,
+        data: EventData,
+    ) {
         if self.keeps_progress || !what.is_progress() {
-            self.journal.push(JournalEntry { at, node, what });
+            self.journal.push(JournalEntry {
+                at,
+                node,
+                what,
+                data,
+            });
         }
     }
 
     /// Reports a change on a node to the invariants, and records any violation.
     pub(super) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
         let new = self.invariants.observe(now, &Observation { node, what });
-        self.note_violations(now, node, new);
+        self.note_violations(now, new);
     }
 
     /// Records and checks shared batches that were appended to a log.
@@ -48,23 +64,22 @@ impl Notes {
             );
         }
         let new = self.invariants.observe_shared(now, node, batches);
-        self.note_violations(now, node, new);
+        self.note_violations(now, new);
     }
 
-    fn note_violations(&mut self, now: Time, node: NodeId, new: usize) {
-        let violations = self.invariants.violations();
-        for at in violations.len() - new..violations.len() {
+    fn note_violations(&mut self, now: Time, new: usize) {
+        let count = self.invariants.violations().len();
+        for at in count - new..count {
             let violation = &self.invariants.violations()[at];
-            let text = format!("of {}: {}", violation.id, violation.what);
-            self.note(now, Some(node), Happening::Violation(text));
+            let what = Happening::Violation(format!("of {}: {}", violation.id, violation.breach));
+            let data = EventData::Violation(violation.id, violation.breach.symptom());
+            self.note_data(now, violation.node, what, data);
         }
     }
 
     /// Records the violation of an invariant that is checked by waiting.
-    pub(super) fn judge(&mut self, now: Time, id: &str, what: String) {
-        let text = format!("of {id}: {what}");
-        if self.invariants.judge(now, id, what) {
-            self.note(now, None, Happening::Violation(text));
-        }
+    pub(super) fn judge(&mut self, now: Time, id: &str, breach: Breach) {
+        let is_new = self.invariants.judge_as(now, id, breach);
+        self.note_violations(now, usize::from(is_new));
     }
 }

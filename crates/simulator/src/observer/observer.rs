@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
 use determinism::Time;
 use disk::path;
 use node::{Heard, Hearer, Node};
@@ -11,13 +10,14 @@ use records::{NodeId, Uuid};
 use releases::Behaviours as _;
 
 use super::activation::{self, ActivationRow};
-use super::callback_orders::LastCallbacks;
-use super::deep_look::SeenDeep;
+use super::event_data::{CommandKind, EventData, ResponseCode};
+use super::expected_bootstrap;
 use super::journal::{Happening, JournalEntry};
 use super::log_batches::LogPart;
-use super::log_reader::{self, LogChange, LogContent, LogReader};
+use super::log_reader::{self, LogChange, LogContent};
 use super::notes::Notes;
-use crate::invariants::{Invariants, Observed, OwnInvariant};
+use super::seen::Seen;
+use crate::invariants::{Breach, Invariants, Observed, OwnInvariant};
 use crate::world::Machine;
 
 /// The last observed state of every machine, the journal and the invariants.
@@ -25,30 +25,6 @@ use crate::world::Machine;
 pub struct Observer {
     seen: BTreeMap<NodeId, Seen>,
     notes: Notes,
-}
-
-/// The last observed state of one machine.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Seen {
-    starts: u32,
-    up: bool,
-    epoch: Option<i32>,
-    role: Option<raft::Role>,
-    broken: bool,
-    claimed: Option<i32>,
-    activations: usize,
-    warnings: usize,
-    high_watermark: Option<i64>,
-    election: Bytes,
-    /// What `quorum-state` says.
-    pub(super) stored: Option<QuorumStateFile>,
-    pub(super) log: LogReader,
-    pub(super) deep: SeenDeep,
-    last_callbacks: LastCallbacks,
-    /// Number of disk operations when the files were last examined.
-    operations: Option<u64>,
-    /// End offset of the last activation's bootstrap records, until they are committed.
-    bootstrap_end: Option<i64>,
 }
 
 impl Observer {
@@ -129,8 +105,26 @@ impl Observer {
     }
 
     /// Writes a command of the scenario to the journal.
-    pub(crate) fn note_action(&mut self, at: Time, command: String) {
-        self.notes.note(at, None, Happening::Acted(command));
+    pub(crate) fn note_action(&mut self, at: Time, command: String, kind: CommandKind) {
+        self.notes.note_data(
+            at,
+            None,
+            Happening::Acted(command),
+            EventData::Command(kind),
+        );
+    }
+
+    /// Writes the response to a request to the journal.
+    pub(crate) fn note_response(
+        &mut self,
+        at: Time,
+        node: NodeId,
+        (command, kind): (String, CommandKind),
+        (outcome, code): (String, ResponseCode),
+    ) {
+        let what = Happening::Answered { command, outcome };
+        self.notes
+            .note_data(at, Some(node), what, EventData::Response(kind, code));
     }
 
     /// Reports an observation that the state of the machine does not show.
@@ -153,8 +147,8 @@ impl Observer {
     }
 
     /// Records the violation of an invariant that is checked by waiting.
-    pub(crate) fn judge(&mut self, now: Time, id: &str, what: String) {
-        self.notes.judge(now, id, what);
+    pub(crate) fn judge(&mut self, now: Time, id: &str, breach: Breach) {
+        self.notes.judge(now, id, breach);
     }
 }
 
@@ -171,6 +165,10 @@ impl Look<'_> {
         self.notes.note(self.now, Some(self.id), what);
     }
 
+    fn note_data(&mut self, what: Happening, data: EventData) {
+        self.notes.note_data(self.now, Some(self.id), what, data);
+    }
+
     pub(super) fn check(&mut self, what: Observed<'_>) {
         self.notes.check(self.now, self.id, what);
     }
@@ -183,9 +181,14 @@ impl Look<'_> {
             };
             self.check(Observed::Started);
             if self.machine.node().is_some() {
-                self.note(Happening::Started(self.machine.rules().release.to_string()));
+                let release = self.machine.rules().release;
+                self.note_data(
+                    Happening::Started(release.to_string()),
+                    EventData::Start(release),
+                );
             } else if let Some(down) = self.machine.down() {
-                self.note(Happening::Refused(down.to_string()));
+                let data = EventData::Exit(self.machine.exit_reason());
+                self.note_data(Happening::Refused(down.to_string()), data);
                 self.log(seen);
             }
         }
@@ -200,7 +203,8 @@ impl Look<'_> {
             && !up
             && let Some(down) = self.machine.down()
         {
-            self.note(Happening::Ended(down.to_string()));
+            let data = EventData::Exit(self.machine.exit_reason());
+            self.note_data(Happening::Ended(down.to_string()), data);
             seen.claimed = None;
         }
         seen.up = up;
@@ -244,7 +248,9 @@ impl Look<'_> {
     }
 
     fn callbacks(&mut self, seen: &mut Seen, node: &Node) {
+        let mut broken = None;
         for (listener, heard) in node.heard() {
+            broken = broken.or(self.listener(seen, *listener, *heard));
             let orders = &mut self.notes.callback_orders;
             orders.note(&mut seen.last_callbacks, *listener, *heard);
             self.note(Happening::Callback(*listener, *heard));
@@ -259,7 +265,11 @@ impl Look<'_> {
                 }
             }
         }
-        if let Some(violation) = node.contract_violation().filter(|_| !seen.broken) {
+        if let Some(violation) = node
+            .contract_violation()
+            .or(broken)
+            .filter(|_| !seen.broken)
+        {
             seen.broken = true;
             self.check(Observed::Contract(violation));
         }
@@ -297,20 +307,28 @@ impl Look<'_> {
     fn log_changed(&mut self, seen: &mut Seen, before: i64, changes: Vec<LogChange>) {
         for change in changes {
             match &change {
-                LogChange::Start(offset) => self.check(Observed::LogStart(*offset)),
+                LogChange::Start(offset) => {
+                    seen.voters.restart();
+                    self.check(Observed::LogStart(*offset));
+                }
                 LogChange::Truncated(to) => {
                     self.note(Happening::Truncated {
                         from: before,
                         to: *to,
                     });
                     seen.bootstrap_end = seen.bootstrap_end.filter(|end| end <= to);
+                    seen.voters.truncate(*to);
                     self.check(Observed::Truncated(*to));
                 }
                 LogChange::Appended(LogPart::Shared(batches)) => {
+                    for batch in batches.quorum_changes() {
+                        seen.voters.append(batch);
+                    }
                     self.notes.appended_shared(self.now, self.id, batches);
                 }
                 LogChange::Appended(LogPart::Single(batch)) => {
                     self.note(Happening::Appended(batch.clone()));
+                    seen.voters.append(batch);
                     self.check(Observed::Appended(batch));
                 }
             }
@@ -330,7 +348,10 @@ impl Look<'_> {
                 self.notes.leaders.push(self.id);
             }
         } else if changed {
-            self.note(Happening::Role(role.name().to_owned(), epoch));
+            self.note_data(
+                Happening::Role(role.name().to_owned(), epoch),
+                EventData::Role(role),
+            );
         }
         (seen.epoch, seen.role) = (Some(epoch), Some(role));
     }
@@ -355,9 +376,12 @@ impl Look<'_> {
             let end_offset = controller.offsets().next_write_offset();
             let end_offset = end_offset.filter(|_| !self.machine.is_halting());
             let end_offset = end_offset.unwrap_or(i64::MAX);
-            let text = activation::words(done);
-            let source = activation::source(done);
-            self.note(Happening::Active(done.epoch, text.clone()));
+            let decision = activation::decision(done);
+            let (text, source) = (decision.to_string(), decision.source);
+            self.note_data(
+                Happening::Active(done.epoch, text.clone()),
+                EventData::Activation(Box::new(decision)),
+            );
             self.notes.activations.push(ActivationRow {
                 node: self.id,
                 release: node.rules().release,
@@ -368,7 +392,7 @@ impl Look<'_> {
                 text,
             });
             seen.bootstrap_end = (done.bootstrap_records > 0).then_some(end_offset);
-            let observed = activation::observed(done, self.machine, end_offset);
+            let observed = expected_bootstrap::observed(done, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
         }
         seen.activations = activations.len();

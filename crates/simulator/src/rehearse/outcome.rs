@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
+use node::ExitReason;
 use records::NodeId;
 use records::metadata::VersionedRecord;
 use releases::Release;
@@ -15,6 +16,7 @@ use super::plan::CrashPoint;
 use super::tools::ToolOutput;
 use crate::SimDisk;
 use crate::invariants::{SourceKind, Violation};
+use crate::observer::ResponseCode;
 use crate::scenario::Command;
 
 /// The whole rehearsal under one seed: the first start, then one phase for each step.
@@ -58,6 +60,8 @@ pub struct PhaseOutcome {
     pub audit: Audit,
     /// What was asked of the cluster in this phase, with the answer.
     pub answers: Vec<(String, String)>,
+    /// The error code of each of these answers.
+    pub codes: Vec<ResponseCode>,
     /// The node after which a roll ended before its end, since no controller was active.
     pub stopped_after: Option<NodeId>,
     /// Whether the cluster could go back to each release that ran before, the newest first; empty where it was not tried.
@@ -108,6 +112,8 @@ pub struct NodeOutcome {
     pub release: Release,
     /// Why the process ended by itself, in plain words with Kafka's reason; `None` when it lived to the end.
     pub refusal: Option<String>,
+    /// The kind of `refusal` or of `hangs`.
+    pub exit: Option<ExitReason>,
     /// The leader that its replica knows at the end of the phase; `None` where it knows none, or does not live.
     pub leader: Option<NodeId>,
     /// The endless loop that its process is in, in plain words: Kafka's process lives on and does nothing more.

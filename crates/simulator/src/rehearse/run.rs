@@ -17,7 +17,7 @@ use super::tools;
 use super::way_back::{Went, ways_back};
 use crate::SimDisk;
 use crate::cluster::Cluster;
-use crate::observer::{self, Happening};
+use crate::observer::{self, EventData, Happening};
 use crate::world::{Down, Machine, World};
 
 /// Runs the plan under its seed: the first start, then each step; after each, waits until the cluster is quiet, and looks.
@@ -137,12 +137,13 @@ fn looked_at(journey: &Journey<'_>, before: &Before, quiet: bool) -> PhaseOutcom
         |machine: &Machine| machine.node().is_some() || machine.down().is_some_and(Down::hangs);
     let any_lives = world.machines().any(lives);
     let answers = run.observer().journal()[before.journal..].iter();
-    let answers = answers.filter_map(|entry| match &entry.what {
-        Happening::Answered { command, outcome } => {
-            Some((command.clone(), without_directory_ids(outcome)))
+    let answers = answers.filter_map(|entry| match (&entry.what, &entry.data) {
+        (Happening::Answered { command, outcome }, EventData::Response(_, code)) => {
+            Some(((command.clone(), without_directory_ids(outcome)), *code))
         }
         _ => None,
     });
+    let (answers, codes) = answers.unzip();
     PhaseOutcome {
         verdict: match (leader, any_lives) {
             (Some(_), _) => PhaseVerdict::Active,
@@ -161,7 +162,8 @@ fn looked_at(journey: &Journey<'_>, before: &Before, quiet: bool) -> PhaseOutcom
         facts: QuorumFacts::of(run),
         replaced: replaced(run),
         losses: losses(&before.logs, run, leader),
-        answers: answers.collect(),
+        answers,
+        codes,
         stopped_after: journey.stopped_after,
         audit: Audit::default(),
         way_back: Vec::new(),
@@ -184,6 +186,7 @@ fn outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
             .down()
             .filter(|down| down.by_itself())
             .map(ToString::to_string),
+        exit: machine.exit_reason(),
         leader: machine
             .node()
             .filter(|node| is_led(world, node))

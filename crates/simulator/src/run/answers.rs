@@ -3,10 +3,46 @@
 use node::{ToldFeatures, error_code};
 use quorum_controller::{ApiError, ControllerResponse, RequestError};
 use raft::message::{
-    DescribeQuorumResponse, Errors, ReplicaStateInfo, Response, VoterChangeResponse,
+    DescribeQuorumResponse, Errors, ReplicaStateInfo, Request, Response, VoterChangeResponse,
 };
 
-use crate::world::AdministratorAnswer;
+use crate::observer::{CommandKind, ResponseCode};
+use crate::world::{AdministratorAnswer, Question};
+
+pub(super) fn kind(question: &Question) -> CommandKind {
+    match question {
+        Question::Raft(Request::AddRaftVoter(_)) => CommandKind::AddVoter,
+        Question::Raft(Request::RemoveRaftVoter(_)) => CommandKind::RemoveVoter,
+        _ => CommandKind::Other,
+    }
+}
+
+/// The first error code of a response.
+pub(super) fn code(answer: &AdministratorAnswer) -> ResponseCode {
+    match answer {
+        AdministratorAnswer::Disconnected => ResponseCode::DISCONNECTED,
+        AdministratorAnswer::Told(_) => ResponseCode::NONE,
+        AdministratorAnswer::Raft(Response::DescribeQuorum(response)) => {
+            let partition = response.partition.as_ref();
+            partition
+                .map_or(response.error_code, |quorum| quorum.error_code)
+                .into()
+        }
+        AdministratorAnswer::Raft(response) => response.top_level_error().into(),
+        AdministratorAnswer::Features(outcome) | AdministratorAnswer::Controller(outcome) => {
+            match outcome {
+                Ok(ControllerResponse::Features(results)) => {
+                    let refusal = results.values().find_map(|result| result.as_ref().err());
+                    refusal.map_or(Errors::NONE, error_code).into()
+                }
+                Ok(response) => {
+                    failure_in(response).map_or(ResponseCode::NONE, |error| error.error.into())
+                }
+                Err(error) => error_code(error).into(),
+            }
+        }
+    }
+}
 
 /// Kafka's name of the error code, with an explanation.
 pub(super) fn words(answer: &AdministratorAnswer) -> String {

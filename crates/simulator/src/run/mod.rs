@@ -14,6 +14,7 @@ mod answers;
 pub mod condition;
 pub mod duration;
 mod facts;
+mod liveness;
 pub mod moment;
 pub(crate) mod nearest;
 mod perform;

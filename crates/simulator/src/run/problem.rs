@@ -11,6 +11,8 @@ pub struct Problem {
     pub message: String,
     /// The word that was probably meant, or a hint.
     pub suggestion: Option<String>,
+    /// The line of `span`, once the text is known: see [`Self::located`].
+    pub line: Option<usize>,
 }
 
 impl Problem {
@@ -20,6 +22,7 @@ impl Problem {
             span,
             message: message.into(),
             suggestion: None,
+            line: None,
         }
     }
 
@@ -27,6 +30,13 @@ impl Problem {
     #[must_use]
     pub fn suggesting(mut self, suggestion: impl Into<String>) -> Self {
         self.suggestion = Some(suggestion.into());
+        self
+    }
+
+    /// Adds the number of its line in the parsed text, for callers that do not [render](Self::render) it.
+    #[must_use]
+    pub fn located(mut self, text: &str) -> Self {
+        self.line = (self.span.end > 0).then(|| self.place(text).line);
         self
     }
 
@@ -49,6 +59,9 @@ impl Problem {
 
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(line) = self.line {
+            write!(f, "line {line}: ")?;
+        }
         f.write_str(&self.message)?;
         if let Some(suggestion) = &self.suggestion {
             write!(f, " ({suggestion})")?;

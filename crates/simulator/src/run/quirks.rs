@@ -1,4 +1,4 @@
-use releases::{Release, Rules, UnknownQuirk};
+use releases::{QUIRKS, Release, Rules, UnknownQuirk};
 
 use super::Spanned;
 use super::action::Declaration;
@@ -16,6 +16,23 @@ impl Quirks {
     /// Whether no bugs are added or removed.
     pub fn is_empty(&self) -> bool {
         self.with.is_empty() && self.without.is_empty()
+    }
+
+    /// Also removes every known bug of these releases that was not added, so that only new failures remain. Bugs that need
+    /// faults outside of the contract of random runs stay.
+    #[must_use]
+    pub fn without_known_bugs(mut self, releases: &[Release]) -> Self {
+        for bug in QUIRKS.iter().filter(|bug| !bug.is_outside_the_contract()) {
+            let is_named = self
+                .with
+                .iter()
+                .chain(&self.without)
+                .any(|id| Rules::known_bug(id) == Ok(bug.id));
+            if !is_named && releases.iter().any(|release| bug.is_in(*release)) {
+                self.without.push(bug.id.to_owned());
+            }
+        }
+        self
     }
 
     /// The rules of a release with these changes.

@@ -2,24 +2,18 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use determinism::{Digest, Time};
-use raft::message::Errors;
 use records::NodeId;
 use releases::Rules;
 
 use super::action::{Action, Declaration};
-use super::agent::Agent;
-use super::answers::words;
-use super::condition::Condition;
-use super::duration;
+use super::answers::{code, words};
 use super::problem::Problem;
 use super::roles::Roles;
 use super::said::Said;
 use super::setting::{Delays, Setting};
 use super::span::Span;
-use super::stopping::check_stopped;
-use super::wishes::wish;
 use crate::invariants::OwnInvariant;
-use crate::observer::{Happening, JournalEntry, Observer};
+use crate::observer::{CommandKind, Happening, JournalEntry, Observer, ResponseCode};
 use crate::world::{AdministratorAnswer, Detail, Machine, Question, World};
 use crate::{DiskFault, SimDisk};
 
@@ -37,7 +31,7 @@ const SPREAD: Time = Time::from_millis(5);
 /// ([`Self::advance`]) and *inspection* ([`Self::holds`], [`Self::select`], [`Self::world`], [`Self::observer`], …).
 #[derive(Clone, Debug)]
 pub struct Run {
-    world: World,
+    pub(super) world: World,
     observer: Observer,
     setting: Setting,
     pub(super) roles: Roles,
@@ -54,12 +48,12 @@ pub struct Run {
     /// Planned crashes at disk operations: the node, the operation, and the position in the text.
     pub(super) armed: Vec<(NodeId, DiskFault, Span)>,
     /// Open requests by number.
-    asked: BTreeMap<u32, (NodeId, String)>,
+    pub(super) asked: BTreeMap<u32, (NodeId, String, CommandKind)>,
     answers: Vec<(String, AdministratorAnswer)>,
     quiet_answers: Vec<AdministratorAnswer>,
     said: Vec<Said>,
     sights: u64,
-    turns: u64,
+    pub(super) turns: u64,
 }
 
 impl Run {
@@ -77,6 +71,9 @@ impl Run {
     /// Makes a run from a world with existing machines.
     pub fn over(mut world: World, setting: Setting) -> Self {
         world.set_wire(setting.wire);
+        if setting.connection_errors {
+            world.fail_all_lost_requests();
+        }
         if setting.delays == Delays::Random {
             let rng = world.stream("delays");
             world.network_mut().spread_delays(rng, SPREAD);
@@ -153,15 +150,6 @@ impl Run {
         self.observer.add_invariant(invariant);
     }
 
-    /// Sends a request to a node. The journal will contain the response, together with `command`.
-    pub fn ask(&mut self, node: NodeId, question: Question, command: String) {
-        let wish = wish(&question);
-        let number = self.world.ask(node, question);
-        self.asked.insert(number, (node, command));
-        self.report_request(number, node, wish.as_ref());
-        self.look(node);
-    }
-
     /// Sends a request to a node without a journal entry for the response: see [`Self::take_quiet_answers`].
     pub fn ask_quietly(&mut self, node: NodeId, question: Question) {
         self.world.ask(node, question);
@@ -194,126 +182,6 @@ impl Run {
 
     // ── Letting time pass ───────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Advances time up to `deadline`, or until `until` holds, and returns whether it holds. `until` is checked after
-    /// every event and every action. All kinds of runs use this loop.
-    ///
-    /// At each moment, all events of the world come first. Then the agent performs its actions one by one, and the
-    /// effects of an action at this moment come before the next action.
-    ///
-    /// # Errors
-    ///
-    /// Returns the error of the agent, or says that the run was interrupted: see [`until_stopped`](super::until_stopped).
-    pub fn advance(
-        &mut self,
-        deadline: Time,
-        agent: &mut (impl Agent + ?Sized),
-        mut until: impl FnMut(&Run) -> bool,
-    ) -> Result<bool, Problem> {
-        loop {
-            if until(self) {
-                return Ok(true);
-            }
-            check_stopped(self.turns)?;
-            let event = self.world.next_at().unwrap_or(Time::MAX);
-            let action = agent.next_at().unwrap_or(Time::MAX).max(self.now());
-            if event <= action && event <= deadline {
-                self.turns += 1;
-                self.world.step();
-                self.note_sights();
-                let touched = self.look_at_touched();
-                agent.touched(self, touched)?;
-            } else if action <= deadline {
-                self.turns += 1;
-                self.world.pass_to(action);
-                agent.woken(self)?;
-            } else {
-                self.world.pass_to(deadline);
-                return Ok(until(self));
-            }
-        }
-    }
-
-    /// Waits until a condition holds, but at most for `within`. If it does not hold in time, the result describes the
-    /// actual state, and the invariant `broken` is violated, if one is given.
-    ///
-    /// # Errors
-    ///
-    /// Returns the error of the agent.
-    pub fn wait(
-        &mut self,
-        condition: &Condition,
-        within: Time,
-        broken: Option<&str>,
-        agent: &mut (impl Agent + ?Sized),
-    ) -> Result<Result<(), String>, Problem> {
-        let deadline = self.now() + within;
-        if self.advance(deadline, agent, |run| run.holds(condition))? {
-            return Ok(Ok(()));
-        }
-        let found = self.found(condition);
-        Ok(Err(self.broken(
-            broken,
-            format!(
-                "`{condition}` did not hold within {}: {found}",
-                duration::print(within)
-            ),
-        )))
-    }
-
-    /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
-    /// describes the actual state, and the invariant `broken` is violated, if one is given.
-    ///
-    /// # Errors
-    ///
-    /// Returns the error of the agent.
-    pub fn stay(
-        &mut self,
-        condition: &Condition,
-        length: Time,
-        broken: Option<&str>,
-        agent: &mut (impl Agent + ?Sized),
-    ) -> Result<Result<(), String>, Problem> {
-        let deadline = self.now() + length;
-        if !self.advance(deadline, agent, |run| !run.holds(condition))? {
-            return Ok(Ok(()));
-        }
-        let found = self.found(condition);
-        Ok(Err(self.broken(
-            broken,
-            format!("`{condition}` did not go on holding: {found}"),
-        )))
-    }
-
-    /// Checks whether a condition holds now. If not, the result describes the actual state, and the invariant
-    /// `broken` is violated, if one is given.
-    pub fn expect(&mut self, condition: &Condition, broken: Option<&str>) -> Result<(), String> {
-        if self.holds(condition) {
-            return Ok(());
-        }
-        let found = self.found(condition);
-        Err(self.broken(broken, format!("expected {condition}; {found}")))
-    }
-
-    /// Reports the violation of an invariant that is checked by waiting.
-    fn broken(&mut self, id: Option<&str>, what: String) -> String {
-        if let Some(id) = id {
-            self.observer.judge(self.world.now(), id, what.clone());
-        }
-        what
-    }
-
-    /// Advances time by `length` without an agent.
-    pub fn run_for(&mut self, length: Time) {
-        self.run_until(length, |_| false);
-    }
-
-    /// Advances time without an agent until the condition holds, but at most by `within`. Returns whether it holds.
-    pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
-        let deadline = self.now() + within;
-        // Without an agent, only a signal ends a run early.
-        self.advance(deadline, &mut (), until).unwrap_or(false)
-    }
-
     /// Updates the observer after an action has changed a machine.
     pub(crate) fn look(&mut self, id: NodeId) {
         self.note_sights();
@@ -331,7 +199,7 @@ impl Run {
         self.world.keep_sights(detail);
     }
 
-    fn note_sights(&mut self) {
+    pub(super) fn note_sights(&mut self) {
         if !self.world.has_sights() {
             return;
         }
@@ -341,7 +209,7 @@ impl Run {
         }
     }
 
-    fn look_at_touched(&mut self) -> Option<NodeId> {
+    pub(super) fn look_at_touched(&mut self) -> Option<NodeId> {
         let touched = self.world.touched().map(Machine::id);
         if let Some(machine) = self.world.touched() {
             self.observer.look(self.world.now(), machine);
@@ -354,13 +222,15 @@ impl Run {
     /// Records the new responses.
     fn hear_answers(&mut self) {
         for (number, answer) in self.world.take_answers() {
-            if let Some((node, command)) = self.asked.remove(&number) {
+            if let Some((node, command, kind)) = self.asked.remove(&number) {
                 self.report_answer(number, node, &answer);
-                let what = Happening::Answered {
-                    command: command.clone(),
-                    outcome: words(&answer),
-                };
-                self.observer.note(self.world.now(), node, what);
+                let response = (words(&answer), code(&answer));
+                self.observer.note_response(
+                    self.world.now(),
+                    node,
+                    (command.clone(), kind),
+                    response,
+                );
                 self.answers.push((command, answer));
             } else {
                 self.quiet_answers.push(answer);
@@ -431,7 +301,7 @@ impl Run {
     /// Whether the last response was a success.
     pub(crate) fn is_granted(&self) -> bool {
         let last = self.answers.last();
-        last.is_some_and(|(_, answer)| words(answer) == Errors::NONE.to_string())
+        last.is_some_and(|(_, answer)| code(answer) == ResponseCode::NONE)
     }
 
     /// The hash of the run. It covers every event, the resulting states, and the violations.

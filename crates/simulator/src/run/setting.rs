@@ -38,6 +38,7 @@ pub struct Setting {
     pub wire: Wire,
     /// Rules that are changed to find out whether they decide something.
     pub variation: Variation,
+    pub(super) connection_errors: bool,
     /// The default release for running and formatting.
     release: Release,
     /// A release for all processes, which overrides the scenario.
@@ -91,6 +92,7 @@ impl Default for Setting {
             small_appends: None,
             wire: Wire::Off,
             variation: Variation::default(),
+            connection_errors: false,
             release: Release::V4_4_0,
             forced: None,
             quirks: Vec::new(),
@@ -131,7 +133,8 @@ impl Setting {
             self.span = span.clone();
         }
         match declaration {
-            Declaration::Title(_) | Declaration::Shows(_) => {}
+            Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_) => {}
+            Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Seed(seed) => self.seed = *seed,
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),
             Declaration::Observers(nodes) => self.observers = ids(nodes),

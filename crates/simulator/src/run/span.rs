@@ -12,6 +12,7 @@ pub struct Spanned<T> {
 }
 
 impl<T> Spanned<T> {
+    /// A value with the position at which it was read.
     pub const fn new(value: T, span: Span) -> Self {
         Spanned { value, span }
     }

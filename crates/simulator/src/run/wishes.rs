@@ -7,7 +7,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::{NodeId, ReplicaKey};
 
 use super::Run;
-use super::answers::failure_in;
+use super::answers::{failure_in, kind};
 use crate::invariants::Observed;
 use crate::invariants::observation::{Answer, Wish};
 use crate::world::{AdministratorAnswer, Question};
@@ -77,6 +77,15 @@ pub(super) fn wish(question: &Question) -> Option<(Wish, Purpose)> {
 }
 
 impl Run {
+    /// Sends a request to a node. The journal will contain the response, together with `command`.
+    pub fn ask(&mut self, node: NodeId, question: Question, command: String) {
+        let (wish, kind) = (wish(&question), kind(&question));
+        let number = self.world.ask(node, question);
+        self.asked.insert(number, (node, command, kind));
+        self.report_request(number, node, wish.as_ref());
+        self.look(node);
+    }
+
     /// Reports a request to the invariants. What is only checked must never happen, so it counts as refused.
     pub(super) fn report_request(
         &mut self,

@@ -17,7 +17,7 @@ use super::verbs::time::{Else, Timing};
 use crate::invariants::JUDGED;
 use crate::run::action::{
     Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
-    NetworkAction, NodeSelector, Nodes, ProcessAction, RELEASE_VERSION,
+    NetworkAction, NodeSelector, Nodes, ProcessAction,
 };
 use crate::run::condition::{Condition, Fact};
 use crate::run::duration;
@@ -31,10 +31,7 @@ const MOST_CLOCK_GAIN: Time = Time::from_millis(500);
 /// the world must come before all others. Only commands that take no time can follow `at` and `when`.
 pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     let mut checker = Checker::default();
-    for statement in scenario.all_statements() {
-        checker.command(&statement.command.value, &statement.command.span)?;
-    }
-    commands_within_limit(scenario)?;
+    checker.part(scenario)?;
     if checker.members.is_empty() {
         return Err(Problem::new(0..0, "this scenario has no controllers")
             .suggesting("begin with a line such as `controllers 1 2 3`"));
@@ -68,8 +65,8 @@ fn commands(statement: &Statement) -> u64 {
     }
 }
 
-#[derive(Default)]
-struct Checker {
+#[derive(Clone, Default)]
+pub(super) struct Checker {
     members: Vec<NodeId>,
     controllers: Option<Span>,
     begun: bool,
@@ -82,6 +79,14 @@ struct Checker {
 type Checked = Result<(), Problem>;
 
 impl Checker {
+    /// Checks the next commands of a scenario.
+    pub(super) fn part(&mut self, scenario: &Scenario) -> Checked {
+        for statement in scenario.all_statements() {
+            self.command(&statement.command.value, &statement.command.span)?;
+        }
+        commands_within_limit(scenario)
+    }
+
     fn command(&mut self, command: &Command, span: &Span) -> Checked {
         match command {
             Command::Declaration(declaration) => self.declaration(declaration, span),
@@ -202,6 +207,8 @@ impl Checker {
                 | Declaration::RandomDelays
                 | Declaration::SmallAppends(_)
                 | Declaration::Wire(_)
+                | Declaration::ConnectionErrors
+                | Declaration::Version(_)
         );
         let kind = std::mem::discriminant(declaration);
         let is_single = once && !matches!(declaration, Declaration::Observers(_));
@@ -373,9 +380,7 @@ impl Checker {
             | ClientAction::BrokerHeartbeat(_)
             | ClientAction::MeetBug => Ok(()),
             ClientAction::UpdateFeature { feature, level, .. } => {
-                if feature.value != RELEASE_VERSION {
-                    known::feature(&feature.value, &feature.span)?;
-                }
+                // An unknown name is only a warning: a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
             }
         }

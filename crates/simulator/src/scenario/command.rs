@@ -9,28 +9,15 @@ use super::grammar::{Input, Parsed};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
 use super::verbs::disk::disk;
-use super::verbs::judging::{Judging, judging};
-use super::verbs::looking::{Looking, looking};
+use super::verbs::judging::judging;
+use super::verbs::looking::looking;
 use super::verbs::machine::machine;
 use super::verbs::network::network;
 use super::verbs::process::process;
 use super::verbs::time::{Timing, timing};
 use crate::run::Action;
-use crate::run::action::Declaration;
 
-/// One command of the language.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Command {
-    /// Describes the world.
-    Declaration(Declaration),
-    /// Changes the world at one moment.
-    Action(Action),
-    /// Takes time, or waits for a moment.
-    Timing(Timing),
-    Looking(Looking),
-    /// Can make the scenario fail.
-    Judging(Judging),
-}
+pub use super::syntax::Command;
 
 impl Command {
     /// The command that follows `at`, `after` or `when`; `None` for all other commands.
@@ -59,7 +46,7 @@ pub(crate) fn command(input: &mut Input<'_>) -> Parsed<Command> {
     alt((
         declaration.map(Command::Declaration),
         action.map(Command::Action),
-        timing.map(Command::Timing),
+        |input: &mut Input<'_>| timing(input, command).map(Command::Timing),
         looking.map(Command::Looking),
         judging.map(Command::Judging),
     ))

@@ -8,7 +8,9 @@ use super::command::Command;
 use super::token::word_or_quoted;
 use super::verbs::time::Timing;
 use crate::run::Spanned;
-use crate::run::action::{Action, DiskAction};
+use crate::run::action::{Action, Declaration, DiskAction};
+
+pub use super::syntax::{ScenarioLine, Statement};
 
 /// A whole scenario, including comments and blank lines.
 ///
@@ -18,28 +20,6 @@ use crate::run::action::{Action, DiskAction};
 pub struct Scenario {
     /// The lines in order. The body of a `repeat` is part of its statement.
     pub lines: Vec<ScenarioLine>,
-}
-
-/// A line with everything that belongs to it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ScenarioLine {
-    Blank,
-    /// A comment without its `#`.
-    Comment(String),
-    /// A command with its expected output.
-    Statement(Statement),
-}
-
-/// A command with its comment and its expected output.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Statement {
-    /// The command with its position.
-    pub command: Spanned<Command>,
-    /// The text after `#` on the same line.
-    pub comment: Option<String>,
-    /// The lines that begin with `|`, without this character. The span is their position, or the position where they
-    /// would be.
-    pub expected: Spanned<Vec<String>>,
 }
 
 impl Statement {
@@ -59,9 +39,26 @@ impl Scenario {
         let statement =
             |command: &Command| ScenarioLine::Statement(Statement::made(command.clone()));
         let comment = ScenarioLine::Comment(format!(" {comment}"));
-        let lines = script.iter().map(statement);
+        let version = Command::Declaration(Declaration::Version(super::limits::VERSION));
+        let lines = std::iter::once(&version).chain(script).map(statement);
         Scenario {
             lines: std::iter::once(comment).chain(lines).collect(),
+        }
+    }
+
+    /// The same commands under another schedule: with this seed, and with random delays. Positions in the text stay.
+    #[must_use]
+    pub fn with_schedule(&self, seed: u64) -> Self {
+        let is_replaced = |line: &&ScenarioLine| {
+            matches!(line, ScenarioLine::Statement(one)
+                if matches!(one.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
+        };
+        let new = [Declaration::Seed(seed), Declaration::RandomDelays];
+        let new =
+            new.map(|one| ScenarioLine::Statement(Statement::made(Command::Declaration(one))));
+        let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
+        Scenario {
+            lines: new.into_iter().chain(rest).collect(),
         }
     }
 
@@ -81,7 +78,12 @@ impl Scenario {
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::new();
         for statement in self.statements() {
-            digest.write_bytes(statement.command.value.to_string().as_bytes());
+            if !matches!(
+                statement.command.value,
+                Command::Declaration(Declaration::Version(_))
+            ) {
+                digest.write_bytes(statement.command.value.to_string().as_bytes());
+            }
         }
         digest.value()
     }

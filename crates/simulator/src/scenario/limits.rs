@@ -20,3 +20,6 @@ pub const MOST_EVENTS: u64 = 60_000_000;
 pub const MOST_SIGHTS: u64 = 2_000_000;
 /// Maximum output of all commands together, in bytes: 64 MiB.
 pub const MOST_PRINTED_BYTES: usize = 64 << 20;
+
+/// The version that this build writes. A file without a `version` line has this version, too.
+pub const VERSION: u32 = 1;

@@ -32,8 +32,10 @@ mod nodes;
 pub mod parse;
 pub mod run;
 mod secrets;
+mod syntax;
 mod token;
 pub mod verbs;
+mod version;
 
 #[cfg(test)]
 mod tests;
@@ -42,7 +44,9 @@ pub use check::check;
 pub use command::Command;
 pub use document::{Scenario, ScenarioLine, Statement};
 pub use known::feature as known_feature;
+pub use limits::VERSION;
 pub use parse::{parse, parse_command};
 pub use secrets::without_secrets;
+pub use version::versioned;
 
 pub use crate::run::{Place, Problem, Span, Spanned};

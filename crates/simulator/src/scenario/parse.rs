@@ -10,7 +10,7 @@ use winnow::stream::{Stateful, TokenSlice};
 use super::command::{Command, command};
 use super::document::{Scenario, ScenarioLine, Statement};
 use super::grammar::{Furthest, end_of_line, too_deep};
-use super::limits::{MOST_DEPTH, MOST_LINE_BYTES};
+use super::limits::{MOST_DEPTH, MOST_LINE_BYTES, VERSION};
 use super::token::tokenize;
 use super::verbs::time::{Timing, end};
 use crate::run::Problem;
@@ -18,6 +18,7 @@ use crate::run::{Span, Spanned};
 
 /// Parses a scenario. It stops at the first error.
 pub fn parse(text: &str) -> Result<Scenario, Problem> {
+    check_version(text)?;
     let mut lines = source_lines(text).into_iter().peekable();
     let body = body(&mut lines, &[])?;
     Ok(Scenario { lines: body.lines })
@@ -188,4 +189,28 @@ fn statement(line: &SourceLine<'_>) -> Result<Read, Problem> {
         })),
         Err(_) => Err(input.state.into_problem(&cut.tokens, span.end)),
     }
+}
+
+/// Refuses a newer version. This comes before parsing, because a newer file can have unknown commands anywhere.
+fn check_version(text: &str) -> Result<(), Problem> {
+    let mut start = 0;
+    for line in text.split_inclusive('\n') {
+        let mut words = line
+            .split('#')
+            .next()
+            .unwrap_or_default()
+            .split_whitespace();
+        if words.next() == Some("version")
+            && let Some(found) = words.next().and_then(|word| word.parse::<u128>().ok())
+            && found > u128::from(VERSION)
+        {
+            let what = format!(
+                "this scenario has version {found}, and this kraftsim reads up to version {VERSION}"
+            );
+            return Err(Problem::new(start..start + line.trim_end().len(), what)
+                .suggesting("use a newer kraftsim"));
+        }
+        start += line.len();
+    }
+    Ok(())
 }

@@ -20,8 +20,9 @@ struct Message {
 
 /// The positions of the journal entries that led to the first violation, in order; the violation is the last one.
 ///
-/// These are starts and ends of processes, new leaders, activations, truncations, and the messages that told a node of another node's change. An event that could
-/// not influence the violation is left out: no chain of messages leads from it to the violation. The journal must contain messages
+/// These are starts and ends of processes, new leaders, activations, truncations, and the messages that told a node of another node's change, if a chain
+/// of messages leads from them to the violation. The triggering event is always there: what the node did at that moment, the last
+/// message that it received, and the last change of its role and of that message's sender. The journal must contain messages
 /// ([`Detail`](crate::Detail)); otherwise only events of the node that violated the invariant are found.
 pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     let is_violation = |entry: &JournalEntry| matches!(entry.what, Happening::Violation(_));
@@ -55,8 +56,46 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
             cause.push(at);
         }
     }
-    cause.reverse();
+    cause.extend(trigger(&journal[..=violation]));
+    cause.sort_unstable();
+    cause.dedup();
     cause
+}
+
+/// The positions of the entries that led directly to the last entry, which is a violation.
+fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
+    let Some((last, before)) = journal.split_last() else {
+        return Vec::new();
+    };
+    let latest = |node: Option<NodeId>, is: fn(&Happening) -> bool| {
+        before
+            .iter()
+            .rposition(|one| one.node == node && is(&one.what))
+    };
+    let is_role = |what: &Happening| matches!(what, Happening::Role(..) | Happening::Leads(_));
+    let arrival = latest(last.node, |what| {
+        matches!(what, Happening::Saw(Sight::Arrived { .. }))
+    });
+    let sender = arrival.and_then(|at| match before[at].what {
+        Happening::Saw(Sight::Arrived { from, .. }) => latest(Some(from), is_role),
+        _ => None,
+    });
+    let moment = before
+        .iter()
+        .enumerate()
+        .rev()
+        .take_while(|(_, one)| one.at == last.at);
+    let own = moment.filter(|(_, one)| {
+        let is_input = matches!(
+            one.what,
+            Happening::Saw(Sight::Arrived { .. }) | Happening::Claimed(_)
+        );
+        one.node == last.node && (is_input || is_role(&one.what))
+    });
+    let earlier = [arrival, sender, latest(last.node, is_role)];
+    own.map(|(at, _)| at)
+        .chain(earlier.into_iter().flatten())
+        .collect()
 }
 
 /// The arrivals that told a node of a change that it did not know, each with the position where the message was sent.
@@ -115,6 +154,7 @@ mod tests {
             at: Time::from_millis(millis),
             node: Some(NodeId(node)),
             what,
+            data: crate::observer::EventData::None,
         }
     }
 
@@ -144,12 +184,13 @@ mod tests {
             entry(9, 2, Happening::Leads(2)),
             arrived(13, 1, 2),
             sent(14, 1, 2),
-            arrived(19, 1, 2), // nothing new
+            arrived(15, 1, 2), // nothing new
+            arrived(19, 1, 2), // nothing new, but the trigger
             entry(20, 2, Happening::Violation("of X-1".to_owned())),
             entry(21, 2, Happening::Leads(3)),
         ];
-        assert_eq!(cause_of_violation(&journal), [0, 3, 4, 6, 7, 10]);
-        assert!(cause_of_violation(&journal[..10]).is_empty());
+        assert_eq!(cause_of_violation(&journal), [0, 3, 4, 6, 7, 10, 11]);
+        assert!(cause_of_violation(&journal[..11]).is_empty());
     }
 
     #[test]

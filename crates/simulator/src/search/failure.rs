@@ -1,74 +1,105 @@
-use crate::describe::without_numbers;
-use crate::invariants::Violation;
-use crate::scenario::run::Trial;
+use std::cmp::Ordering;
 
-/// What two runs have in common that fail in the same way: the invariant, and the place where it broke.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+use node::ExitReason;
+
+use crate::describe::without_numbers;
+use crate::invariants::{Breach, Symptom, Violation};
+
+/// What two runs have in common that fail in the same way. No text is a part of this identity.
+#[derive(Clone, Debug)]
 pub struct Failure {
     /// The invariant's id.
     pub id: &'static str,
-    /// What was seen, without what differs from run to run.
+    pub symptom: Symptom,
+    /// The reason, for [`Symptom::ProcessExits`].
+    pub exit: Option<ExitReason>,
+    /// A label: what was seen in one of the runs, without its numbers.
     pub place: String,
 }
 
 impl Failure {
     /// The failure that a violation is an instance of.
     pub fn of(violation: &Violation) -> Self {
+        // After the condition that a liveness property waited for comes the state of the cluster.
+        let label = match violation.node {
+            Some(_) => &violation.what,
+            None => violation.what.split([':', ';']).next().unwrap_or_default(),
+        };
         Failure {
             id: violation.id,
-            place: place(violation),
+            symptom: violation.breach.symptom(),
+            exit: match violation.breach {
+                Breach::ProcessExits { reason, .. } => Some(reason),
+                _ => None,
+            },
+            place: without_numbers(label),
         }
     }
-}
 
-impl Trial {
-    /// Whether its first violation is this failure.
-    pub(super) fn fails_with(&self, failure: &Failure) -> bool {
-        let violations = self.run.observer().invariants().violations();
-        let first = violations.first();
-        first.is_some_and(|violation| Failure::of(violation) == *failure)
+    fn identity(&self) -> (&'static str, Symptom, Option<ExitReason>) {
+        (self.id, self.symptom, self.exit)
     }
 }
 
-/// The violation's words, each word with a digit in it as `#`. Of an invariant that waiting judges only the condition counts, not
-/// what there was instead.
-fn place(violation: &Violation) -> String {
-    let waited_for = violation.what.split([':', ';']).next();
-    let what = match violation.node {
-        Some(_) => violation.what.as_str(),
-        None => waited_for.unwrap_or_default(),
-    };
-    without_numbers(what)
+impl PartialEq for Failure {
+    fn eq(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
+    }
+}
+
+impl Eq for Failure {}
+
+impl PartialOrd for Failure {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Failure {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.identity().cmp(&other.identity())
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use determinism::Time;
-    use records::NodeId;
 
-    use super::{Failure, Violation};
+    use super::*;
 
-    fn failure(node: Option<i32>, what: &str) -> Failure {
+    fn failure(breach: Breach, what: &str) -> Failure {
+        let (id, at, what) = ("X-1", Time::ZERO, what.to_owned());
         Failure::of(&Violation {
-            id: "X-1",
-            at: Time::ZERO,
-            node: node.map(NodeId),
-            what: what.to_owned(),
+            id,
+            at,
+            node: None,
+            breach,
+            what,
             source: "",
             sentence: "",
         })
     }
 
     #[test]
-    fn numbers_are_no_part_of_a_place() {
-        let one = failure(Some(1), "epoch 7 has two leaders, 1 and 2");
-        assert_eq!(one.place, "epoch # has two leaders, # and #");
-        assert_eq!(one, failure(Some(3), "epoch 12 has two leaders, 3 and 1"));
-        assert_ne!(one, failure(Some(3), "epoch 12 has no leader"));
-        let one = failure(None, "`working` did not hold within 1min: nobody is active");
+    fn the_kind_counts_and_the_wording_does_not() {
+        let differs = |offset| Breach::ImageDiffers { offset };
         assert_eq!(
-            one,
-            failure(None, "`working` did not hold within 2min: node 1 is")
+            failure(differs(1), "one text"),
+            failure(differs(2), "another")
         );
+        assert_ne!(
+            failure(differs(1), "same"),
+            failure(Breach::FeaturesDiffer { offset: 1 }, "same")
+        );
+        let exits = |reason| {
+            failure(
+                Breach::ProcessExits {
+                    reason,
+                    unmet: String::new(),
+                },
+                "same",
+            )
+        };
+        assert_ne!(exits(ExitReason::Replay), exits(ExitReason::DamagedFile));
     }
 }

@@ -35,7 +35,10 @@ impl MayGo {
             MayGo::Anything => !matches!(
                 command,
                 Command::Declaration(
-                    Declaration::Release(_) | Declaration::With(_) | Declaration::Without(_)
+                    Declaration::Release(_)
+                        | Declaration::With(_)
+                        | Declaration::Without(_)
+                        | Declaration::ConnectionErrors
                 )
             ),
             MayGo::Faults => action_of(command).is_some_and(is_fault),

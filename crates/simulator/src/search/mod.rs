@@ -5,7 +5,7 @@
 //!
 //! Reading order: [`Failure`] (what two failing runs have in common), [`shrink`](fn@shrink) (fewer commands), `script` (the
 //! commands, and smaller versions of them), `fewer_nodes` (the commands without one node), `may_go` (the commands that may be
-//! removed), [`known_bugs`], [`cause_of_violation`].
+//! removed), `attribution` and [`Signature`] (which known bug is the cause), [`cause_of_violation`].
 //!
 //! ```
 //! use simulator::scenario::parse;
@@ -20,6 +20,7 @@
 //! # Ok::<(), simulator::scenario::Problem>(())
 //! ```
 
+mod attribution;
 mod cause;
 mod failure;
 mod fewer_nodes;
@@ -27,12 +28,16 @@ mod known_bugs;
 mod may_go;
 mod script;
 mod shrink;
+mod signature;
 mod sweep;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use attribution::{Evidence, Subject, attribute, is_independent_of_mutants};
 pub use cause::cause_of_violation;
 pub use failure::Failure;
-pub use known_bugs::known_bugs;
-pub use shrink::{EFFORT, FirstOf, Given, Shrunk, one_by_one, shrink};
+pub(crate) use known_bugs::known_causes_of_seed;
+pub use known_bugs::{known_bugs, known_causes, triage};
+pub use shrink::{EFFORT, FirstOf, Given, Shrunk, one_by_one, shrink, shrink_violation};
+pub use signature::Signature;
 pub use sweep::{Sweep, SweepEnding, SweepPoint, SweepRun};

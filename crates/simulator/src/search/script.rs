@@ -375,8 +375,9 @@ fn write_out(lines: &[ScenarioLine], commands: &mut Vec<Command>) {
 fn only_prints_or_judges(command: &Command) -> bool {
     matches!(
         command,
-        Command::Declaration(Declaration::Title(_) | Declaration::Shows(_))
-            | Command::Looking(_)
+        Command::Declaration(
+            Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_)
+        ) | Command::Looking(_)
             | Command::Judging(
                 Judging::Expect(_, None) | Judging::Never(_) | Judging::Violation(_),
             )

@@ -69,9 +69,24 @@ pub fn shrink(
     first_of: &FirstOf<'_>,
     effort: u64,
 ) -> Result<Option<Shrunk>, Problem> {
+    shrink_violation(scenario, None, given, first_of, effort)
+}
+
+/// Like [`shrink`], for the violation of this invariant, even if others come before it.
+///
+/// # Errors
+///
+/// Where the scenario makes no sense.
+pub fn shrink_violation(
+    scenario: &Scenario,
+    invariant: Option<&'static str>,
+    given: &Given,
+    first_of: &FirstOf<'_>,
+    effort: u64,
+) -> Result<Option<Shrunk>, Problem> {
     let script = Script::of(scenario);
     let most_events = u64::MAX;
-    let Some(found) = Found::of(&run(&script, most_events, given)?) else {
+    let Some(found) = Found::of(&run(&script, (invariant, most_events), given)?, invariant) else {
         return Ok(None);
     };
     // The script has every command of a `repeat` as often as it is carried out, and the search may add a `seed`.
@@ -85,6 +100,7 @@ pub fn shrink(
         may_go: MayGo::of(&failure),
         keeps_disks: majority_keeps_its_disks(&script),
         failure,
+        invariant,
         script,
         found,
         given,
@@ -123,10 +139,13 @@ struct Found {
 }
 
 impl Found {
-    fn of(trial: &Trial) -> Option<Self> {
+    fn of(trial: &Trial, invariant: Option<&str>) -> Option<Self> {
         let violations = trial.run.observer().invariants().violations();
         Some(Found {
-            violation: violations.first()?.clone(),
+            violation: violations
+                .iter()
+                .find(|one| invariant.is_none_or(|id| id == one.id))?
+                .clone(),
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
             is_clean: trial.failures.is_empty(),
@@ -135,18 +154,9 @@ impl Found {
     }
 }
 
-fn run(script: &Script, most_events: u64, given: &Given) -> Result<Trial, Problem> {
+fn run(script: &Script, end: (Option<&'static str>, u64), given: &Given) -> Result<Trial, Problem> {
     let (scenario, options) = (script.scenario(), Options::default());
-    trial(&scenario, &options, most_events, &mut files_of(given))
-}
-
-/// Runs a whole scenario up to its first violation.
-pub(super) fn trial_of(
-    scenario: &Scenario,
-    options: &Options,
-    given: &Given,
-) -> Result<Trial, Problem> {
-    trial(scenario, options, u64::MAX, &mut files_of(given))
+    trial(&scenario, &options, end, &mut files_of(given))
 }
 
 /// Finds the files of `load` commands in memory.
@@ -159,6 +169,8 @@ pub(super) fn files_of(given: &Given) -> impl FnMut(&str) -> Result<Files, Strin
 
 struct Search<'a> {
     failure: Failure,
+    /// The invariant, if violations of others may come first.
+    invariant: Option<&'static str>,
     may_go: MayGo,
     keeps_disks: bool,
     /// The best so far, and how it fails.
@@ -220,7 +232,10 @@ impl Search<'_> {
         if self.keeps_disks && !majority_keeps_its_disks(script) {
             return None;
         }
-        let found = Found::of(&run(script, most_events, self.given).ok()?)?;
+        let found = Found::of(
+            &run(script, (self.invariant, most_events), self.given).ok()?,
+            self.invariant,
+        )?;
         let is_same = Failure::of(&found.violation) == self.failure;
         (is_same && (found.is_clean || !self.found.is_clean)).then_some(found)
     }

@@ -4,7 +4,7 @@
 //! of property testing: who draws gives a seed, and asks for [simpler paths](Path::simpler) where one fails.
 //!
 //! Reading order: [`Path`], `drawn` (a path from a seed, within a [`Scope`]), [`Standing`] (what the cluster has to be after each
-//! step) and [`Beyond`] (what is not supported), [`run`], [`Outcome`] and its [`Ending`], [`FINDINGS`], `simpler`, [`Table`]
+//! step) and [`Beyond`] (what is not supported), [`run`], [`Outcome`] and its [`Ending`], `causes` and [`FINDINGS`], `simpler`, [`Table`]
 //! (how paths end), [`Coverage`] (where they went).
 //!
 //! ```
@@ -16,6 +16,8 @@
 //! ```
 
 mod beyond;
+mod builder;
+mod causes;
 mod coverage;
 mod drawn;
 mod finding;
@@ -28,6 +30,7 @@ mod table;
 mod tests;
 
 pub use beyond::Beyond;
+pub use builder::{PathBuilder, PathError};
 pub use coverage::{Coverage, Passage, STEPS, troubles};
 pub use drawn::{CRASH_POINTS, Scope, published};
 pub use finding::{FINDINGS, Finding};

@@ -1,23 +1,27 @@
 use std::fmt;
 
-use releases::{QUIRKS, Release};
+use node::ExitReason;
 
 use super::beyond::Beyond;
-use super::finding::FINDINGS;
 use super::path::Path;
+use super::standing::Standing;
 use crate::invariants::Violation;
+use crate::observer::ResponseCode;
 use crate::rehearse::{PhaseVerdict, Rehearsal, rehearse_in};
 use crate::run::Quirks;
 use crate::scenario::document::Scenario;
 
 /// What became of a path under one seed.
 #[derive(Clone, Debug)]
+#[must_use = "a path that fails is no error; look at its ending"]
 pub struct Outcome {
     pub path: Path,
     /// The first thing on the path that Kafka's documentation does not support.
     pub beyond: Option<Beyond>,
     pub ending: Ending,
     pub rehearsal: Rehearsal,
+    /// The bugs that were added and removed.
+    pub quirks: Quirks,
 }
 
 /// How a path ends, the worst that is true of it.
@@ -86,27 +90,64 @@ impl Ending {
             .values()
             .any(|node| node.refusal.is_some() || node.hangs.is_some());
         let (meant, _) = path.meant();
-        let mut answers = rehearsal.phases.iter().flat_map(|phase| &phase.answers);
         match last.verdict {
             _ if !rehearsal.violations.is_empty() => Ending::Violated,
             PhaseVerdict::NoLeader => Ending::NoLeader,
             PhaseVerdict::Exited => Ending::AllDown,
             PhaseVerdict::Active if is_down => Ending::NodesDown,
             PhaseVerdict::Active if last.facts.as_ref() == Some(&meant.facts) => Ending::AsAsked,
-            PhaseVerdict::Active if answers.any(|(_, answer)| answer != "NONE") => Ending::Refused,
+            PhaseVerdict::Active if is_as_refused(path, rehearsal) => Ending::Refused,
             PhaseVerdict::Active => Ending::NotAsAsked,
         }
     }
 }
 
+/// Whether a request was refused, and the steps that were granted lead to the final features and voters.
+fn is_as_refused(path: &Path, rehearsal: &Rehearsal) -> bool {
+    let mut possible = vec![Standing::formatted(path)];
+    for (leg, phase) in path.legs.iter().zip(&rehearsal.phases[1..]) {
+        // A request that timed out may have taken effect, and one that nobody could answer has not.
+        let is_granted = phase
+            .codes
+            .last()
+            .map_or(phase.verdict == PhaseVerdict::Active, |code| {
+                *code == ResponseCode::NONE
+            });
+        let skipped = if is_granted {
+            Vec::new()
+        } else {
+            possible.clone()
+        };
+        for standing in &mut possible {
+            standing.take(&leg.step).ok();
+        }
+        for standing in skipped {
+            if possible.iter().all(|other| other.facts != standing.facts) {
+                possible.push(standing);
+            }
+        }
+    }
+    let facts = rehearsal
+        .phases
+        .last()
+        .and_then(|phase| phase.facts.as_ref());
+    let mut codes = rehearsal.phases.iter().flat_map(|phase| &phase.codes);
+    codes.any(|code| *code != ResponseCode::NONE)
+        && possible
+            .iter()
+            .any(|standing| Some(&standing.facts) == facts)
+}
+
 impl Beyond {
-    /// Whether a path on which somebody does so may end like this; `docs/upgrade-paths.md` shows how often it does.
+    /// Whether a path on which somebody does so may end like this; `docs/upgrade-paths.md` shows how often it does. No step
+    /// excuses a violation.
     pub fn may_end(self, ending: Ending) -> bool {
-        use Ending::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused, Violated};
+        use Ending::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};
         let endings: &[Ending] = match self {
-            Beyond::OlderThanTool | Beyond::UnknownLevel => &Ending::ALL,
-            // 3.9 reads the record of the level differently from 4.x.
-            Beyond::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked, Violated],
+            Beyond::OlderThanTool | Beyond::UnknownLevel => {
+                &[AsAsked, Refused, NotAsAsked, NodesDown, AllDown, NoLeader]
+            }
+            Beyond::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked],
             // The level stays what it was, and a server that comes later may not know it.
             Beyond::UnsupportedLevel | Beyond::Downgrade => {
                 &[AsAsked, Refused, NodesDown, AllDown, NoLeader]
@@ -117,6 +158,16 @@ impl Beyond {
         };
         endings.contains(&ending)
     }
+
+    /// Whether a process on such a path may exit for this reason.
+    pub(super) fn may_exit(self, reason: ExitReason) -> bool {
+        let is_level = matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew);
+        match self {
+            Beyond::OlderThanTool => is_level || reason == ExitReason::NoMetadataVersion,
+            Beyond::UnknownLevel | Beyond::UnsupportedLevel | Beyond::Downgrade => is_level,
+            _ => false,
+        }
+    }
 }
 
 /// Runs a path under a seed, which decides delays, elections and pauses between starts.
@@ -125,7 +176,18 @@ pub fn run(path: &Path, seed: u64) -> Outcome {
 }
 
 /// The same with known bugs planted, or mended.
+///
+/// # Panics
+///
+/// If [`Path::check`] fails, or if a name in `quirks` is not known.
 pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
+    if let Err(error) = path.check() {
+        panic!("{error}");
+    }
+    // A misspelled name would give a run without the bug, which passes.
+    if let Err(error) = quirks.rules(path.tool) {
+        panic!("{error}");
+    }
     let cluster = path.cluster(seed, quirks);
     let rehearsal = rehearse_in(cluster, &path.plan(seed, quirks));
     Outcome {
@@ -133,6 +195,7 @@ pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
         beyond: path.meant().1,
         ending: Ending::of(path, &rehearsal),
         rehearsal,
+        quirks: quirks.clone(),
     }
 }
 
@@ -142,54 +205,9 @@ impl Outcome {
         self.ending == Ending::AsAsked
     }
 
-    /// Whether such a path is said to end so: as asked, or, where it leads beyond what is supported, in one of the endings of
-    /// [`Beyond::may_end`].
-    pub fn is_stated(&self) -> bool {
-        let may_end = self
-            .beyond
-            .is_some_and(|beyond| beyond.may_end(self.ending));
-        self.is_as_asked() || may_end
-    }
-
     /// What did not hold, each invariant at most once.
     pub fn violations(&self) -> &[Violation] {
         &self.rehearsal.violations
-    }
-
-    /// The known bugs that this comes from: with any one of them mended, the same path ends otherwise under the same seed, or
-    /// for the reason of another finding.
-    pub fn known_bugs(&self) -> Vec<&'static str> {
-        if self.is_as_asked() {
-            return Vec::new();
-        }
-        let releases = self.path.releases();
-        let is_there = |affected: &[Release]| affected.iter().any(|one| releases.contains(one));
-        let possible = QUIRKS.iter().filter(|quirk| {
-            is_there(quirk.affects) && !quirk.only_delays() && !quirk.is_outside_the_contract()
-        });
-        let explains = |id: &str| {
-            let quirks = Quirks {
-                with: Vec::new(),
-                without: vec![id.to_owned()],
-            };
-            let mended = run_with(&self.path, self.rehearsal.seed, &quirks);
-            (mended.ending, mended.findings()) != (self.ending, self.findings())
-        };
-        let ids = possible.map(|quirk| quirk.id);
-        ids.filter(|id| explains(id)).collect()
-    }
-
-    /// The names of the findings that show on the path.
-    fn findings(&self) -> Vec<&'static str> {
-        let found = FINDINGS
-            .iter()
-            .filter(|finding| finding.shows_in(&self.rehearsal));
-        found.map(|finding| finding.name).collect()
-    }
-
-    /// Why it ends otherwise than asked, as far as that is known: numbers of bugs, and names of findings.
-    pub fn causes(&self) -> Vec<&'static str> {
-        [self.known_bugs(), self.findings()].concat()
     }
 
     /// The run as a scenario, which has the same events and the same hash.

@@ -37,6 +37,18 @@ impl Path {
         }
         (standing, beyond)
     }
+
+    /// Everything on the path that is not supported, with the number of its phase.
+    pub(super) fn unsupported(&self) -> Vec<(usize, Beyond)> {
+        let mut standing = Standing::formatted(self);
+        let first = standing.start(self.start.release);
+        let phases =
+            std::iter::once(first).chain(self.legs.iter().map(|leg| standing.take(&leg.step)));
+        phases
+            .enumerate()
+            .filter_map(|(at, phase)| Some((at, phase.err()?)))
+            .collect()
+    }
 }
 
 impl Standing {

@@ -1,11 +1,7 @@
-use node::{Destination, Payload, RequestId, ToldFeatures};
+use node::ToldFeatures;
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, UpdateFeatures};
 use raft::message::{Request, Response};
 use records::NodeId;
-
-use super::World;
-use super::letter::{Carried, Envelope};
-use super::wire::{self, Wire};
 
 /// The sender id of an administrator's requests. No machine has this id, and cuts do not affect it.
 pub const ADMINISTRATOR: NodeId = NodeId(-1);
@@ -40,116 +36,7 @@ pub enum AdministratorAnswer {
 /// The administrator of the cluster, with the open requests.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Administrator {
-    asked: u32,
-    answered: u32,
-    answers: Vec<(u32, AdministratorAnswer)>,
-}
-
-/// Sends requests like the tools of an administrator.
-impl World {
-    /// Sends a request to a node, with tools of the same release. Returns its number, which the response also has.
-    pub fn ask(&mut self, to: NodeId, question: Question) -> u32 {
-        self.administrator.asked += 1;
-        let number = self.administrator.asked;
-        let payload = match question {
-            Question::Raft(request) => Payload::RaftRequest {
-                correlation_id: number.cast_signed(),
-                request,
-            },
-            Question::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
-            Question::Features => Payload::AskForFeatures { number },
-            Question::Controller(request) => Payload::Controller {
-                number,
-                request: Box::new(request),
-            },
-        };
-        self.note("ask", to);
-        if let Some(rules) = self.machine(to).map(|machine| machine.rules.clone()) {
-            self.send(ADMINISTRATOR, rules, Destination::Node(to), payload);
-        }
-        number
-    }
-
-    /// The new responses since the last call, in the order of arrival.
-    pub fn take_answers(&mut self) -> Vec<(u32, AdministratorAnswer)> {
-        std::mem::take(&mut self.administrator.answers)
-    }
-
-    /// Number of requests without a response.
-    pub fn unanswered(&self) -> u32 {
-        self.administrator.asked - self.administrator.answered
-    }
-
-    /// A response reaches the administrator.
-    pub(super) fn answer_arrives(&mut self, message: u32) {
-        let Envelope {
-            direction,
-            connection,
-            sender,
-            content,
-            ..
-        } = self.messages.remove(message);
-        if !self.in_flight.close(connection) {
-            return;
-        }
-        self.note("answer", direction.from);
-        let answer = match content {
-            Carried::Failed(request, _) => {
-                Some((number_of(request), AdministratorAnswer::Disconnected))
-            }
-            Carried::Message(payload) => {
-                payload.digest(&mut self.digest);
-                let rules = &sender.raft;
-                let carried = match self.wire {
-                    Wire::Off => Ok(payload),
-                    Wire::On => wire::through_bytes(payload, rules, rules),
-                };
-                match carried {
-                    Ok(payload) => answer_of(payload),
-                    Err(fault) => {
-                        self.wire_faults.push(fault.to_string());
-                        return;
-                    }
-                }
-            }
-        };
-        self.administrator.answered += 1;
-        self.administrator.answers.extend(answer);
-    }
-}
-
-fn answer_of(payload: Payload) -> Option<(u32, AdministratorAnswer)> {
-    match payload {
-        Payload::RaftResponse {
-            correlation_id,
-            response,
-        } => Some((
-            correlation_id.cast_unsigned(),
-            AdministratorAnswer::Raft(response),
-        )),
-        Payload::UpdateFeaturesReply { number, outcome } => {
-            Some((number, AdministratorAnswer::Features(outcome)))
-        }
-        Payload::Features { number, features } => {
-            Some((number, AdministratorAnswer::Told(features)))
-        }
-        Payload::ControllerReply { number, outcome } => {
-            Some((number, AdministratorAnswer::Controller(outcome)))
-        }
-        Payload::RegistrationReply { .. }
-        | Payload::RaftRequest { .. }
-        | Payload::Registration { .. }
-        | Payload::UpdateFeatures { .. }
-        | Payload::AskForFeatures { .. }
-        | Payload::Controller { .. } => None,
-    }
-}
-
-fn number_of(request: RequestId) -> u32 {
-    match request {
-        RequestId::Raft(correlation_id) => correlation_id.cast_unsigned(),
-        RequestId::Registration(number)
-        | RequestId::Features(number)
-        | RequestId::Controller(number) => number,
-    }
+    pub(super) asked: u32,
+    pub(super) answered: u32,
+    pub(super) answers: Vec<(u32, AdministratorAnswer)>,
 }

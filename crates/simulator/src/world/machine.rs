@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::path;
-use node::{Ended, Node, NodeConfig, Reach, StartRefusal, Thread};
+use node::{Ended, ExitReason, Node, NodeConfig, Reach, StartRefusal, Thread};
 use raft::{Address, WallClock};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
@@ -38,6 +38,11 @@ impl Down {
         matches!(self, Down::Killed | Down::Ended(Ended::CrashedAtDisk))
     }
 
+    /// Whether the process died at a disk operation that was chosen for this.
+    pub fn crashed_at_disk(&self) -> bool {
+        matches!(self, Down::Ended(Ended::CrashedAtDisk))
+    }
+
     /// Whether Kafka's process would continue in an endless loop.
     pub fn hangs(&self) -> bool {
         matches!(self, Down::Ended(Ended::Hangs { .. }))
@@ -70,6 +75,8 @@ pub struct Machine {
     pub(super) config: Arc<NodeConfig>,
     /// The same configuration as another release has read it.
     read_again: Option<Arc<NodeConfig>>,
+    /// What the last process was started with. A scenario can change `config` and `rules` while it runs.
+    pub(super) started: (Arc<NodeConfig>, Arc<Rules>),
     /// The directory of the metadata partition.
     partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
@@ -83,6 +90,10 @@ pub struct Machine {
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
     pub(super) ticket: u32,
     pub(super) starts: u32,
+    /// Whether the last process found a segment that was not durable.
+    pub(super) found_unsynced_log: bool,
+    /// Whether the power ever failed after that.
+    pub(super) lost_unsynced_log: bool,
     /// Messages that arrived during a pause.
     pub(super) parked: Vec<u32>,
     pub(super) wall_clock: WallClock,
@@ -97,6 +108,24 @@ pub struct Machine {
 }
 
 impl Machine {
+    pub(crate) fn started_config(&self) -> &NodeConfig {
+        &self.started.0
+    }
+
+    pub(crate) fn started_rules(&self) -> &Rules {
+        &self.started.1
+    }
+
+    /// Why the process exited by itself, hangs or did not start.
+    pub fn exit_reason(&self) -> Option<ExitReason> {
+        match self.down()? {
+            Down::Refused(refusal) => Some(refusal.into()),
+            Down::Ended(Ended::Hangs { .. }) => Some(ExitReason::EndlessLoop),
+            Down::Ended(Ended::Fault { .. }) => self.last_node()?.exit_reason(),
+            _ => None,
+        }
+    }
+
     /// The configuration for the next process. Each release reads it only once. If it refuses, the process says why.
     pub(super) fn config_for_start(&mut self) -> Arc<NodeConfig> {
         let fits = |config: &&Arc<NodeConfig>| config.server().release == self.rules.release;
@@ -114,6 +143,7 @@ impl Machine {
     pub(super) fn new(id: NodeId, config: Arc<NodeConfig>, rules: Arc<Rules>) -> Self {
         Machine {
             read_again: None,
+            started: (config.clone(), rules.clone()),
             id,
             partition_dir: partition_dir(&config),
             config,
@@ -121,6 +151,8 @@ impl Machine {
             disk: SimDisk::new(),
             process: Process::Down(Down::NeverStarted),
             last: None,
+            found_unsynced_log: false,
+            lost_unsynced_log: false,
             halting: None,
             stopped_threads: [false; Thread::ALL.len()],
             ticket: 0,

@@ -11,12 +11,15 @@
 mod administrator;
 mod admission;
 mod alarms;
+mod asking;
 mod by_hand;
 mod clock;
 mod event;
 mod in_flight;
 mod letter;
+mod lost_request;
 mod machine;
+mod network_client;
 mod process;
 mod schedule;
 mod sending;

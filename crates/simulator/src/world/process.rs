@@ -40,6 +40,11 @@ impl World {
             machine.disk.keep_operations();
         }
         machine.starts += 1;
+        let is_unsynced = machine
+            .disk
+            .files_in(machine.partition_dir())
+            .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_kept());
+        machine.found_unsynced_log = is_unsynced;
         let (parts, chance) = made_of(root.fork(&format!("node {id} start {}", machine.starts)));
         let start = NodeStart {
             config: machine.config_for_start(),
@@ -48,6 +53,7 @@ impl World {
             chance,
             wall_clock: machine.wall_clock,
         };
+        machine.started = (start.config.clone(), start.rules.clone());
         machine.process = match Node::start(start, now, &mut machine.disk) {
             Ok(node) => Process::Up(Box::new(node)),
             Err(StartError::Crashed) => Process::Down(Down::Ended(Ended::CrashedAtDisk)),
@@ -76,11 +82,17 @@ impl World {
     pub fn power_loss(&mut self, id: NodeId, torn: Option<u64>) {
         self.end(id, Down::Killed);
         if let Some(machine) = self.machine_mut(id) {
+            machine.lost_unsynced_log |= machine.found_unsynced_log;
             match torn {
                 Some(draw) => machine.disk.torn_power_loss(draw),
                 None => machine.disk.power_loss(),
             }
         }
+    }
+
+    /// Whether a node lost power after its process had started on a log that was not durable.
+    pub(crate) fn has_lost_unsynced_tail(&self) -> bool {
+        self.machines().any(|machine| machine.lost_unsynced_log)
     }
 
     /// Requests a clean stop. The process continues until it has stopped, and is killed after [`STOP_LIMIT`].
@@ -177,6 +189,7 @@ impl World {
         for message in std::mem::take(&mut machine.parked) {
             self.messages.remove(message);
         }
+        self.clients.process_ended(id);
         self.note("end", id);
         self.connections_lost(id);
     }

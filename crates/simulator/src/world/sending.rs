@@ -76,7 +76,11 @@ impl World {
                 }
                 return;
             }
+            (_, Some(request), Fate::Lost) => {
+                return self.request_lost(direction, &payload, request);
+            }
             (_, Some(request), Fate::Arrives(_) | Fate::Stranded(_)) => {
+                self.clients.delivered(direction);
                 let connection = self.in_flight.open(direction, request);
                 if let Some(error) = self.rejection(direction, &destination) {
                     let back = Direction { from: to, to: from };

@@ -13,6 +13,7 @@ use super::in_flight::InFlight;
 use super::letter::Envelope;
 use super::letter::Letter;
 use super::machine::Machine;
+use super::network_client::NetworkClients;
 use super::sight::{Detail, Sight, Sights};
 use super::slab::Slab;
 use super::wire::Wire;
@@ -41,6 +42,7 @@ pub struct World {
     pub(super) alarms: Alarms,
     pub(super) messages: Slab<Envelope>,
     pub(super) in_flight: InFlight,
+    pub(super) clients: NetworkClients,
     pub(super) root: Rng,
     pub(super) ties: Rng,
     pub(super) scheduled: u64,
@@ -73,6 +75,7 @@ impl World {
             alarms: Alarms::default(),
             messages: Slab::new(),
             in_flight: InFlight::default(),
+            clients: NetworkClients::default(),
             ties: root.fork("schedule"),
             root,
             scheduled: 0,

@@ -9,7 +9,6 @@ use simulator::rehearse::{Edit, Plan, Timings};
 use super::lost_brokers::without_disks;
 use crate::command::rehearse::timings::Runner;
 use crate::command::rehearse::verdict::Given;
-use crate::command::rehearse::words::GRANTED;
 
 /// A procedure for several faults has at most so many parts.
 const MAX_PARTS: usize = 12;
@@ -117,9 +116,9 @@ impl Search<'_> {
             .endings
             .iter()
             .flat_map(|ending| &ending.example.phases);
-        let mut responses = phases.filter_map(|phase| phase.answers.last());
+        let mut responses = phases.filter_map(|phase| phase.codes.last());
         let works = is_healthy
-            && responses.all(|(_, code)| code == GRANTED)
+            && responses.all(|code| *code == crate::ResponseCode::NONE)
             && trial.left_out.is_disjoint(&touched)
             && trial.left_out.is_subset(&self.now.left_out);
         if works && !self.logs_agree && !trial.has_losses() {

@@ -8,6 +8,7 @@ use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
 use releases::Release;
 use simulator::explore::{Exploration, QuorumKind, Selection, Situation};
+use simulator::run::Quirks;
 
 use super::profile::{ProfileParser, SeedKind};
 use super::releases_of::ReleaseSet;
@@ -31,7 +32,8 @@ Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --p
 --table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, \
 static and dynamic quorums, and the releases; those options leave out what is not named. Its column of times \
 is the only thing printed that is not the same at every run.\n\n\
-Exit status: 0 every seed held; 1 some did not; 2 bad usage; 130 Ctrl-C came first, and what ran held. Ctrl-C ends with \
+Each violation is compared with the known bugs when it is found, and new failures come first.\n\n\
+Exit status: 0 every seed held; 1 some did not (with --new-only and in profile upgrade: for no known cause); 2 bad usage; 130 Ctrl-C came first, and what ran held. Ctrl-C ends with \
 the summary of what ran; a second one ends at once.";
 
 /// What is counted over the seeds, and over several calls.
@@ -57,6 +59,10 @@ pub struct CountingArgs {
 /// Arguments of `kraftsim explore`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "each is a flag of the command line"
+)]
 pub struct ExploreArgs {
     /// The kind of runs: a name, or a .toml file
     #[arg(long, value_name = "PROFILE|FILE", value_parser = ProfileParser)]
@@ -73,7 +79,7 @@ pub struct ExploreArgs {
         ])
     )]
     pub seeds: Seeds,
-    /// Begin no more seeds after this time, such as 60s or 10min. Without --seeds and --table, there is no other end
+    /// End after this time, such as 60s or 10min, including the shrinking of failures. Without --seeds and --table, there is no other end
     #[arg(long = "for", id = "length", value_name = "TIME", value_parser = length)]
     pub length: Option<Duration>,
     /// What is counted over the seeds.
@@ -109,6 +115,9 @@ pub struct ExploreArgs {
     /// Write no failures, and do not shrink them
     #[arg(long, conflicts_with = "failures")]
     pub no_failures: bool,
+    /// Look only for new failures: remove the known bugs of the releases, and do not report those that remain
+    #[arg(long)]
+    pub new_only: bool,
     /// The search for shorter scenarios.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -161,7 +170,7 @@ impl ExploreArgs {
         releases: &[Release],
         selection: Selection,
     ) -> Result<Exploration, Diagnosis> {
-        let quirks = self.quirks.quirks()?;
+        let quirks = self.quirks_on(releases)?;
         let exploration = match &self.profile {
             SeedKind::Faults(profile) => {
                 Exploration::new(*profile, releases, quirks).map_err(|error| error.to_string())
@@ -176,6 +185,16 @@ impl ExploreArgs {
             .map_err(Diagnosis::new)?
             .with(selection)
             .map_err(|error| Diagnosis::new(error.to_string()))
+    }
+
+    /// The bugs that are added to these releases, and removed from them.
+    pub(super) fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
+        let quirks = self.quirks.quirks()?;
+        Ok(if self.new_only {
+            quirks.without_known_bugs(releases)
+        } else {
+            quirks
+        })
     }
 
     /// What was chosen instead of drawn.
@@ -205,7 +224,10 @@ impl ExploreArgs {
 
     /// The command that shows one seed again.
     pub(super) fn again(&self, releases: &str, selection: &Selection, seed: u64) -> String {
-        let mut words = vec![format!("kraftsim explore --profile {}", self.profile)];
+        let mut words = vec![format!(
+            "kraftsim explore --profile {}",
+            crate::shell::path(self.profile.name())
+        )];
         if !selection.situations.is_empty() {
             let names: Vec<&str> = selection.situations.iter().map(|one| one.name()).collect();
             words.push(format!("--situation {}", names.join(",")));
@@ -217,6 +239,7 @@ impl ExploreArgs {
         if !releases.is_empty() {
             words.push(format!("--kafka {releases}"));
         }
+        words.extend(self.new_only.then(|| "--new-only".to_owned()));
         if self.beyond {
             words.push("--beyond".to_owned());
         }

@@ -2,7 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use simulator::describe::visible;
 use simulator::explore::SeedOutcome;
+use simulator::run::action::Declaration;
 use simulator::scenario::run::Options;
 
 use super::arguments::ExploreArgs;
@@ -59,7 +61,11 @@ pub(super) fn run_as_scenario(
     let source = ScenarioText {
         path: PathBuf::from(&name),
         name,
-        text: format!("title \"{title}\"\n{}", outcome.scenario()),
+        text: format!(
+            "{}\n{}",
+            Declaration::Title(visible(&title).into_owned()),
+            outcome.scenario()
+        ),
     };
     let text = source.text.clone();
     let options = match args.report {

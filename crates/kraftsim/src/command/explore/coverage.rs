@@ -10,6 +10,7 @@ use simulator::describe::visible;
 use simulator::explore::Reached;
 
 use crate::console::Tone;
+use crate::format_version;
 use crate::limits::MOST_COVERAGE_BYTES;
 use crate::new_folder::replace_file;
 use crate::{Console, Diagnosis};
@@ -142,13 +143,14 @@ impl AllRuns {
                 .advice("name another file, or remove this one to begin again")
         };
         let text = text_of_earlier_runs(path, "--coverage")?;
+        let lines = format_version::lines_of(&text).map_err(|newer| newer.at(path))?;
         let line = |line: &str| {
             let mut fields = line.split('\t');
             let (seeds, kind, what) = (fields.next()?, fields.next()?, fields.next()?);
             let key = (kind.to_owned(), what.to_owned());
             Some((key, seeds.parse().ok().filter(|_| fields.next().is_none())?))
         };
-        let lines = text.lines().enumerate().map(|(at, text)| {
+        let lines = lines.map(|(at, text)| {
             line(text).ok_or_else(|| unreadable(format!("line {}: {}", at + 1, visible(text))))
         });
         lines.collect::<Result<_, _>>().map(AllRuns)
@@ -177,7 +179,7 @@ impl AllRuns {
         }
         let lines = self.0.iter();
         let lines = lines.map(|((kind, what), seeds)| format!("{seeds}\t{kind}\t{what}\n"));
-        replace_file(path, &lines.collect::<String>()).map_err(|error| {
+        replace_file(path, &format_version::with_header(lines)).map_err(|error| {
             Diagnosis::new(format!("the coverage cannot be written: {error}"))
                 .at(path.display().to_string())
                 .advice("--coverage needs a file in an existing folder; you must be allowed to write to both")

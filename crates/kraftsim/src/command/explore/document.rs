@@ -1,8 +1,7 @@
 use serde_json::{Value, json};
-use simulator::explore::SeedOutcome;
 
 use super::arguments::ExploreArgs;
-use super::summary::Summary;
+use super::summary::{Summary, TriagedSeed};
 use crate::json;
 use simulator::run::action::QuorumKind;
 
@@ -29,6 +28,8 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary) -> Value {
         "ended": summary.ended.name(),
         "held": summary.ran - summary.failed,
         "failed": summary.failed,
+        "new": summary.new,
+        "new_only": args.new_only,
         "violations": summary.by_invariant,
         "events": summary.events,
         "messages": summary.messages,
@@ -40,12 +41,13 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary) -> Value {
     })
 }
 
-fn failure(args: &ExploreArgs, outcome: &SeedOutcome) -> Value {
+fn failure(args: &ExploreArgs, seed: &TriagedSeed) -> Value {
+    let outcome = &seed.outcome;
     json!({
         "seed": outcome.seed,
         "hash": format!("{:016x}", outcome.hash),
         "drawn": outcome.drawn,
-        "violations": outcome.violations.iter().map(json::violation).collect::<Vec<Value>>(),
+        "violations": seed.violations().map(|(one, bugs)| json::attributed(one, bugs)).collect::<Vec<Value>>(),
         "faults": outcome.faults,
         "command": args.again(&args.releases(), &args.selection(), outcome.seed),
     })

@@ -4,9 +4,11 @@ use simulator::describe::counted;
 use simulator::explore::SeedOutcome;
 
 use super::arguments::ExploreArgs;
-use super::summary::Summary;
+use super::summary::{FailingSeeds, Summary, TriagedSeed};
 use crate::Console;
+use crate::command::run::report::cause_words;
 use crate::console::Tone;
+use crate::output_args::OutputForm;
 
 /// How many failing seeds are told in full.
 const TOLD: usize = 10;
@@ -24,7 +26,7 @@ pub(super) fn print(
         .failures
         .iter()
         .skip(TOLD)
-        .map(|outcome| outcome.seed.to_string())
+        .map(|one| one.outcome.seed.to_string())
         .collect();
     if !more.is_empty() {
         writeln!(console.out, "… and of seeds {}\n", more.join(" "))?;
@@ -37,12 +39,30 @@ pub(super) fn print(
     sum(console, args, summary)
 }
 
-fn failure(console: &mut Console, args: &ExploreArgs, outcome: &SeedOutcome) -> io::Result<()> {
+/// Prints a line at once, while seeds still run: on standard output, unless that is for a JSON document.
+pub(super) fn at_once(console: &mut Console, args: &ExploreArgs, line: &str) -> io::Result<()> {
+    let stream: &mut dyn io::Write = match args.output.form() {
+        OutputForm::Text => console.out,
+        OutputForm::Json => console.err,
+    };
+    writeln!(stream, "{line}")?;
+    stream.flush()
+}
+
+/// The line for a failure that no earlier seed had.
+pub(super) fn found(first: &FailingSeeds) -> String {
+    let (seed, cause) = (first.earliest.seed, cause_words(&first.bugs));
+    format!("found with seed {seed} ({cause}): {}", first.violation)
+}
+
+fn failure(console: &mut Console, args: &ExploreArgs, seed: &TriagedSeed) -> io::Result<()> {
+    let outcome = &seed.outcome;
     let bad = console.paint(Tone::Bad, &format!("seed {}", outcome.seed));
-    for violation in &outcome.violations {
+    for (violation, bugs) in seed.violations() {
         writeln!(console.out, "{bad}: {violation}")?;
         let context = format!("  at {}: {}", violation.at, violation.sentence);
         writeln!(console.out, "{}", console.paint(Tone::Faint, &context))?;
+        writeln!(console.out, "  {}", cause_words(bugs))?;
     }
     writeln!(console.out, "  drawn: {}", outcome.drawn)?;
     writeln!(console.out, "  hash {:016x}", outcome.hash)?;
@@ -67,12 +87,20 @@ fn one(console: &mut Console, outcome: &SeedOutcome) -> io::Result<()> {
 
 fn sum(console: &mut Console, args: &ExploreArgs, summary: &Summary) -> io::Result<()> {
     let failed = summary.failed;
-    let verdict = if failed == 0 {
+    let verdict = if summary.ran == 0 {
+        "nothing was checked".to_owned()
+    } else if failed == 0 && args.new_only {
+        console.paint(Tone::Good, "no new failure")
+    } else if failed == 0 {
         console.paint(Tone::Good, "all held")
     } else {
         let counts = summary.by_invariant.iter();
         let counts: Vec<String> = counts.map(|(id, count)| format!("{id}: {count}")).collect();
-        let text = format!("{failed} failed ({})", counts.join(", "));
+        let text = format!(
+            "{failed} failed ({}), {} of them in a new way",
+            counts.join(", "),
+            summary.new
+        );
         console.paint(Tone::Bad, &text)
     };
     let ran = counted(summary.ran, "seed");

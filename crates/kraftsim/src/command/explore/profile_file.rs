@@ -11,7 +11,8 @@ use toml::{Spanned, Value};
 type Entries = BTreeMap<String, Spanned<Value>>;
 
 /// All keys of a file.
-const KEYS: [&str; 12] = [
+const KEYS: [&str; 13] = [
+    "version",
     "voters",
     "most-observers",
     "quorum",
@@ -53,6 +54,11 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         entries,
         faults: faults.unwrap_or_default(),
     };
+    // A newer version can have other keys.
+    if let Some(version) = file.optional("version", "a number, such as 1", number)? {
+        crate::format_version::check(version)
+            .map_err(|newer| file.at(&file.entries["version"], &newer.to_string()))?;
+    }
     file.known_keys()?;
     let recipe = Recipe {
         voters: file.required("voters", "a list of numbers, such as [3, 5]", numbers)?,

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use super::coverage::text_of_earlier_runs;
 use super::seeds::Seeds;
-use crate::Diagnosis;
 use crate::new_folder::replace_file;
+use crate::{Diagnosis, format_version};
 
 const FILE_NAME: &str = "seeds-that-ran.txt";
 
@@ -66,7 +66,8 @@ impl RanSeeds {
                 .map(move |Seeds { from, to }| format!("{from}..{to} {what}\n"))
         });
         let folder = self.path.parent().map_or(Ok(()), fs::create_dir_all);
-        let written = folder.and_then(|()| replace_file(&self.path, &lines.collect::<String>()));
+        let written =
+            folder.and_then(|()| replace_file(&self.path, &format_version::with_header(lines)));
         written.map_err(|error| {
             Diagnosis::new(format!("the seeds that ran cannot be noted: {error}"))
                 .at(self.path.display().to_string())
@@ -91,7 +92,8 @@ fn ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
             .advice("remove this file to begin with the first seed again")
     };
     let mut ran: BTreeMap<String, Vec<Seeds>> = BTreeMap::new();
-    for line in text_of_earlier_runs(path, "--failures")?.lines() {
+    let text = text_of_earlier_runs(path, "--failures")?;
+    for (_, line) in format_version::lines_of(&text).map_err(|newer| newer.at(path))? {
         let parts = line.split_once(' ');
         let seeds = parts.and_then(|(seeds, what)| Some((what, seeds.parse().ok()?)));
         let (what, seeds) = seeds.ok_or_else(|| unreadable(format!("the line {line:?}")))?;

@@ -1,4 +1,5 @@
 use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use indicatif::ProgressBar;
@@ -6,12 +7,10 @@ use releases::RuleInForce;
 use simulator::explore::{Exploration, Reached, SeedOutcome};
 
 use super::seeds::Seeds;
-use super::summary::{Ended, Summary};
+use super::summary::{Ended, FailingSeeds, Summary, TriagedSeed};
 use crate::Diagnosis;
 use crate::jobs::{Jobs, progress_bar};
 
-/// Seeds that each job is given before the next are handed out: enough that no job waits long for another.
-const SEEDS_A_JOB: usize = 32;
 /// After at most so many seeds, the rules that they took are no longer tried. The number does not depend on the jobs, so the result
 /// does not either.
 const SEEDS_WITH_THE_SAME_RULES: u64 = 128;
@@ -19,7 +18,13 @@ const SEEDS_WITH_THE_SAME_RULES: u64 = 128;
 /// Runs seeds, some at once, until Ctrl-C or until its time is over.
 pub(super) struct Runner {
     pub(super) jobs: Jobs,
-    until: Option<Instant>,
+    /// The end of `--for`.
+    pub(super) until: Option<Instant>,
+    /// The time that is kept for shrinking, once a seed has failed.
+    pub(super) for_shrinking: Duration,
+    has_failed: AtomicBool,
+    /// Whether known bugs count as no failure.
+    pub(super) new_only: bool,
     /// Whether the seeds end when they reach nothing new.
     pub(super) until_saturated: bool,
     /// The rules for which a seed is searched in which they decide something.
@@ -32,6 +37,9 @@ impl Runner {
         Ok(Runner {
             jobs: Jobs::new(jobs)?,
             until: length.and_then(|length| Instant::now().checked_add(length)),
+            for_shrinking: Duration::ZERO,
+            has_failed: AtomicBool::new(false),
+            new_only: false,
             until_saturated: false,
             rules: Vec::new(),
         })
@@ -39,7 +47,13 @@ impl Runner {
 
     /// Whether the time of `--for` is over.
     pub(super) fn is_over(&self) -> bool {
-        self.until.is_some_and(|until| Instant::now() >= until)
+        let kept = if self.has_failed.load(Ordering::Relaxed) {
+            self.for_shrinking
+        } else {
+            Duration::ZERO
+        };
+        self.until
+            .is_some_and(|until| Instant::now() + kept >= until)
     }
 
     /// A bar on standard error, if that is a terminal. If nobody knows how many seeds will run, it counts them only.
@@ -52,13 +66,13 @@ impl Runner {
         progress_bar(seeds, template)
     }
 
-    /// Runs the seeds, and takes them in by number. `count` looks at each outcome first.
+    /// Runs the seeds, and takes them in by number. `count` looks at each outcome, with the failures that are first found in it.
     pub(super) fn run(
         &self,
         exploration: &Exploration,
         seeds: &[Seeds],
         progress: &ProgressBar,
-        mut count: impl FnMut(&SeedOutcome),
+        mut count: impl FnMut(&SeedOutcome, &[&FailingSeeds]),
     ) -> Summary {
         let mut summary = Summary::default();
         let ranges: Box<dyn Iterator<Item = Seeds>> = if self.rules.is_empty() {
@@ -90,7 +104,7 @@ impl Runner {
         seeds: Seeds,
         progress: &ProgressBar,
         summary: &mut Summary,
-        count: &mut impl FnMut(&SeedOutcome),
+        count: &mut impl FnMut(&SeedOutcome, &[&FailingSeeds]),
     ) -> Ended {
         let mut open = self.rules.clone();
         open.retain(|rule| !summary.coverage.has(&Reached::from(*rule)));
@@ -98,17 +112,16 @@ impl Runner {
             let mut outcome = exploration.seed(seed);
             let taken = outcome.rules_taken(&open);
             outcome.reached.extend(taken.into_iter().map(Reached::from));
-            outcome
+            TriagedSeed::of(exploration, outcome, self.new_only)
         };
-        self.each(seeds, progress, run, |outcome| {
-            let known = summary.distinct.len();
-            count(&outcome);
-            summary.take(outcome);
-            if summary.distinct.len() > known
-                && let Some(outcome) = &summary.last
-                && let Some(violation) = outcome.violations.first()
-            {
-                progress.println(format!("seed {}: {violation}", outcome.seed));
+        self.each(seeds, progress, run, |seed| {
+            let first_found = summary.take(seed);
+            let first_found: Vec<_> = first_found
+                .iter()
+                .map(|key| &summary.distinct[key])
+                .collect();
+            if let Some(outcome) = &summary.last {
+                count(outcome, &first_found);
             }
             if self.until_saturated && summary.coverage.is_saturated() {
                 ControlFlow::Break(())
@@ -126,28 +139,33 @@ impl Runner {
         run: impl Fn(u64) -> T + Sync,
         mut take: impl FnMut(T) -> ControlFlow<(), u64>,
     ) -> Ended {
-        for at_once in seeds.portions(SEEDS_A_JOB * self.jobs.count()) {
-            if at_once.start > seeds.from && self.is_over() {
-                return Ended::Time;
-            }
-            let outcomes = self.jobs.each(at_once.collect(), &run);
-            // Drawn by the thread that holds standard error: another would wait for it for ever.
-            progress.inc(outcomes.len() as u64);
-            let mut failed = 0;
-            for outcome in outcomes {
-                // After Ctrl-C, later seeds may have an outcome, and earlier ones may not.
-                let Some(outcome) = outcome else {
-                    return Ended::Interrupted;
+        let mut is_enough = false;
+        let taken = self.jobs.stream(
+            seeds.from..seeds.to,
+            || !self.is_over(),
+            run,
+            |outcome| {
+                // Drawn by the thread that holds standard error: another would wait for it for ever.
+                progress.inc(1);
+                let ControlFlow::Continue(failed) = take(outcome) else {
+                    is_enough = true;
+                    return ControlFlow::Break(());
                 };
-                match take(outcome) {
-                    ControlFlow::Continue(so_far) => failed = so_far,
-                    ControlFlow::Break(()) => return Ended::Saturated,
+                if failed > 0 {
+                    self.has_failed.store(true, Ordering::Relaxed);
+                    progress.set_message(format!("{failed} failed"));
                 }
-            }
-            if failed > 0 {
-                progress.set_message(format!("{failed} failed"));
-            }
+                ControlFlow::Continue(())
+            },
+        );
+        if is_enough {
+            Ended::Saturated
+        } else if taken == seeds.count() {
+            Ended::AllRan
+        } else if self.jobs.interrupted() {
+            Ended::Interrupted
+        } else {
+            Ended::Time
         }
-        Ended::AllRan
     }
 }

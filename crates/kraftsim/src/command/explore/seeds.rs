@@ -55,13 +55,6 @@ impl Seeds {
         };
         std::iter::successors(range(self.from), move |last| range(last.to))
     }
-
-    /// The seeds in portions of a size, in order.
-    pub(super) fn portions(self, size: usize) -> impl Iterator<Item = std::ops::Range<u64>> {
-        let size = size.max(1) as u64;
-        let starts = (0..self.count().div_ceil(size)).map(move |at| self.from + at * size);
-        starts.map(move |start| start..start.saturating_add(size).min(self.to))
-    }
 }
 
 impl FromStr for Seeds {
@@ -105,13 +98,6 @@ mod tests {
             assert_eq!(large.parse::<Seeds>(), Err(NoSeeds::TooLarge));
         }
         assert_eq!("1..".parse::<Seeds>(), Err(NoSeeds::Form));
-    }
-
-    #[test]
-    fn portions_cover_every_seed_once() {
-        let seeds = Seeds { from: 3, to: 14 };
-        let all: Vec<u64> = seeds.portions(4).flatten().collect();
-        assert_eq!(all, (3..14).collect::<Vec<u64>>());
     }
 
     #[test]

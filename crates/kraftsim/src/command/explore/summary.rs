@@ -1,7 +1,9 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
+use simulator::explore::Exploration;
 use simulator::explore::SeedOutcome;
+use simulator::invariants::Violation;
 use simulator::search::Failure;
 
 use super::coverage::Coverage;
@@ -32,6 +34,41 @@ impl Ended {
     }
 }
 
+/// The ids of the known bugs that cause a violation; none if it is new.
+pub(super) type Bugs = Vec<&'static str>;
+
+/// A seed, with the cause of each of its violations.
+#[derive(Clone, Debug)]
+pub(super) struct TriagedSeed {
+    pub(super) outcome: SeedOutcome,
+    pub(super) causes: Vec<Bugs>,
+}
+
+impl TriagedSeed {
+    pub(super) fn of(exploration: &Exploration, mut outcome: SeedOutcome, new_only: bool) -> Self {
+        let causes = exploration.known_causes(&outcome).into_iter();
+        let mut causes: Vec<Bugs> = causes
+            .map(|bugs| bugs.iter().map(|bug| bug.id).collect())
+            .collect();
+        if new_only {
+            let mut each = causes.iter();
+            outcome
+                .violations
+                .retain(|_| each.next().is_some_and(Vec::is_empty));
+            causes.retain(Vec::is_empty);
+        }
+        TriagedSeed { outcome, causes }
+    }
+
+    pub(super) fn violations(&self) -> impl Iterator<Item = (&Violation, &Bugs)> {
+        self.outcome.violations.iter().zip(&self.causes)
+    }
+
+    fn is_new(&self) -> bool {
+        self.causes.iter().any(Vec::is_empty)
+    }
+}
+
 /// The outcomes of the seeds, counted.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Summary {
@@ -41,10 +78,12 @@ pub(super) struct Summary {
     pub(super) ended: Ended,
     /// How many seeds did not hold.
     pub(super) failed: u64,
-    /// The first of them, at most [`MOST_FAILURES_KEPT`].
-    pub(super) failures: Vec<SeedOutcome>,
-    /// The same by the first violation of each: failures that may have one cause.
-    pub(super) distinct: BTreeMap<Failure, FailingSeeds>,
+    /// How many of them have a violation that no known bug explains.
+    pub(super) new: u64,
+    /// The first failing seeds, at most [`MOST_FAILURES_KEPT`]; those with a new failure come first.
+    pub(super) failures: Vec<TriagedSeed>,
+    /// The seeds of each distinct failure, the new failures first.
+    pub(super) distinct: BTreeMap<(Bugs, Failure), FailingSeeds>,
     /// The last seed.
     pub(super) last: Option<SeedOutcome>,
     /// How many seeds each invariant failed in.
@@ -68,20 +107,22 @@ pub(super) struct FailingSeeds {
     pub(super) seeds: Vec<u64>,
     /// The seed that fails earliest: its run is the shortest.
     pub(super) earliest: SeedOutcome,
+    /// The violation in that run.
+    pub(super) violation: Violation,
+    pub(super) bugs: Bugs,
 }
 
 /// How many seeds of a failure are named.
 const NAMED: usize = 10;
 
 impl FailingSeeds {
-    fn take(&mut self, outcome: &SeedOutcome) {
+    fn take(&mut self, outcome: &SeedOutcome, violation: &Violation) {
         self.count += 1;
         if self.seeds.len() < NAMED {
             self.seeds.push(outcome.seed);
         }
-        let at = |outcome: &SeedOutcome| outcome.violations.first().map(|one| one.at);
-        if at(outcome) < at(&self.earliest) {
-            self.earliest = outcome.clone();
+        if violation.at < self.violation.at {
+            (self.earliest, self.violation) = (outcome.clone(), violation.clone());
         }
     }
 }
@@ -92,8 +133,9 @@ impl Summary {
         self.ended == Ended::Interrupted
     }
 
-    /// Takes in the next seed.
-    pub(super) fn take(&mut self, outcome: SeedOutcome) {
+    /// Takes in the next seed, and returns the failures that no earlier seed had.
+    pub(super) fn take(&mut self, seed: TriagedSeed) -> Vec<(Bugs, Failure)> {
+        let outcome = &seed.outcome;
         self.ran += 1;
         self.events += outcome.events;
         self.messages += outcome.messages;
@@ -106,23 +148,35 @@ impl Summary {
         {
             self.slowest = Some((took, outcome.seed));
         }
-        for violation in &outcome.violations {
+        let mut first_found = Vec::new();
+        for (violation, bugs) in seed.violations() {
             *self.by_invariant.entry(violation.id).or_default() += 1;
+            let key = (bugs.clone(), Failure::of(violation));
+            let seeds = self.distinct.entry(key).or_insert_with_key(|key| {
+                first_found.push(key.clone());
+                FailingSeeds {
+                    count: 0,
+                    seeds: Vec::new(),
+                    earliest: outcome.clone(),
+                    violation: violation.clone(),
+                    bugs: bugs.clone(),
+                }
+            });
+            seeds.take(outcome, violation);
         }
-        if let Some(first) = outcome.violations.first() {
+        if !outcome.violations.is_empty() {
             self.failed += 1;
-            let new = || FailingSeeds {
-                count: 0,
-                seeds: Vec::new(),
-                earliest: outcome.clone(),
-            };
-            let distinct = self.distinct.entry(Failure::of(first));
-            distinct.or_insert_with(new).take(&outcome);
-            if self.failures.len() < MOST_FAILURES_KEPT {
-                self.failures.push(outcome.clone());
+            self.new += u64::from(seed.is_new());
+            let at = self
+                .failures
+                .partition_point(|one| one.is_new() || !seed.is_new());
+            if at < MOST_FAILURES_KEPT {
+                self.failures.insert(at, seed.clone());
+                self.failures.truncate(MOST_FAILURES_KEPT);
             }
         }
-        self.last = Some(outcome);
+        self.last = Some(seed.outcome);
+        first_found
     }
 
     /// One number for all runs, in seed order.

@@ -9,6 +9,7 @@ use super::arguments::ExploreArgs;
 use super::releases_of::ReleaseSet;
 use super::runner::Runner;
 use super::summary::Summary;
+use crate::command::run::report::cause_words;
 use crate::console::Tone;
 use crate::output_args::OutputForm;
 use crate::{CommandError, Console, Exit, json};
@@ -52,7 +53,7 @@ pub(super) fn run(
             break;
         }
         let began = Instant::now();
-        let summary = runner.run(&cell.exploration, &[args.seeds], &progress, |_| {});
+        let summary = runner.run(&cell.exploration, &[args.seeds], &progress, |_, _| {});
         let line = Row {
             cell,
             summary,
@@ -214,8 +215,12 @@ fn tell(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Result<()>
         summary.events,
         seconds(*took)
     )?;
-    for outcome in summary.failures.iter().take(TOLD) {
-        let ids: Vec<&str> = outcome.violations.iter().map(|one| one.id).collect();
+    for seed in summary.failures.iter().take(TOLD) {
+        let outcome = &seed.outcome;
+        let ids: Vec<String> = seed
+            .violations()
+            .map(|(one, bugs)| format!("{} ({})", one.id, cause_words(bugs)))
+            .collect();
         writeln!(
             console.out,
             "    {}: {}",
@@ -240,7 +245,8 @@ fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> Value {
             summary,
             took,
         } = line;
-        let failing = summary.failures.iter().map(|outcome| {
+        let failing = summary.failures.iter().map(|seed| {
+            let outcome = &seed.outcome;
             let ids: Vec<&str> = outcome.violations.iter().map(|one| one.id).collect();
             let command = args.again(&cell.releases.to_string(), &cell.selection, outcome.seed);
             json!({ "seed": outcome.seed, "violations": ids, "command": command })

@@ -46,11 +46,18 @@ pub(super) fn run(
     } else {
         Scope::Supported
     };
-    let quirks = args.quirks.quirks()?;
+    let quirks = args.quirks_on(releases)?;
     let progress = runner.progress(args.seeds.count());
     let mut summary = Summary::default();
     let gone = |seed| Gone::by(seed, &Path::drawn_among(seed, scope, releases), &quirks);
     let ended = runner.each(args.seeds, &progress, gone, |gone| {
+        for line in summary
+            .news(&gone)
+            .filter(|_| args.seeds.count() > 1 && (!args.new_only || gone.end == End::Unknown))
+        {
+            // If the stream stays broken, printing the summary fails.
+            let _ = progress.suspend(|| super::page::at_once(console, args, &line));
+        }
         summary.take(gone);
         ControlFlow::Continue(summary.failed())
     });
@@ -187,6 +194,22 @@ struct Summary {
 }
 
 impl Summary {
+    /// A line for each of the first new failures, and for each cause that no earlier path had.
+    fn news(&self, gone: &Gone) -> impl Iterator<Item = String> {
+        let seed = gone.seed;
+        let new = gone
+            .unknown
+            .iter()
+            .filter(|_| self.unknown.len() < TOLD)
+            .filter_map(|text| text.lines().next());
+        let new = new.map(move |line| format!("found with seed {seed} (no known bug): {line}"));
+        let known = gone
+            .causes
+            .iter()
+            .filter(|cause| !self.causes.contains_key(*cause));
+        new.chain(known.map(move |cause| format!("found with seed {seed} (this is {cause})")))
+    }
+
     fn take(&mut self, gone: Gone) {
         self.ran += 1;
         *self.ends.entry(gone.end).or_default() += 1;
@@ -234,7 +257,7 @@ impl Summary {
         if args.beyond {
             writeln!(console.out, "{}", self.table)?;
         }
-        for (cause, (count, first)) in &self.causes {
+        for (cause, (count, first)) in self.causes.iter().filter(|_| !args.new_only) {
             writeln!(console.out, "{cause:34}{count:>7}, first with seed {first}")?;
         }
         let ends = End::ALL.into_iter().filter_map(|(end, words)| {

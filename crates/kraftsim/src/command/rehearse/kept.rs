@@ -155,7 +155,7 @@ pub(super) fn write(
             copied.map_err(failed)?;
         }
         for report in &reports {
-            let text = report.blessed();
+            let text = simulator::scenario::versioned(&report.blessed());
             folder
                 .file(&report.source.name, text.as_bytes())
                 .map_err(failed)?;

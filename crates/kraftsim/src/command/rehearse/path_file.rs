@@ -43,6 +43,7 @@ fn options_in(file: &Path) -> Result<Vec<OsString>, Diagnosis> {
     let cannot = |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&shown);
     let text = text_file::read(file, MOST_CONFIG_BYTES).map_err(cannot)?;
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let lines = crate::format_version::lines_of(&text).map_err(|newer| newer.at(file))?;
     let command = RehearseArgs::augment_args(Command::new("rehearse"));
     let known: Vec<&str> = command
         .get_arguments()
@@ -51,7 +52,7 @@ fn options_in(file: &Path) -> Result<Vec<OsString>, Diagnosis> {
         .collect();
     let folder = file.parent().unwrap_or(Path::new(""));
     let mut options = Vec::new();
-    for (at, line) in text.lines().enumerate() {
+    for (at, line) in lines {
         let line = line.trim();
         if line.is_empty() || line.starts_with('#') {
             continue;

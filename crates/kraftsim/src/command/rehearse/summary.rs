@@ -10,7 +10,7 @@ use simulator::rehearse::{Ending, PhaseOutcome, PhaseVerdict, Rehearsal, Timings
 
 use super::timings::Runs;
 use super::verdict::{Given, Kind, Problem, Status, Verdict};
-use super::words::{self, GRANTED};
+use super::words;
 use crate::console::Tone;
 use crate::given::standing::StandingFile;
 use crate::given::subject::Subject;
@@ -257,9 +257,10 @@ fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
     let asked = phase
         .answers
         .iter()
-        .filter(|(command, _)| !command.starts_with(BROKERS));
-    for (command, answer) in asked.filter(|(_, answer)| answer != GRANTED) {
-        let text = if answer.starts_with("no answer") {
+        .zip(&phase.codes)
+        .filter(|((command, _), _)| !command.starts_with(BROKERS));
+    for ((command, answer), code) in asked.filter(|(_, code)| **code != crate::ResponseCode::NONE) {
+        let text = if *code == crate::ResponseCode::DISCONNECTED {
             format!("`{command}` got {}; it may be done or not", visible(answer))
         } else {
             format!("`{command}` is refused: {}", visible(answer))

@@ -8,9 +8,6 @@ use simulator::rehearse::{
     sequence,
 };
 
-/// Kafka's name of the error code that says that there was no error.
-pub(in crate::command) const GRANTED: &str = "NONE";
-
 /// A phase by what happens in it: `None` is the first start.
 pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
     let Some(step) = step else {

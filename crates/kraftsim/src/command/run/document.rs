@@ -2,7 +2,7 @@
 
 use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value, json};
-use simulator::observer::JournalEntry;
+use simulator::observer::{EventData, JournalEntry};
 use simulator::scenario::run::ScenarioOutcome;
 use simulator::scenario::{Place, Problem};
 
@@ -22,6 +22,7 @@ impl Serialize for Document<'_> {
         let Document { reports, trace, .. } = *self;
         let held = reports.iter().filter(|report| report.held()).count();
         let mut map = serializer.serialize_map(None)?;
+        map.serialize_entry("version", &crate::format_version::CURRENT)?;
         map.serialize_entry(
             "scenarios",
             &Each(reports, |report| Traced { report, trace }),
@@ -66,6 +67,11 @@ fn scenario(report: &RunReport) -> Value {
         "scenario": format!("{:016x}", report.scenario.digest()),
         "title": outcome.title,
         "verdict": if report.held() { "held" } else { "failed" },
+        "only_output_differs": report.only_output_differs(),
+        "schedules": report.schedules.as_ref().map(|others| json!({
+            "ran": others.ran,
+            "failed": others.failed.iter().map(|(seed, what)| json!({ "seed": seed, "failure": what })).collect::<Vec<_>>(),
+        })),
         "hash": format!("{:016x}", outcome.hash),
         "events": outcome.events,
         "simulated_us": outcome.simulated.as_micros(),
@@ -83,6 +89,7 @@ fn scenario(report: &RunReport) -> Value {
         "violations": outcome.violations.iter().map(|one| {
             let mut violation = json::violation(one);
             violation["expected"] = outcome.expected_violations.iter().any(|id| id == one.id).into();
+            violation["known_bugs"] = json!(report.known_bugs.get(one.id));
             violation
         }).collect::<Vec<_>>(),
         "mismatches": outcome.mismatches.iter().map(|one| json!({
@@ -98,6 +105,8 @@ fn scenario(report: &RunReport) -> Value {
 pub(crate) fn journal(outcome: &ScenarioOutcome) -> impl Serialize {
     Each(&outcome.journal, |entry: &JournalEntry| {
         json!({
+            "kind": entry.what.kind(),
+            "release": match entry.data { EventData::Start(release) => Some(release.name()), _ => None },
             "at_us": entry.at.as_micros(),
             "node": entry.node.map(|node| node.0),
             "what": entry.to_string(),

@@ -10,9 +10,9 @@ use simulator::scenario::Place;
 use simulator::scenario::run::Mismatch;
 
 use super::problems::rendered;
-use super::report::RunReport;
+use super::report::{RunReport, cause_words};
 use crate::console::Tone;
-use crate::{CommandError, Console};
+use crate::{CommandError, Console, shell};
 
 /// How many events of a cause are printed.
 const MOST_CAUSES: usize = 20;
@@ -67,6 +67,8 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
     for (report, source) in reports.iter().zip(&sources) {
         let (tone, word) = if report.held() {
             (Tone::Good, "held")
+        } else if report.only_output_differs() {
+            (Tone::Bad, "OUTPUT")
         } else {
             (Tone::Bad, "FAILED")
         };
@@ -109,8 +111,26 @@ fn summary(
         0 => String::new(),
         count => format!(", {count} cannot be read"),
     };
+    let only_output = match reports
+        .iter()
+        .filter(|report| report.only_output_differs())
+        .count()
+    {
+        0 => String::new(),
+        count => format!(" ({count} only in the output)"),
+    };
+    let others = reports
+        .iter()
+        .flat_map(|report| &report.schedules)
+        .map(|others| others.ran)
+        .min();
+    let others = others.map_or(String::new(), |count| {
+        format!(", each also under {count} other schedules")
+    });
     let hash = super::report::hash(reports);
-    let line = format!("{held} held, {failed} failed{unread}, {events} events, hash {hash:016x}");
+    let line = format!(
+        "{held} held, {failed} failed{only_output}{others}{unread}, {events} events, hash {hash:016x}"
+    );
     let good = failed == 0 && unreadable == 0;
     let tone = if good { Tone::Good } else { Tone::Bad };
     writeln!(console.out, "\n{}", console.paint(tone, &line))?;
@@ -118,8 +138,10 @@ fn summary(
 }
 
 /// Prints the failed expectations, and the commands without effect.
-fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
+pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let (name, text) = (&*visible(&report.source.name), &report.source.shown());
+    let file = shell::path(&report.source.path);
+    let file = visible(&file);
     for warning in &report.outcome.warnings {
         let Place { line, .. } = warning.place(text);
         let message = visible(&warning.message);
@@ -137,6 +159,9 @@ fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError
         let line = visible(&line);
         writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
         writeln!(console.out, "  {}: {}", violation.id, violation.sentence)?;
+        if let Some(bugs) = report.known_bugs.get(violation.id) {
+            writeln!(console.out, "  {}", cause_words(bugs))?;
+        }
     }
     cause(console, report)?;
     for mismatch in &report.outcome.mismatches {
@@ -145,10 +170,51 @@ fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError
     if !report.outcome.mismatches.is_empty() {
         let lines = "lines with - are only in the scenario, lines with + were printed";
         let advice =
-            format!("if they are right, `kraftsim run --bless {name}` writes them into it");
+            format!("if they are right, `kraftsim run --bless {file}` writes them into it");
         writeln!(console.out, "  {lines}; {advice}")?;
     }
+    if report.only_output_differs() {
+        writeln!(
+            console.out,
+            "{name}: only the transcript differs; all expectations and invariants hold"
+        )?;
+    }
+    if let Some(others) = &report.schedules
+        && let Some((seed, what)) = others.failed.first()
+    {
+        let (failed, ran) = (others.failed.len(), others.ran);
+        let line = format!(
+            "{name}: fails under {failed} of {ran} schedules, first under {seed}: {}",
+            visible(what)
+        );
+        writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
+        writeln!(
+            console.out,
+            "  kraftsim run --schedule {seed} {}{file}",
+            same_options(report)
+        )?;
+    }
     Ok(())
+}
+
+/// The options that changed the run, each followed by a space.
+fn same_options(report: &RunReport) -> String {
+    let options = &report.options;
+    let release = options
+        .release
+        .iter()
+        .map(|release| format!("--kafka {release} "));
+    let with = options
+        .quirks
+        .with
+        .iter()
+        .map(|bug| format!("--with {bug} "));
+    let without = options
+        .quirks
+        .without
+        .iter()
+        .map(|bug| format!("--without {bug} "));
+    release.chain(with).chain(without).collect()
 }
 
 /// Prints the last events that led to the first violation.

@@ -11,7 +11,7 @@ use crate::Style;
 pub(crate) struct LocatedProblem {
     name: String,
     text: String,
-    problem: Problem,
+    problem: Box<Problem>,
 }
 
 impl LocatedProblem {
@@ -28,7 +28,7 @@ impl LocatedProblem {
         LocatedProblem {
             name: source.name.clone(),
             text,
-            problem,
+            problem: Box::new(problem),
         }
     }
 

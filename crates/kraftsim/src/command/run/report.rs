@@ -19,6 +19,18 @@ pub(crate) struct RunReport {
     pub(crate) loaded: BTreeMap<String, Files>,
     /// The events that led to the first violation that the scenario does not expect.
     pub(crate) cause: Vec<JournalEntry>,
+    /// The known bugs that cause each violation that the scenario does not expect, by invariant.
+    pub(crate) known_bugs: BTreeMap<&'static str, Vec<&'static str>>,
+    /// The result of `--seeds`.
+    pub(crate) schedules: Option<Schedules>,
+}
+
+/// The runs of a scenario under other schedules.
+#[derive(Debug, Default)]
+pub(crate) struct Schedules {
+    pub(crate) ran: u64,
+    /// The seeds that failed, each with its first failure.
+    pub(crate) failed: Vec<(u64, String)>,
 }
 
 impl RunReport {
@@ -35,7 +47,20 @@ impl RunReport {
     }
 
     pub(crate) fn held(&self) -> bool {
-        self.outcome.verdict() == Verdict::Held
+        self.outcome.verdict() == Verdict::Held && self.held_under_schedules()
+    }
+
+    fn held_under_schedules(&self) -> bool {
+        self.schedules
+            .as_ref()
+            .is_none_or(|others| others.failed.is_empty())
+    }
+
+    /// Whether all expectations and invariants hold, and only the printed lines are others than in the file.
+    pub(crate) fn only_output_differs(&self) -> bool {
+        self.outcome.expectations_hold()
+            && self.held_under_schedules()
+            && !self.outcome.mismatches.is_empty()
     }
 }
 
@@ -46,4 +71,12 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
         hash.take(report.outcome.hash);
     }
     hash.value()
+}
+
+/// The verdict of an attribution in words.
+pub(crate) fn cause_words(bugs: &[&str]) -> String {
+    match bugs {
+        [] => "no known bug".to_owned(),
+        bugs => format!("this is {}", bugs.join(", ")),
+    }
 }

@@ -77,9 +77,7 @@ pub(super) fn unread_logs(node: &PlannedNode, sources: &[Source]) -> Vec<FileDam
     let files = files.filter(|file| {
         let folder = path::parent(file.name);
         let is_read = own().any(|source| source.is_configured && source.folder() == folder)
-            || super::source::by_offset(&node.disk, folder, ".log")
-                .first()
-                .is_some();
+            || !super::source::by_offset(&node.disk, folder, ".log").is_empty();
         !is_read
             && PartitionMetadata::parse(file.name, &file.content())
                 .is_ok_and(|found| found.topic_id == Uuid::METADATA_TOPIC_ID)

@@ -46,6 +46,10 @@ pub enum Declaration {
     SmallAppends(u32),
     /// `wire on`: every message is encoded and decoded.
     Wire(Wire),
+    /// `connection errors`: the network client fails every lost request of raft.
+    ConnectionErrors,
+    /// `version 1`: the version of the file format.
+    Version(u32),
 }
 
 /// How nodes learn the voters.

@@ -18,7 +18,7 @@ use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
 use releases::{Release, Rules};
 
-use crate::observer::Happening;
+use crate::observer::CommandKind;
 use crate::run::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
 use crate::run::{Problem, Run, Span, Spanned};
 use crate::world::{Machine, Question};
@@ -224,12 +224,15 @@ impl Run {
             return Some(Question::Raft(Request::DescribeQuorum));
         }
         let why = "controllers do not say who they are under the present metadata.version";
-        let what = Happening::Answered {
-            command: ClientAction::DescribeQuorum.to_string(),
-            outcome: format!("{}: {why}", Errors::UNSUPPORTED_VERSION),
-        };
+        let request = (ClientAction::DescribeQuorum.to_string(), CommandKind::Other);
+        let error = Errors::UNSUPPORTED_VERSION;
         let now = self.now();
-        self.observer_mut().note(now, leader, what);
+        self.observer_mut().note_response(
+            now,
+            leader,
+            request,
+            (format!("{error}: {why}"), error.into()),
+        );
         None
     }
 

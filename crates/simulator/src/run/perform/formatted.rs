@@ -25,6 +25,19 @@ impl Run {
             Some(FormatVoters::Standalone) => vec![id],
             Some(FormatVoters::NoInitialControllers) | None => Vec::new(),
         };
+        // `version` is what the tool says that it wrote, so it counts only if the options do not decide it.
+        let mut features = format.features.iter();
+        let given = features
+            .find(|(name, _)| name == METADATA_VERSION)
+            .map(|(_, level)| MetadataVersion(*level));
+        let version = match (&format.metadata_version, given) {
+            (Some(name), _) => rules
+                .features
+                .metadata_version_named(name)
+                .map_or(version, |info| info.version),
+            (None, Some(given)) if rules.safeguards.features_are_written.is_present() => given,
+            (None, _) => version,
+        };
         let is_default = |name: &str| format.features.iter().all(|(given, _)| given != name);
         let levels = rules.features.default_levels(version);
         let levels =

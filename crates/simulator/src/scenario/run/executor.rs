@@ -73,14 +73,16 @@ pub fn run_with_shared_files(
     run_with(scenario, options, load, None, shared).map(|(outcome, _)| outcome)
 }
 
+type OptionalKeeper = Option<Box<Keeper<Stage>>>;
+
 /// Runs a scenario with a keeper, and returns the keeper.
 pub(super) fn run_with(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
-    keeper: Option<Box<Keeper>>,
+    keeper: OptionalKeeper,
     shared: SharedFiles,
-) -> Result<(ScenarioOutcome, Option<Box<Keeper>>), Problem> {
+) -> Result<(ScenarioOutcome, OptionalKeeper), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.stage.keeper = keeper;
@@ -104,7 +106,7 @@ pub(super) struct Executor<'l, 's> {
     pub(super) stage: Stage,
     pub(super) load: &'l mut LoadFiles<'s>,
     /// Whether all statements so far were declarations.
-    in_preamble: bool,
+    pub(super) in_preamble: bool,
 }
 
 impl<'l, 's> Executor<'l, 's> {

@@ -27,7 +27,7 @@ use crate::world::Detail;
 pub struct History {
     outcome: ScenarioOutcome,
     stops: Vec<Stop>,
-    kept: Vec<Kept>,
+    kept: Vec<Kept<Stage>>,
 }
 
 impl History {
@@ -128,7 +128,7 @@ struct Replay {
 }
 
 impl Replay {
-    fn from(kept: &Kept) -> Self {
+    fn from(kept: &Kept<Stage>) -> Self {
         Replay {
             run: kept.run.clone(),
             stage: kept.stage.clone(),

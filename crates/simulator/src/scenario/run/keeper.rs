@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use determinism::Time;
 
-use super::stage::Stage;
 use crate::run::Run;
 
 /// Number of turns between two kept states while time advances.
@@ -43,25 +42,26 @@ pub(super) enum Occasion {
 
 /// A state from which the run can go on, up to the next change outside of the loop.
 #[derive(Clone, Debug)]
-pub(super) struct Kept {
+pub(super) struct Kept<S> {
     /// The first stop that can be reached from this state.
     pub(super) next: usize,
     pub(super) run: Run,
-    pub(super) stage: Stage,
+    pub(super) stage: S,
     is_turn: bool,
 }
 
-impl Kept {
+impl<S> Kept<S> {
     /// Whether the states before and after it follow from each other.
     pub(super) fn is_within_loop(&self) -> bool {
         self.is_turn
     }
 }
 
+/// `S` is the state of the agent, which is kept with that of the run.
 #[derive(Clone, Debug)]
-pub(super) struct Keeper {
+pub(super) struct Keeper<S> {
     pub(super) stops: Vec<Stop>,
-    pub(super) kept: Vec<Kept>,
+    pub(super) kept: Vec<Kept<S>>,
     /// The number of the command that is being executed.
     pub(super) statement: usize,
     /// The length of the journal at the last stop.
@@ -69,7 +69,7 @@ pub(super) struct Keeper {
     turns_apart: u64,
 }
 
-impl Keeper {
+impl<S: Clone> Keeper<S> {
     pub(super) fn new() -> Self {
         Keeper {
             stops: Vec::new(),
@@ -80,7 +80,7 @@ impl Keeper {
         }
     }
 
-    pub(super) fn see(&mut self, run: &mut Run, stage: &Stage, occasion: Occasion) {
+    pub(super) fn see(&mut self, run: &mut Run, stage: &S, step: u64, occasion: Occasion) {
         let told = run.observer().journal().len();
         let has_news = told > self.told;
         let is_stop = has_news || matches!(occasion, Occasion::Look | Occasion::Action);
@@ -90,7 +90,7 @@ impl Keeper {
                 at: run.now(),
                 statement: self.statement,
                 entries: self.told..told,
-                step: stage.steps(run),
+                step,
                 turns: run.turns(),
             });
             self.told = told;
@@ -107,7 +107,7 @@ impl Keeper {
             return;
         }
         // No stop can be reached only from the last state if this one has the same next stop and the loop did not run.
-        let is_replaced = |kept: &mut Kept| kept.next == next && !is_turn && !kept.is_turn;
+        let is_replaced = |kept: &mut Kept<S>| kept.next == next && !is_turn && !kept.is_turn;
         self.kept.pop_if(is_replaced);
         self.kept.push(Kept {
             next,

@@ -29,6 +29,6 @@ pub use looking::look;
 pub use outcome::{Left, Mismatch, ScenarioOutcome, Verdict};
 pub use recorder::{Changed, MAX_RECORDED_BYTES, StateChange};
 pub use session::Session;
-pub(crate) use trial::{Trial, trial};
+pub(crate) use trial::{Trial, attempt, trial};
 
 pub use crate::run::Files;

@@ -14,6 +14,7 @@ use crate::run::Span;
 
 /// The result of a scenario.
 #[derive(Clone, Debug)]
+#[must_use = "failed expectations and violations are in the outcome, and are no error"]
 pub struct ScenarioOutcome {
     /// The title, if there is one.
     pub title: Option<String>,
@@ -87,11 +88,14 @@ impl ScenarioOutcome {
             .filter(|one| !expected.iter().any(|id| id == one.id))
     }
 
+    /// Whether all expectations and invariants held, whatever was printed.
+    pub fn expectations_hold(&self) -> bool {
+        self.failures.is_empty() && self.unexpected_violations().next().is_none()
+    }
+
     /// Whether the result is as the scenario expects, including its output.
     pub fn verdict(&self) -> Verdict {
-        let held = self.failures.is_empty()
-            && self.mismatches.is_empty()
-            && self.unexpected_violations().next().is_none();
+        let held = self.expectations_hold() && self.mismatches.is_empty();
         if held { Verdict::Held } else { Verdict::Failed }
     }
 }

@@ -1,12 +1,17 @@
+use determinism::Time;
 use node::Node;
 use records::NodeId;
 
 use super::executor::{Executor, LoadFiles, Options};
 use crate::invariants::Violation;
 use crate::observer::JournalEntry;
-use crate::run::{Problem, Run};
-use crate::scenario::document::{ScenarioLine, Statement};
+use crate::run::action::Declaration;
+use crate::run::{Condition, Problem, Run, Spanned};
+use crate::scenario::check::Checker;
+use crate::scenario::command::Command;
+use crate::scenario::document::{Scenario, ScenarioLine, Statement};
 use crate::scenario::parse::parse;
+use crate::scenario::verbs::time::Timing;
 use crate::world::{AdministratorAnswer, Detail, Machine, World};
 
 /// A scenario that is made while it runs: the caller gives a command, looks at the world, and gives the next command.
@@ -14,6 +19,7 @@ use crate::world::{AdministratorAnswer, Detail, Machine, World};
 /// [`Self::text`] is the scenario so far, with its output. If it is run as a file, the run is the same.
 pub struct Session<'l, 's> {
     executor: Executor<'l, 's>,
+    checker: Checker,
     text: String,
 }
 
@@ -21,6 +27,8 @@ impl<'l, 's> Session<'l, 's> {
     /// Begins with the commands that describe the world, and the comments above them.
     pub fn begin(header: &str, load: &'l mut LoadFiles<'s>) -> Result<Self, Problem> {
         let scenario = parse(header)?;
+        let mut checker = Checker::default();
+        checker.part(&scenario)?;
         let options = Options {
             detail: Detail {
                 progress: true,
@@ -33,31 +41,113 @@ impl<'l, 's> Session<'l, 's> {
             executor.statement(statement)?;
         }
         let text = header.to_owned();
-        Ok(Session { executor, text })
+        Ok(Session {
+            executor,
+            checker,
+            text,
+        })
     }
 
-    /// Executes one command, and returns its output.
-    pub fn say(&mut self, command: &str) -> Result<Vec<String>, Problem> {
-        let scenario = parse(&format!("{command}\n"))?;
-        let mut printed = Vec::new();
-        for line in &scenario.lines {
-            if let ScenarioLine::Statement(statement) = line {
-                self.executor.statement(statement)?;
-                printed.extend(self.executor.stage.take_printed());
-                self.keep(statement, &printed);
+    /// Executes commands, and returns their output. Expectations that fail, and `|` lines that differ, are among the
+    /// [failures](Self::failures).
+    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+        let scenario = parse(&format!("{commands}\n"))?;
+        let mut checker = self.checker.clone();
+        checker.part(&scenario)?;
+        let mut all = Vec::new();
+        for statement in scenario.statements() {
+            self.execute(statement)?;
+            let printed = self.executor.stage.take_printed();
+            let expected = &statement.expected.value;
+            if !expected.is_empty()
+                && !expected
+                    .iter()
+                    .map(String::as_str)
+                    .eq(printed.iter().map(|line| line.trim_end()))
+            {
+                let what = format!("the output differs; printed: {}", printed.join(" / "));
+                self.executor
+                    .stage
+                    .failures
+                    .push(Problem::new(statement.command.span.clone(), what));
             }
+            self.keep(statement.command.value.clone(), &printed);
+            all.extend(printed);
         }
-        Ok(printed)
+        self.checker = checker;
+        Ok(all)
     }
 
-    fn keep(&mut self, statement: &Statement, printed: &[String]) {
-        self.text.push_str(&statement.command.value.to_string());
-        self.text.push('\n');
-        for line in printed {
-            let line = format!("| {line}");
-            self.text.push_str(line.trim_end());
-            self.text.push('\n');
+    fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
+        // The world was made from the header, so it would have neither these nodes nor these settings.
+        if let Command::Declaration(
+            Declaration::Observers(_)
+            | Declaration::Clock(_)
+            | Declaration::SmallAppends(_)
+            | Declaration::Wire(_)
+            | Declaration::ConnectionErrors
+            | Declaration::Seed(_)
+            | Declaration::Quorum(_)
+            | Declaration::RandomDelays,
+        ) = statement.command.value
+        {
+            let problem = Problem::new(
+                statement.command.span.clone(),
+                "this describes the cluster, which exists already",
+            );
+            return Err(problem.suggesting(
+                "say it where the cluster is made, for example in `Cluster::described`",
+            ));
         }
+        self.executor.in_preamble = false;
+        self.executor.statement(statement)?;
+        // A program may stop here, before any event looks at the conditions.
+        self.executor.stage.check_never(&mut self.executor.run);
+        Ok(())
+    }
+
+    /// Waits like `run until`, but a timeout is no failure: the text has only the time that passed.
+    pub fn poll(&mut self, condition: &Condition, within: Time) -> Result<bool, Problem> {
+        let wait = Timing::RunUntil(condition.clone(), within, None);
+        let wait = Statement::made(wait.into());
+        self.checker.clone().part(&Scenario {
+            lines: vec![ScenarioLine::Statement(wait.clone())],
+        })?;
+        self.executor.check_time(&Timing::RunFor(within), &(0..0))?;
+        let came = self.executor.advance(within, Some(condition))?;
+        self.executor.stage.tell(&self.executor.run);
+        let printed = self.executor.stage.take_printed();
+        self.keep(
+            if came {
+                wait.command.value
+            } else {
+                Timing::RunFor(within).into()
+            },
+            &printed,
+        );
+        Ok(came)
+    }
+
+    fn keep(&mut self, command: Command, printed: &[String]) {
+        let statement = Statement {
+            expected: Spanned::made(printed.to_vec()),
+            ..Statement::made(command)
+        };
+        let lines = vec![ScenarioLine::Statement(statement)];
+        self.text.push_str(&Scenario { lines }.to_string());
+    }
+
+    /// The commands that had no effect.
+    pub fn warnings(&self) -> &[Problem] {
+        &self.executor.stage.warnings
+    }
+
+    /// The violations that no `expect violation` names.
+    pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
+        let expected = &self.executor.stage.expected_violations;
+        self.violations()
+            .iter()
+            .filter(|one| !expected.iter().any(|id| id == one.id))
     }
 
     /// Adds a comment to the text, after a blank line.

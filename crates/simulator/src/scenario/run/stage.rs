@@ -7,8 +7,8 @@ use super::keeper::{Keeper, Occasion};
 use super::recorder::Recorder;
 use crate::describe::visible;
 use crate::invariants::Invariants;
-use crate::observer::Weight;
-use crate::run::action::Action;
+use crate::observer::{CommandKind, Weight};
+use crate::run::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use crate::run::{Agent, Condition, Problem, Run, Said, Span};
 use crate::scenario::command::Command;
 use crate::scenario::limits::{MOST_EVENTS, MOST_PRINTED_BYTES, MOST_SIGHTS, MOST_WAITING};
@@ -60,7 +60,7 @@ pub(super) struct Stage {
     /// Where the run ends before its text does.
     pub(super) trial: Option<TrialEnd>,
     /// Keeps states of the run, if somebody wants to look at them later.
-    pub(super) keeper: Option<Box<Keeper>>,
+    pub(super) keeper: Option<Box<Keeper<Stage>>>,
     /// Records the files and the metadata, if the caller asked for them.
     pub(super) recorder: Option<Box<Recorder>>,
 }
@@ -69,6 +69,15 @@ pub(super) struct Stage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct TrialEnd {
     pub(super) most_events: u64,
+    /// The invariant; `None` for any.
+    pub(super) invariant: Option<&'static str>,
+}
+
+impl TrialEnd {
+    pub(super) fn is_violated(self, run: &Run) -> bool {
+        let mut violations = run.observer().invariants().violations().iter();
+        violations.any(|one| self.invariant.is_none_or(|id| id == one.id))
+    }
 }
 
 impl Agent for Stage {
@@ -97,7 +106,7 @@ impl Agent for Stage {
     /// Executes the commands whose condition holds now, and checks the conditions of `never`.
     fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
         if let Some(end) = self.trial
-            && (is_violated(run) || run.world().events() > end.most_events)
+            && (end.is_violated(run) || run.world().events() > end.most_events)
         {
             return Err(Problem::new(0..0, "the trial has ended"));
         }
@@ -118,9 +127,15 @@ impl Agent for Stage {
     }
 }
 
-/// Whether any invariant is violated.
-pub(super) fn is_violated(run: &Run) -> bool {
-    !run.observer().invariants().violations().is_empty()
+fn kind_of(action: &Action) -> CommandKind {
+    use NetworkAction::{Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
+    match action {
+        Action::Network(
+            Cut(..) | CutOneWay(_) | Heal | Isolate(_) | Mend(..) | MendOneWay(_) | Split(..),
+        ) => CommandKind::Connectivity,
+        Action::Disk(DiskAction::Wipe(_)) => CommandKind::Wipe,
+        _ => CommandKind::Other,
+    }
 }
 
 /// An error of the current command. The executor adds its position.
@@ -150,7 +165,8 @@ impl Stage {
             recorder.see(run, occasion);
         }
         if let Some(mut keeper) = self.keeper.take() {
-            keeper.see(run, self, occasion);
+            let step = self.steps(run);
+            keeper.see(run, self, step, occasion);
             self.keeper = Some(keeper);
         }
     }
@@ -198,7 +214,21 @@ impl Stage {
         if self.recorder.is_some() {
             let now = run.now();
             let command = without_secrets(&action.to_string());
-            run.observer_mut().note_action(now, command);
+            run.observer_mut()
+                .note_action(now, command, kind_of(action));
+        }
+        if let Action::Client(ClientAction::UpdateFeature { feature, .. }) = action
+            && feature.value != RELEASE_VERSION
+            && let Err(unknown) = crate::scenario::known_feature(&feature.value, &feature.span)
+            && self.warnings.iter().all(|known| known.span != unknown.span)
+        {
+            // Warnings are printed without their suggestion.
+            let hint = unknown
+                .suggestion
+                .map(|hint| format!("; {hint}"))
+                .unwrap_or_default();
+            self.warnings
+                .push(Problem::new(unknown.span, unknown.message + &hint));
         }
         self.actions += 1;
         run.perform(action, span)
@@ -245,6 +275,11 @@ impl Stage {
             self.end_step(run)?;
             at = 0;
         }
+        self.check_never(run);
+        Ok(())
+    }
+
+    pub(super) fn check_never(&mut self, run: &mut Run) {
         let broken = self.never.iter();
         let broken = broken
             .clone()
@@ -255,7 +290,6 @@ impl Stage {
             let what = format!("`{condition}` must never hold, but it held: {found}");
             self.fail(run, &span, &what);
         }
-        Ok(())
     }
 
     fn judging(&mut self, run: &mut Run, judging: &Judging, span: &Span) {

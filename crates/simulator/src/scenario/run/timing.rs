@@ -73,7 +73,7 @@ impl Executor<'_, '_> {
     }
 
     /// Checks that the command ends within the maximum simulated time.
-    fn check_time(&self, timing: &Timing, span: &Span) -> Result<(), Problem> {
+    pub(super) fn check_time(&self, timing: &Timing, span: &Span) -> Result<(), Problem> {
         let until = match timing {
             Timing::RunFor(length)
             | Timing::RunUntil(_, length, _)

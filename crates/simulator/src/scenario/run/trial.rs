@@ -3,7 +3,7 @@
 use determinism::Time;
 
 use super::executor::{Executor, LoadFiles, Options};
-use super::stage::{TrialEnd, is_violated};
+use super::stage::TrialEnd;
 use crate::run::{Problem, Run};
 use crate::scenario::check::check;
 use crate::scenario::document::Scenario;
@@ -18,7 +18,7 @@ pub(crate) struct Trial {
     pub(crate) began: Vec<Time>,
 }
 
-/// Runs a scenario until an invariant is violated, for at most `most_events` events.
+/// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `most_events` events.
 ///
 /// # Errors
 ///
@@ -26,17 +26,21 @@ pub(crate) struct Trial {
 pub(crate) fn trial(
     scenario: &Scenario,
     options: &Options,
-    most_events: u64,
+    (invariant, most_events): (Option<&'static str>, u64),
     load: &mut LoadFiles<'_>,
 ) -> Result<Trial, Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
-    executor.stage.trial = Some(TrialEnd { most_events });
+    let end = TrialEnd {
+        most_events,
+        invariant,
+    };
+    executor.stage.trial = Some(end);
     let mut began = Vec::new();
     for statement in scenario.statements() {
         began.push(executor.run.now());
         let done = executor.statement(statement);
-        if is_violated(&executor.run) {
+        if end.is_violated(&executor.run) {
             break;
         }
         done?;
@@ -47,4 +51,18 @@ pub(crate) fn trial(
         failures: executor.stage.failures,
         began,
     })
+}
+
+/// Runs a scenario as far as its commands are possible. The flag says whether that was to its end.
+pub(crate) fn attempt(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+) -> Option<(Run, bool)> {
+    check(scenario).ok()?;
+    let mut executor = Executor::new(scenario, options, load).ok()?;
+    let is_complete = scenario
+        .statements()
+        .all(|statement| executor.statement(statement).is_ok());
+    Some((executor.run, is_complete))
 }

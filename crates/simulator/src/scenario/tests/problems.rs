@@ -115,10 +115,6 @@ const CASES: &[(&str, &str)] = &[
         "s:2:18: there is no feature `group.verison`\n  format 1 feature group.verison=1\n                   ^^^^^^^^^^^^^ did you mean `group.version`?",
     ),
     (
-        "upgrade-feature group.verison 1",
-        "s:2:17: there is no feature `group.verison`\n  upgrade-feature group.verison 1\n                  ^^^^^^^^^^^^^ did you mean `group.version`?",
-    ),
-    (
         "never metadata-version 4.4-IV22",
         "s:2:24: `4.4-IV22` is not a metadata.version such as 4.4-IV2\n  never metadata-version 4.4-IV22\n                         ^^^^^^^^ did you mean `4.4-IV2`?",
     ),

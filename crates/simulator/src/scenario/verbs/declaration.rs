@@ -29,6 +29,7 @@ pub(crate) fn declaration(input: &mut Input<'_>) -> Parsed<Declaration> {
 
 fn headline(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
+        after("version", number("the version of the format")).map(Declaration::Version),
         after("title", text("a title in quotes")).map(|title| Declaration::Title(title.value)),
         after("shows", repeat(1.., text("a word")))
             .map(|words: Vec<Spanned<String>>| Declaration::Shows(values(words))),
@@ -52,6 +53,7 @@ fn members(input: &mut Input<'_>) -> Parsed<Declaration> {
 
 fn rules(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
+        after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
         after("release", release).map(Declaration::Release),
         after(
             "set",
@@ -127,6 +129,8 @@ impl fmt::Display for Declaration {
             Declaration::Clock(ms) => write!(f, "clock {}", moment::shown(*ms)),
             Declaration::With(quirk) => write!(f, "with {}", word_or_quoted(&quirk.value)),
             Declaration::Without(quirk) => write!(f, "without {}", word_or_quoted(&quirk.value)),
+            Declaration::Version(version) => write!(f, "version {version}"),
+            Declaration::ConnectionErrors => f.write_str("connection errors"),
             Declaration::RandomDelays => f.write_str("random delays"),
             Declaration::SmallAppends(records) => write!(f, "small appends {records}"),
             Declaration::Wire(Wire::On) => f.write_str("wire on"),

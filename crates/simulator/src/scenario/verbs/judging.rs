@@ -2,10 +2,9 @@
 
 use std::fmt;
 
-use winnow::combinator::alt;
+use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use super::time::{Else, Otherwise, otherwise};
 use crate::run::{Condition, Spanned};
 use crate::scenario::condition::condition;
 use crate::scenario::grammar::{Input, Parsed, after, text};
@@ -47,6 +46,25 @@ impl fmt::Display for Judging {
             }
             Judging::Never(condition) => write!(f, "never {condition}"),
             Judging::Violation(id) => write!(f, "expect violation {}", word_or_quoted(&id.value)),
+        }
+    }
+}
+
+/// `else ID`: the invariant that counts as violated if the condition does not hold. Without it, the scenario fails.
+pub type Else = Option<Spanned<String>>;
+
+pub(super) fn otherwise(input: &mut Input<'_>) -> Parsed<Else> {
+    opt(after("else", text("an invariant"))).parse_next(input)
+}
+
+/// Prints ` else ID` if an invariant is given.
+pub(super) struct Otherwise<'a>(pub(super) &'a Else);
+
+impl fmt::Display for Otherwise<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Some(id) => write!(f, " else {}", word_or_quoted(&id.value)),
+            None => Ok(()),
         }
     }
 }

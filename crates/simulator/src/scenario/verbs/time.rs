@@ -4,67 +4,28 @@
 
 use std::fmt;
 
-use determinism::Time;
-use releases::Release;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
+use super::judging::{Otherwise, otherwise};
 use super::process::{on, on_release};
-use crate::run::action::Nodes;
 use crate::run::duration;
-use crate::run::{Condition, Spanned};
-use crate::scenario::command::{Command, command};
 use crate::scenario::condition::condition;
-use crate::scenario::document::ScenarioLine;
 use crate::scenario::grammar::{
     Input, Parsed, after, deeper, keyword, number, release, text, time,
 };
 use crate::scenario::nodes::nodes;
+use crate::scenario::syntax::Command;
 use crate::scenario::token::word_or_quoted;
 
-/// A command that takes time, or waits for its time or condition.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Timing {
-    /// `run 5s`
-    RunFor(Time),
-    /// `run until CONDITION within 10s [else ID]`
-    RunUntil(Condition, Time, Else),
-    /// `run while CONDITION for 10s [else ID]`: the condition must hold during the whole time.
-    RunWhile(Condition, Time, Else),
-    /// `at 3.2s COMMAND`: executes the command at this simulated time, after all events up to it.
-    At(Time, Box<Command>),
-    /// `after step 40 COMMAND`: executes the command directly after this step. Each event and each action is a step.
-    After(u32, Box<Command>),
-    /// `when CONDITION COMMAND`: executes the command once, the first time that the condition holds.
-    When(Condition, Box<Command>),
-    /// `repeat 3`, commands, `end`
-    Repeat(u32, Vec<ScenarioLine>),
-    /// `restart NODES [on RELEASE]`: a clean stop and a start.
-    Restart(Nodes, Option<Release>),
-    /// `upgrade NODES to RELEASE`: a clean stop, and a start on another release.
-    Upgrade(Nodes, Release),
-    /// `write PATH [uncommitted]`: writes the batches from this path one after the other. The caller's loader
-    /// provides them.
-    Write {
-        path: Spanned<String>,
-        /// The state for which the command waits after each batch.
-        until: WriteUntil,
-    },
-}
+pub use super::judging::Else;
+pub use crate::scenario::syntax::{Timing, WriteUntil};
 
-/// `else ID`: the invariant that counts as violated if the condition does not hold. Without it, the scenario fails.
-pub type Else = Option<Spanned<String>>;
-
-/// The state for which `write` waits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WriteUntil {
-    Committed,
-    /// `uncommitted`: the batch is in the leader's own log.
-    Logged,
-}
-
-/// Parses a command of this group. A `repeat` is returned without its body, which is on the following lines.
-pub(crate) fn timing(input: &mut Input<'_>) -> Parsed<Timing> {
+/// Parses a command of this group; `command` parses the one inside it. A `repeat` is returned without its body, which is on the following lines.
+pub(crate) fn timing(
+    input: &mut Input<'_>,
+    command: fn(&mut Input<'_>) -> Parsed<Command>,
+) -> Parsed<Timing> {
     alt((
         after("run", run),
         after("at", (time, deeper(command)))
@@ -104,10 +65,6 @@ fn run(input: &mut Input<'_>) -> Parsed<Timing> {
     .parse_next(input)
 }
 
-pub(super) fn otherwise(input: &mut Input<'_>) -> Parsed<Else> {
-    opt(after("else", text("an invariant"))).parse_next(input)
-}
-
 /// Parses the `end` of a `repeat`.
 pub(crate) fn end(input: &mut Input<'_>) -> Parsed<()> {
     keyword("end").void().parse_next(input)
@@ -145,18 +102,6 @@ impl fmt::Display for Timing {
                     WriteUntil::Logged => f.write_str(" uncommitted"),
                 }
             }
-        }
-    }
-}
-
-/// Prints ` else ID` if an invariant is given.
-pub(super) struct Otherwise<'a>(pub(super) &'a Else);
-
-impl fmt::Display for Otherwise<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0 {
-            Some(id) => write!(f, " else {}", word_or_quoted(&id.value)),
-            None => Ok(()),
         }
     }
 }

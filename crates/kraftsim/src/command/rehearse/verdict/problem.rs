@@ -14,7 +14,7 @@ use simulator::rehearse::{
 };
 
 use super::super::args::Requirement;
-use super::super::words::{self, GRANTED, LostRange};
+use super::super::words::{self, LostRange};
 use super::given::Given;
 use super::status::Status;
 use crate::given::EntryPointExit;
@@ -374,7 +374,10 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<Kind> {
         }
     }
     kinds.extend(phase.stopped_after.map(|_| Kind::RollStopped));
-    let refusal = phase.answers.last().filter(|(_, code)| code != GRANTED);
+    let refusal = phase
+        .codes
+        .last()
+        .filter(|code| **code != crate::ResponseCode::NONE);
     kinds.extend(refusal.map(|_| Kind::Refused));
     match step {
         Some(Step::UpdateFeature { feature, .. }) if !audit.old_brokers.is_empty() => {

@@ -1,0 +1,218 @@
+//! The typed interface of [`Cluster`]. Each value is one command of the scenario language, so the run stays a scenario.
+
+use std::fmt;
+use std::time::Duration;
+
+use records::NodeId;
+use releases::Release;
+use simulator::invariants::Violation;
+use simulator::observer::ResponseCode;
+use simulator::scenario::Problem;
+
+use super::Cluster;
+
+/// Which nodes are meant. A role is looked up when the command runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Target {
+    All,
+    Node(NodeId),
+    Leader,
+    Followers,
+}
+
+/// Something that is done to the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Action {
+    /// Formats voters with the `kafka-storage` of a release.
+    Format(Target, Release),
+    Start(Target, Release),
+    /// A clean shutdown.
+    Stop(Target),
+    /// `kill -9`
+    Crash(Target),
+    /// A crash that loses unsynced data.
+    PowerLoss(Target),
+    /// Cuts all links of the nodes.
+    Isolate(Target),
+    /// Restores all links.
+    Heal,
+    /// See [`Cluster::roll`].
+    Roll(Release),
+    RunFor(Duration),
+}
+
+/// A condition on the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum State {
+    /// A controller is active, and a metadata.version is committed.
+    Working,
+    /// A controller is active, and all running nodes are registered and have caught up.
+    Quiet,
+    Active(NodeId),
+    Running(Target),
+    Down(Target),
+    Voter(NodeId),
+    /// The logs have the same batches.
+    SameLog(Target),
+}
+
+/// A request of an administrator.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Request<'a> {
+    /// A name such as `4.4-IV2`.
+    UpgradeMetadataVersion(&'a str),
+    UpgradeFeature(&'a str, i16),
+    DowngradeFeature(&'a str, i16),
+    AddVoter(NodeId),
+    RemoveVoter(NodeId),
+    DescribeQuorum,
+}
+
+/// The response of a controller.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Response {
+    pub code: ResponseCode,
+    /// The content, or the code with its explanation.
+    pub message: String,
+}
+
+/// Why a call of the typed interface failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Error {
+    /// A command is impossible or has no effect, an expectation failed, or a wait timed out.
+    Failed(Problem),
+    /// A request got an error code.
+    Refused(Response),
+    /// The first violation that the run does not expect.
+    Violated(Box<Violation>),
+}
+
+impl Cluster {
+    /// Performs an action.
+    ///
+    /// # Errors
+    ///
+    /// Also where it has no effect, such as a crash of the leader while nobody leads.
+    pub fn apply(&mut self, action: Action) -> Result<(), Error> {
+        let warnings = self.session.warnings().len();
+        let done = match action {
+            Action::Format(nodes, release) => self.format(&nodes.to_string(), release),
+            Action::Start(nodes, release) => self.start(&nodes.to_string(), release),
+            Action::Stop(nodes) => self.stop(&nodes.to_string()),
+            Action::Crash(nodes) => self.crash(&nodes.to_string()),
+            Action::PowerLoss(nodes) => self.say(&format!("lose-unsynced {nodes}")),
+            Action::Isolate(nodes) => self.say(&format!("isolate {nodes}")),
+            Action::Heal => self.say("heal"),
+            Action::Roll(release) => self.roll(release).map(|_| Vec::new()),
+            Action::RunFor(length) => self.run_for(length).map(|()| Vec::new()),
+        };
+        let warning = self
+            .session
+            .warnings()
+            .get(warnings)
+            .filter(|_| !matches!(action, Action::Roll(_)));
+        let warning = warning.cloned();
+        self.checked(done.and(warning.map_or(Ok(()), Err)))
+    }
+
+    /// Lets simulated time pass until the cluster is in this state. A timeout is an error.
+    pub fn wait_until(&mut self, state: State, within: Duration) -> Result<(), Error> {
+        let waited = self.run_until(&state.to_string(), within);
+        self.checked(waited.map(drop))
+    }
+
+    /// Fails unless the cluster is in this state now.
+    pub fn expect(&mut self, state: State) -> Result<(), Error> {
+        let held = self.say(&format!("expect {state}"));
+        self.checked(held.map(drop))
+    }
+
+    /// Sends a request to the leader, and waits for its response. Any code but `NONE` is [`Error::Refused`].
+    pub fn request(&mut self, request: Request<'_>) -> Result<Response, Error> {
+        let response = self.response_to(&request.to_string());
+        match self.checked(response)? {
+            response if response.code == ResponseCode::NONE => Ok(response),
+            refusal => Err(Error::Refused(refusal)),
+        }
+    }
+
+    /// Fails if an invariant was violated or an expectation failed, at any time of the run.
+    pub fn check(&self) -> Result<(), Error> {
+        self.checked(self.session.failures().first().cloned().map_or(Ok(()), Err))
+    }
+
+    /// A violation comes first, because it is the likely reason for any other error.
+    fn checked<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
+        match self.session.unexpected_violations().next() {
+            Some(violation) => Err(Error::Violated(Box::new(violation.clone()))),
+            None => Ok(result?),
+        }
+    }
+}
+
+impl fmt::Display for Target {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Target::All => f.write_str("all"),
+            Target::Node(id) => write!(f, "{id}"),
+            Target::Leader => f.write_str("leader"),
+            Target::Followers => f.write_str("followers"),
+        }
+    }
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            State::Working => f.write_str("working"),
+            State::Quiet => f.write_str("quiet"),
+            State::Active(id) => write!(f, "active {id}"),
+            State::Running(nodes) => write!(f, "running {nodes}"),
+            State::Down(nodes) => write!(f, "down {nodes}"),
+            State::Voter(id) => write!(f, "voter {id}"),
+            State::SameLog(nodes) => write!(f, "same-log {nodes}"),
+        }
+    }
+}
+
+impl fmt::Display for Request<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Quoted, so that a name stays one word.
+        match self {
+            Request::UpgradeMetadataVersion(name) => {
+                write!(f, "upgrade-feature metadata.version {name:?}")
+            }
+            Request::UpgradeFeature(name, level) => write!(f, "upgrade-feature {name:?} {level}"),
+            Request::DowngradeFeature(name, level) => {
+                write!(f, "downgrade-feature {name:?} {level}")
+            }
+            Request::AddVoter(id) => write!(f, "add-voter {id}"),
+            Request::RemoveVoter(id) => write!(f, "remove-voter {id}"),
+            Request::DescribeQuorum => f.write_str("describe-quorum"),
+        }
+    }
+}
+
+impl From<Problem> for Error {
+    fn from(problem: Problem) -> Self {
+        Error::Failed(problem)
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Error::Failed(problem) => problem.fmt(f),
+            Error::Refused(response) => write!(f, "the request was refused: {}", response.message),
+            Error::Violated(violation) => violation.fmt(f),
+        }
+    }
+}
+
+impl std::error::Error for Error {}

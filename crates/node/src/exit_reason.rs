@@ -1,0 +1,148 @@
+//! The kinds of fatal faults, for code that must tell them apart.
+
+use image::{ApplyError, LoadingFault, RecordFault};
+use quorum_controller::{
+    ActivationRefusal, BootstrapRefusal, CheckpointError, FatalFault, ReplayError,
+};
+use raft::{Assertion, RaftFault};
+use raft_log::log::LogAppendError;
+
+/// Why a process exited by itself, or did not start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum ExitReason {
+    Configuration,
+    /// The log directories are not formatted, or belong to another node.
+    Directories,
+    /// The file system returned an error.
+    DiskError,
+    DamagedFile,
+    /// A feature level is below the range of the release.
+    LevelTooOld,
+    /// A feature level is above the range of the release.
+    LevelTooNew,
+    NoMetadataVersion,
+    /// A record does not match the open metadata transaction.
+    Transaction,
+    /// A record cannot be applied for another reason.
+    Replay,
+    Assertion(Assertion),
+    /// A batch is larger than a segment.
+    BatchTooLarge,
+    /// Any other fault of the raft client.
+    Raft,
+    /// Any other fault of the quorum controller.
+    Controller,
+    EndlessLoop,
+}
+
+impl ExitReason {
+    /// The name in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            ExitReason::Configuration => "configuration",
+            ExitReason::Directories => "directories",
+            ExitReason::DiskError => "disk-error",
+            ExitReason::DamagedFile => "damaged-file",
+            ExitReason::LevelTooOld => "level-too-old",
+            ExitReason::LevelTooNew => "level-too-new",
+            ExitReason::NoMetadataVersion => "no-metadata-version",
+            ExitReason::Transaction => "transaction",
+            ExitReason::Replay => "replay",
+            ExitReason::Assertion(_) => "raft-assertion",
+            ExitReason::BatchTooLarge => "batch-too-large",
+            ExitReason::Raft => "raft",
+            ExitReason::Controller => "controller",
+            ExitReason::EndlessLoop => "endless-loop",
+        }
+    }
+
+    fn of_level(level: i16, lowest: i16) -> Self {
+        if level < lowest {
+            ExitReason::LevelTooOld
+        } else {
+            ExitReason::LevelTooNew
+        }
+    }
+}
+
+impl From<&RaftFault> for ExitReason {
+    fn from(fault: &RaftFault) -> Self {
+        match fault {
+            RaftFault::Disk(_) => ExitReason::DiskError,
+            RaftFault::Corrupt(_) | RaftFault::Open(_) | RaftFault::Record(_) => {
+                ExitReason::DamagedFile
+            }
+            RaftFault::EndlessRead { .. } => ExitReason::EndlessLoop,
+            RaftFault::Assertion(assertion, _) => ExitReason::Assertion(*assertion),
+            RaftFault::Append(LogAppendError::TooLarge { .. }) => ExitReason::BatchTooLarge,
+            _ => ExitReason::Raft,
+        }
+    }
+}
+
+impl From<&ApplyError> for ExitReason {
+    fn from(error: &ApplyError) -> Self {
+        match error {
+            ApplyError::UnknownMetadataVersion { level, lowest, .. } => {
+                ExitReason::of_level(*level, *lowest)
+            }
+            _ => ExitReason::Replay,
+        }
+    }
+}
+
+impl From<&BootstrapRefusal> for ExitReason {
+    fn from(refusal: &BootstrapRefusal) -> Self {
+        match refusal {
+            BootstrapRefusal::NoMetadataVersion { .. } => ExitReason::NoMetadataVersion,
+            BootstrapRefusal::UnknownLevel { reason, .. } => reason.into(),
+            BootstrapRefusal::BelowMinimum { .. } => ExitReason::LevelTooOld,
+            BootstrapRefusal::UnknownConfigured(_) => ExitReason::Configuration,
+        }
+    }
+}
+
+impl From<&LoadingFault> for ExitReason {
+    fn from(fault: &LoadingFault) -> Self {
+        match fault {
+            LoadingFault::LogRecord {
+                reason: RecordFault::Apply(reason),
+                ..
+            }
+            | LoadingFault::SnapshotRecord { reason, .. } => reason.into(),
+            LoadingFault::LogRecord { .. } => ExitReason::Transaction,
+            LoadingFault::UnreadableBatch { .. } | LoadingFault::UnreadableSnapshot { .. } => {
+                ExitReason::DamagedFile
+            }
+            LoadingFault::NoMetadataVersion { .. } => ExitReason::NoMetadataVersion,
+        }
+    }
+}
+
+impl From<&FatalFault> for ExitReason {
+    fn from(fault: &FatalFault) -> Self {
+        match fault {
+            FatalFault::Activation(ActivationRefusal::Bootstrap(refusal))
+            | FatalFault::Checkpoint {
+                reason: CheckpointError::Bootstrap(refusal),
+                ..
+            } => refusal.into(),
+            FatalFault::Checkpoint {
+                reason: CheckpointError::Unreadable(_),
+                ..
+            } => ExitReason::DamagedFile,
+            FatalFault::OwnRecord { reason, .. }
+            | FatalFault::CommittedRecord { reason, .. }
+            | FatalFault::SnapshotRecord { reason, .. } => match reason {
+                ReplayError::UnsupportedFeatureLevel { level, min, .. } => {
+                    ExitReason::of_level(*level, *min)
+                }
+                ReplayError::Apply(error) => error.into(),
+                ReplayError::Offsets(_) => ExitReason::Transaction,
+                _ => ExitReason::Replay,
+            },
+            _ => ExitReason::Controller,
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! What an invariant found, as a value. The texts are a part of scenario files and of run hashes.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use listener::BrokenContract;
+use node::ExitReason;
+use raft::message::ApiKey;
+use records::NodeId;
+use releases::Release;
+
+use super::observation::Wish;
+use super::source_kind::SourceKind;
+
+macro_rules! breaches {
+    ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+);)*) => {
+        /// One way to violate an invariant, with what was observed.
+        #[derive(Clone, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Breach {
+            $(#[doc = $name] $variant { $($field: $kind),* },)*
+        }
+
+        /// A [`Breach`] without its data: what failing runs have in common.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum Symptom {
+            $(#[doc = $name] $variant,)*
+        }
+
+        impl Symptom {
+            /// The name in JSON.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Symptom::$variant => $name,)*
+                }
+            }
+        }
+
+        impl Breach {
+            pub fn symptom(&self) -> Symptom {
+                match self {
+                    $(Breach::$variant { .. } => Symptom::$variant,)*
+                }
+            }
+        }
+
+        impl fmt::Display for Breach {
+            #[allow(unused_variables, reason = "a text need not show every field")]
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                match self {
+                    $(Breach::$variant { $($field),* } => write!(f, $($text)+),)*
+                }
+            }
+        }
+    };
+}
+
+breaches! {
+    ActiveWithoutVersion "active-without-version" { epoch: i32, end_offset: i64 } => (
+        "it is active in epoch {epoch}, all that it wrote is committed up to offset {end_offset}, and the committed log \
+         has no metadata.version");
+    RecordBeforeVersion "record-before-version" { record: &'static str, offset: i64 } => (
+        "{record} at offset {offset} is committed before any metadata.version");
+    OtherBootstrapSource "other-bootstrap-source" { epoch: i32, used: SourceKind, expected: SourceKind } => (
+        "the bootstrap records of epoch {epoch} have the source {used}, and on this disk the release takes {expected}");
+    OtherBootstrapRecords "other-bootstrap-records" { epoch: i32, source: SourceKind, written: usize, expected: usize } => (
+        "the {written} bootstrap records of epoch {epoch} are not the {expected} that the release writes for the source \
+         {source}");
+    BootstrapSplit "bootstrap-split" { written: usize, offset: i64, in_batch: usize } => (
+        "{written} bootstrap records were written without a transaction, and the batch at offset {offset} has only \
+         {in_batch} of them");
+    BootstrapLeftOpen "bootstrap-left-open" { began: i64, began_in: i32, offset: i64, epoch: i32 } => (
+        "the bootstrap transaction that began at offset {began} in epoch {began_in} was neither ended nor aborted before \
+         offset {offset} in epoch {epoch}");
+    BootstrapTwice "bootstrap-twice" { first: i64, second: i64 } => (
+        "bootstrap records are committed twice, at offset {first} and at offset {second}");
+    Contract "listener-contract" { broken: BrokenContract } => ("{}", broken.description());
+    NotDurable "not-durable" { what: &'static str } => ("{what} was written, and is not durable when the process goes on");
+    EpochNotStored "epoch-not-stored" { epoch: i32, stored: i32 } => (
+        "the process is in epoch {epoch}, and quorum-state says epoch {stored}");
+    LeaderNotStored "leader-not-stored" { epoch: i32, leader: Option<NodeId>, stored: Option<NodeId> } => (
+        "the leader of epoch {epoch} is {}, and quorum-state says {}", who(*leader), who(*stored));
+    VoteNotStored "vote-not-stored" { epoch: i32, vote: Option<NodeId>, stored: Option<NodeId> } => (
+        "the process voted for {} in epoch {epoch}, and quorum-state says {}", who(*vote), who(*stored));
+    LogEndNotStored "log-end-not-stored" { end: i64, stored: i64 } => (
+        "the log of the process ends at {end}, and its files end at {stored}");
+    FeaturesGuessed "features-guessed" { name: String, level: i16 } => (
+        "a node that knows no metadata tells a client {name} {level}");
+    FeaturesDiffer "features-differ" { offset: i64 } => (
+        "the features for a client, up to offset {offset}, are not those of the committed log");
+    RequestVersion "request-version" { api: ApiKey, version: i16, release: Release } => (
+        "it received {api} in version {version}, which {release} does not support");
+    VotersAtLevelZero "voters-at-level-zero" { offset: i64 } => (
+        "a voter set is committed at offset {offset}, and kraft.version is 0");
+    RecordVersion "record-version" { record: &'static str, version: i16, offset: i64, level: i16, max: Option<i16> } => (
+        "a {record} of version {version} is committed at offset {offset}, and metadata.version {level} {}",
+        max.map_or("has none".to_owned(), |max| format!("goes up to {max}")));
+    TwoLeaders "two-leaders" { epoch: i32, first: NodeId, second: NodeId } => (
+        "epoch {epoch} has two leaders, {first} and {second}");
+    TwoVotes "two-votes" { node: NodeId, epoch: i32, first: NodeId, second: NodeId } => (
+        "node {node} voted for {first} and then for {second} in epoch {epoch}");
+    EpochDecreased "epoch-decreased" { place: &'static str, from: i32, to: i32 } => (
+        "the epoch in {place} went from {from} down to {to}");
+    RemovedLeaderStays "removed-leader-stays" { epoch: i32 } => (
+        "it still leads epoch {epoch}, and it was removed from the voters");
+    UnheardLeaderStays "unheard-leader-stays" { epoch: i32, millis: u64 } => (
+        "it still leads epoch {epoch}, and no majority has fetched from it for {millis} ms");
+    ConfirmedNotCommitted "confirmed-not-committed" { change: Wish } => ("{change}: confirmed, but not committed");
+    RefusedButCommitted "refused-but-committed" { change: Wish } => (
+        "{change}: refused, or only checked, and committed all the same");
+    CommittedTruncated "committed-truncated" { end: i64, high_watermark: i64 } => (
+        "the log was truncated to {end}, below the high watermark {high_watermark}");
+    HighWatermarkDecreased "high-watermark-decreased" { from: i64, to: i64 } => (
+        "the high watermark went from {from} down to {to}");
+    HighWatermarkBeyondLog "high-watermark-beyond-log" { high_watermark: i64, end: i64 } => (
+        "the high watermark is {high_watermark} and the log ends at {end}");
+    CommittedMissing "committed-missing" { offset: i64, end: i64 } => (
+        "offset {offset} was committed, and this log ends at {end}");
+    CommittedReplaced "committed-replaced" { offset: i64, epoch: i32, found: i32 } => (
+        "offset {offset} was committed in epoch {epoch}, and this log holds another batch of epoch {found} there");
+    LeaderIncomplete "leader-incomplete" { epoch: i32, offset: i64, committed_in: i32, end: i64 } => (
+        "it leads epoch {epoch} without offset {offset}, which was committed in epoch {committed_in}; its log ends at {end}");
+    LogsDiffer "logs-differ" { first: NodeId, second: NodeId, offset: i64, epoch: i32, earlier: bool } => (
+        "the logs of nodes {first} and {second} both hold offset {offset} in epoch {epoch}, and differ {}",
+        if *earlier { "before it" } else { "there" });
+    NoMajority "no-majority" { offset: i64, holding: usize, voters: usize } => (
+        "the high watermark is {offset}, and {holding} of {voters} voters have everything before it");
+    SeveralVoterChanges "several-voter-changes" { offset: i64, before: i64, new: usize, gone: usize } => (
+        "the voter set at offset {offset} has {new} new members and lacks {gone} of the one at offset {before}");
+    VoterChangeTooEarly "voter-change-too-early" { offset: i64, before: i64 } => (
+        "other voters were written at offset {offset}, and those at offset {before} are not committed");
+    SnapshotUncommitted "snapshot-uncommitted" { end: i64, committed: i64 } => (
+        "a snapshot ends at offset {end}, and only what is before {committed} is committed");
+    SnapshotEpoch "snapshot-epoch" { end: i64, epoch: i32, expected: i32 } => (
+        "a snapshot that ends at offset {end} says epoch {epoch}, and what is before it is of epoch {expected}");
+    SnapshotInsideBatch "snapshot-inside-batch" { end: i64, first: i64, last: i64 } => (
+        "a snapshot ends at offset {end}, inside the batch from {first} to {last}");
+    LogStartUncovered "log-start-uncovered" { start: i64, snapshot: Option<i64> } => (
+        "the log starts at offset {start}, and {}",
+        snapshot.map_or("there is no durable snapshot".to_owned(), |end| format!("the latest durable snapshot ends at {end}")));
+    ImageDiffers "image-differs" { offset: i64 } => (
+        "what is known at offset {offset} is not what a replay of the committed log gives");
+    ReplayDiffers "replay-differs" { offset: i64, difference: String } => ("in what is known at offset {offset}, {difference}");
+    SnapshotDiffers "snapshot-differs" { end: i64, difference: String } => ("in the snapshot that ends at {end}, {difference}");
+    SnapshotVoters "snapshot-voters" { end: i64, found: Vec<i32>, offset: i64, expected: Vec<i32> } => (
+        "the snapshot that ends at {end} has the voters {found:?}, and those of offset {offset} are {expected:?}");
+    SnapshotWithoutVoters "snapshot-without-voters" { end: i64, offset: i64 } => (
+        "the snapshot that ends at {end} has no voters, and the log has some at offset {offset}");
+    FormattedVoters "formatted-voters" { given: BTreeSet<i32>, found: BTreeSet<i32> } => (
+        "the voters {given:?} were given, and {found:?} written");
+    FormattedLevel "formatted-level" { name: String, level: i16 } => ("{name} {level} is not written");
+    TransactionVisible "transaction-visible" { offset: i64 } => ("what is known at offset {offset} is from inside a transaction");
+
+    // Liveness properties. The variant is the state of the cluster; `unmet` describes the condition that did not hold.
+    ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}");
+    ClockBehind "clock-behind" { unmet: String } => ("{unmet}");
+    NoActiveController "no-active-controller" { unmet: String } => ("{unmet}");
+    NoVersionCommitted "no-version-committed" { unmet: String } => ("{unmet}");
+    VoterChangePending "voter-change-pending" { unmet: String } => ("{unmet}");
+    FeatureChangePending "feature-change-pending" { unmet: String } => ("{unmet}");
+    NoProgress "no-progress" { unmet: String } => ("{unmet}");
+    LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}");
+
+    Own "own-invariant" { what: String } => ("{what}");
+}
+
+fn who(node: Option<NodeId>) -> String {
+    node.map_or("nobody".to_owned(), |id| id.to_string())
+}

@@ -1,0 +1,13 @@
+//! Lists that are serialized without a copy.
+
+use serde::{Serialize, Serializer};
+
+/// Serializes a list item by item, so that a long list is never in memory as JSON.
+#[derive(Debug)]
+pub struct Each<'a, T, F>(pub &'a [T], pub F);
+
+impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for Each<'a, T, F> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(&self.1))
+    }
+}

@@ -1,0 +1,15 @@
+//! The parts of a page that belong to no single run.
+
+use crate::{Embedding, Grid, Verdict};
+
+/// What a page has besides its runs.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Report<'a> {
+    /// Stands on top. The runs then only illustrate it, and get no verdict of their own.
+    pub verdict: Option<&'a Verdict>,
+    pub grids: &'a [Grid],
+    /// The command that made the runs.
+    pub made_by: Option<&'a str>,
+    pub embedding: Embedding,
+}
