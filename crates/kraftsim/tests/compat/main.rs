@@ -1,10 +1,11 @@
 //! What release 0.1.0 reads, writes and exports keeps working. Nothing here can be blessed: see `tests/compat/README.md`.
-#![cfg(all(feature = "cli", feature = "proptest"))]
+#![cfg(all(unix, feature = "cli", feature = "proptest"))]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod flags;
 mod json;
 mod release;
+mod versions;
 
 #[allow(
     warnings,
@@ -36,7 +37,7 @@ fn assert_compatible(group: &str) -> Release {
 
 #[test]
 fn the_frozen_files_are_unchanged() {
-    for name in ["api.rs.frozen", "files.tar.xz"] {
+    for name in ["api.rs.frozen", "files.tar.xz", "../scenarios-0.tar.xz"] {
         let content = frozen(name);
         assert!(
             is_intact(name, &content),
@@ -49,6 +50,19 @@ fn the_frozen_files_are_unchanged() {
 #[test]
 fn scenarios_keep_their_output_and_hashes() {
     assert_compatible("scenarios");
+}
+
+#[test]
+fn wrong_results_are_corrected() {
+    let files = Release::unpack();
+    for (file, correction) in release::CORRECTED {
+        let output = files.run(&format!("run {file}"));
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(
+            output.status.code() == Some(1) && text.contains(correction),
+            "{text}"
+        );
+    }
 }
 
 #[test]
