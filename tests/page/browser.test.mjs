@@ -158,7 +158,7 @@ test("an address with nonsense opens the first run", async (t) => {
 
 test("the first screen explains a planted bug, and offers the scenario", async (t) => {
   const page = await opened(t, "planted.html");
-  assert.match(await page.innerText("#verdict"), /planted bug KAFKA-20839\. \w+/);
+  assert.match(await page.innerText("#verdict"), /known bug KAFKA-20839\. \w+/);
   await Promise.all([page.waitForEvent("download"), page.click("text=Save the scenario")]);
 });
 

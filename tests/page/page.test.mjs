@@ -179,6 +179,16 @@ test("a run can be saved for other programs", () => {
   assert.ok(rows.slice(1).every((row) => /^  (participant |Note over |n\d+(->>|--x)n\d+: )/.test(row)));
 });
 
+test("a Mermaid diagram keeps text as text, and says when it is truncated", () => {
+  const [run] = runs;
+  const violation = runs.flatMap((one) => one.events).find((event) => event[2] === "violation" && event[1]);
+  const hostile = violation.map((field, at) => (at > 2 && typeof field === "string" ? "<img src=x>;\nend %%" : field));
+  const diagram = (count) => mermaid({ ...run, events: Array(count).fill(hostile) }, { messages: [] }, 0, count);
+  assert.match(diagram(1), /#60;img src=x#62;#59;#10;end #37;#37;/);
+  assert.doesNotMatch(diagram(1), /truncated/);
+  assert.match(diagram(5000), /truncated, \d+ later events/);
+});
+
 test("the steps for the TLA+ specification have its words", () => {
   const actions = new Set();
   for (const run of runs) {

@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 
 use kraftsim::command::explore::shipped;
 use rayon::prelude::*;
-use releases::{QUIRKS, Release};
+use releases::{QUIRKS, Quirk, Release};
 use serde::{Deserialize, Serialize};
 use simulator::explore::{Exploration, Profile, SeedOutcome};
 use simulator::run::Quirks;
-use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
+use simulator::scenario::{Scenario, parse};
+use simulator::search::Failure;
 
 use crate::repository::root;
 
@@ -82,6 +83,10 @@ pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
     fn run(self, profile: &str, seed: u64, with: Option<&str>) -> SeedOutcome {
+        self.exploration(profile, with).seed(seed)
+    }
+
+    fn exploration(self, profile: &str, with: Option<&str>) -> Exploration {
         let others = QUIRKS
             .iter()
             .filter(|bug| !bug.is_outside_the_contract())
@@ -94,12 +99,31 @@ impl Bug {
             Ok(profile) => Exploration::new(profile, &[self.release], quirks).map_err(Into::into),
             Err(_) => Exploration::of_recipe(shipped(profile), &[self.release], quirks),
         };
-        runs.expect("the bug and the profile are known").seed(seed)
+        runs.expect("the bug and the profile are known")
     }
 
     /// The invariants that the run of an earlier hit violates now.
     pub fn violated_by(self, hit: &Hit) -> Vec<String> {
         violated(&self.run(&hit.profile, hit.seed, Some(self.id)))
+    }
+
+    /// The run of an earlier hit.
+    pub fn scenario_of(self, hit: &Hit) -> Scenario {
+        self.run(&hit.profile, hit.seed, Some(self.id)).scenario()
+    }
+
+    /// The failures in the run of an earlier hit, each with the known bugs that are blamed for it.
+    pub fn triage(self, hit: &Hit) -> Vec<(Failure, Vec<&'static str>)> {
+        let runs = self.exploration(&hit.profile, Some(self.id));
+        let outcome = runs.seed(hit.seed);
+        let ids = |bugs: Vec<&Quirk>| bugs.iter().map(|bug| bug.id).collect();
+        let causes = runs.known_causes(&outcome).into_iter().map(ids);
+        outcome
+            .violations
+            .iter()
+            .map(Failure::of)
+            .zip(causes)
+            .collect()
     }
 
     /// The hits among `limit` runs. The next run is of the profile that had the fewest events so far.

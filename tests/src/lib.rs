@@ -15,6 +15,10 @@
 //! ```
 //! assert!(kraftsim_tests::repository::root().join("Cargo.toml").is_file());
 //! ```
+#![allow(
+    clippy::float_arithmetic,
+    reason = "recordings of Kafka have times and values as floats"
+)]
 
 pub mod agree;
 pub mod bug_search;

@@ -7,6 +7,7 @@ use releases::{QUIRKS, Quirk, Release};
 use simulator::run::Quirks;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
+use simulator::search::{Failure, Given, known_causes};
 
 use crate::bug_search::{Bug, Searches, seeds_until_found};
 
@@ -44,11 +45,10 @@ fn without(bug: &Quirk) -> Quirks {
 ///
 /// # Errors
 ///
-/// Describes the problem if the bug makes no difference, or if an invariant is violated unexpectedly without it.
+/// Describes the problem if the bug has no scenario or makes no difference, if an invariant is violated unexpectedly without it,
+/// or if a violation that only the bug causes is not attributed to it.
 pub fn shows(bug: &Quirk, root: &Path) -> Result<(), String> {
-    let Some(scenario) = bug.scenario else {
-        return Ok(());
-    };
+    let scenario = bug.scenario.ok_or("it has no scenario")?;
     let text = fs::read_to_string(root.join(scenario)).map_err(|error| error.to_string())?;
     let scenario = parse(&text).map_err(|problem| format!("{problem:?}"))?;
     let play = |quirks: Quirks| {
@@ -57,9 +57,22 @@ pub fn shows(bug: &Quirk, root: &Path) -> Result<(), String> {
             ..Options::default()
         };
         let mut load = |_: &str| Err("the museum loads no directories".to_owned());
-        run(&scenario, &options, &mut load).map_err(|problem| format!("{problem:?}"))
+        let outcome = run(&scenario, &options, &mut load);
+        Ok::<_, String>((outcome.map_err(|problem| format!("{problem:?}"))?, options))
     };
-    let (ill, well) = (play(with(bug))?, play(without(bug))?);
+    let ((ill, options), (well, _)) = (play(with(bug))?, play(without(bug))?);
+    let causes = known_causes(
+        &scenario,
+        &options,
+        &Given::new(),
+        (&ill.violations, ill.events),
+    );
+    for (violation, causes) in ill.violations.iter().zip(causes) {
+        let is_own = well.violations.iter().all(|other| other.id != violation.id);
+        if is_own && causes.iter().all(|cause| cause.id != bug.id) {
+            return Err(format!("not attributed: {:?}", Failure::of(violation)));
+        }
+    }
     if let Some(violation) = well.unexpected_violations().next() {
         return Err(format!("without the bug: {violation}"));
     }

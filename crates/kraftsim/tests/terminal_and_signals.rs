@@ -36,8 +36,18 @@ fn typed_into(arguments: &str, is_ready: fn(&str) -> bool, key: &[u8]) -> (Optio
     use std::io::{Read as _, Write as _};
     let program = env!("CARGO_BIN_EXE_kraftsim");
     let line = format!("stty rows 24 cols 80; exec {program} {arguments}");
-    let mut script = Command::new("script")
-        .args(["--quiet", "--return", "--command", &line, "/dev/null"])
+    // A deadlock must fail the test, and not block all others.
+    let mut script = Command::new("timeout")
+        .args([
+            "--signal=KILL",
+            "300",
+            "script",
+            "--quiet",
+            "--return",
+            "--command",
+            &line,
+            "/dev/null",
+        ])
         .env("TERM", "xterm")
         // The sample cluster names its directories from the root of the repository.
         .current_dir("../..")
@@ -186,6 +196,29 @@ fn ctrl_c_ends_runs_in_the_middle() {
         let status = running.wait().expect("it ends");
         assert_eq!(status.code(), Some(130), "{command}");
         assert!(began.elapsed().as_secs() < 20, "{command}");
+    }
+}
+
+/// `timeout` sends its signal twice: to the process, and to the process group.
+#[test]
+#[cfg(target_os = "linux")]
+fn explore_prints_its_summary_under_timeout() {
+    for profile in ["chaos3", "upgrade"] {
+        let work = tempfile::tempdir().expect("a temporary folder");
+        let output = Command::new("timeout")
+            .args([
+                "2",
+                env!("CARGO_BIN_EXE_kraftsim"),
+                "explore",
+                "--kafka",
+                "4.3.1",
+            ])
+            .args(["--seeds", "1..100000", "--json", "--profile", profile])
+            .current_dir(&work)
+            .output()
+            .expect("`timeout` is installed");
+        let summary: serde_json::Value = serde_json::from_slice(&output.stdout).expect(profile);
+        assert_eq!(summary["interrupted"], true, "{summary}");
     }
 }
 

@@ -1,5 +1,6 @@
 //! Compares single activations with real Kafka. From the committed bootstrap records, the controller must make the
 //! same records, and report the same facts in its own words.
+#![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 #![allow(clippy::unwrap_used, reason = "a test fails where it unwraps")]
 
 mod support;

@@ -66,7 +66,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "releases",
         ],
     ),
-    ("viewer", &["simulator", "raft-log", "releases"]),
+    ("viewer", &["simulator", "raft-log", "records", "releases"]),
     (
         "kraftsim",
         &[
@@ -211,80 +211,18 @@ fn the_edge_stays_at_the_edge() {
     }
 }
 
-/// The only allowed circles between modules, for each crate.
-const CIRCLES: &[(&str, &[&[&str]])] = &[
-    ("determinism", &[]),
-    ("records", &[]),
-    ("disk", &[]),
-    ("raft-log", &[]),
-    (
-        "config",
-        // One type, whose parts are parsed in separate files.
-        &[&[
-            "server",
-            "server::error",
-            "server::limits",
-            "server::listeners",
-            "server::quorum",
-            "server::validate",
-            "server::values",
-        ]],
-    ),
-    // A quirk changes rules, and rules contain their quirks.
-    (
-        "releases",
-        &[&["early_bugs", "found_bugs", "quirk", "rules"]],
-    ),
-    ("raft", &[]),
-    ("listener", &[]),
-    ("image", &[]),
-    ("quorum-controller", &[]),
-    ("storage-tool", &[]),
-    ("node", &[]),
-    (
-        "simulator",
-        &[
-            // One type, whose methods are grouped into files by the observed state.
-            &["observer::deep_look", "observer::observer"],
-            // A run wakes its agent, and the agent changes the run. `wishes` has methods of the run.
-            &["run::agent", "run::run", "run::wishes"],
-            // A command can contain another command: `at TIME COMMAND`, `every SEED COMMAND`.
-            &[
-                "scenario::command",
-                "scenario::document",
-                "scenario::verbs::judging",
-                "scenario::verbs::time",
-            ],
-            // A stage shows itself to the keeper, and the keeper keeps copies of the stage.
-            // The recorder of a page is a keeper too.
-            &[
-                "scenario::run::keeper",
-                "scenario::run::recorder",
-                "scenario::run::stage",
-            ],
-            // One type, whose methods are grouped into files by their callers.
-            &["world::administrator", "world::world"],
-        ],
-    ),
-    ("kraftsim", &[]),
-];
-
 #[test]
 fn modules_do_not_run_in_circles() {
-    let mut found = Vec::new();
-    for (name, _) in CIRCLES {
-        let src = repository::root().join("crates").join(name).join("src");
+    for package in packages() {
+        let src = repository::root()
+            .join("crates")
+            .join(&package.name)
+            .join("src");
         let modules = ModuleArrows::of_crate(&src);
-        assert!(modules.len() > 1, "{name} has modules");
+        assert!(modules.len() > 1, "{} has modules", package.name);
         let circles = modules.circles();
-        found.push((*name, circles));
+        assert!(circles.is_empty(), "{}: {circles:?}", package.name);
     }
-    let owned = |circle: &&[&str]| circle.iter().map(|name| (*name).to_owned()).collect();
-    let standing: Vec<(&str, Vec<Vec<String>>)> = CIRCLES
-        .iter()
-        .map(|(name, circles)| (*name, circles.iter().map(owned).collect()))
-        .collect();
-    assert_eq!(found, standing);
 }
 
 /// A circle between a control manager and the controller must be found.

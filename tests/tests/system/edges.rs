@@ -82,6 +82,16 @@ fn what_is_too_large_is_refused_soon_and_by_its_limit() {
     );
 }
 
+/// A scenario may send an unknown feature on purpose, to see the response.
+#[test]
+fn a_request_for_an_unknown_feature_gets_a_warning() {
+    let answer = run_text("controllers 1\nupgrade-feature kraft.verson 1\n", &[]);
+    assert!(
+        answer.code != 2 && answer.err.contains("kraft.version"),
+        "{answer:?}"
+    );
+}
+
 #[test]
 fn a_slip_of_the_pen_is_named_with_the_nearest_word() {
     for (line, near) in [
@@ -110,7 +120,6 @@ fn a_slip_of_the_pen_is_named_with_the_nearest_word() {
         ("drop vote-requst", "vote-request"),
         ("with KAFKA-20838", "KAFKA-20839"),
         ("start 1 on 4.4.1", "4.4.0"),
-        ("upgrade-feature kraft.verson 1", "kraft.version"),
         ("format 1 feature kraft.verson=1", "kraft.version"),
         ("run untl active within 1s", "until"),
     ] {

@@ -131,11 +131,16 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
         printed.contains("BOOT-1, 1 seed: this is KAFKA-20839, "),
         "{printed}"
     );
-    let failures: Vec<_> = std::fs::read_dir(dir).unwrap().collect();
-    let [Ok(failure)] = &failures[..] else {
-        panic!("one failure has one folder: {failures:?}");
+    let mut failures: Vec<_> = std::fs::read_dir(dir)
+        .unwrap()
+        .map(|entry| entry.unwrap().path())
+        .collect();
+    failures.sort();
+    let [failure, stall] = &failures[..] else {
+        panic!("each of the two violations has one folder: {failures:?}");
     };
-    let read = |name: &str| std::fs::read_to_string(failure.path().join(name)).unwrap();
+    assert!(stall.to_string_lossy().contains("LIVE-1"));
+    let read = |name: &str| std::fs::read_to_string(failure.join(name)).unwrap();
     let (shrunk, original) = (read("shrunk.scenario"), read("original.scenario"));
     assert!(
         shrunk.lines().count() * 2 < original.lines().count(),
@@ -155,15 +160,8 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
 
 #[test]
 fn seeds_that_hold_end_with_zero() {
-    let (exit, printed) = explore(&[
-        "--profile",
-        "quorum",
-        "--kafka",
-        "4.4.0",
-        "--seeds",
-        "1..5",
-        "--json",
-    ]);
+    let line = "--profile quorum --kafka 4.4.0 --seeds 1..5 --json";
+    let (exit, printed) = explore(&line.split(' ').collect::<Vec<_>>());
     assert_eq!(exit, Exit::Held, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["ran"], 4);

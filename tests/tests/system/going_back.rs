@@ -1,28 +1,31 @@
 //! Going back in a run: the same state as on the way forward, without a run from the beginning.
 
-use std::fs;
-use std::time::Instant;
-
-use kraftsim_tests::repository::root;
+use determinism::Time;
 use simulator::scenario::parse;
-use simulator::scenario::run::History;
+use simulator::scenario::run::{History, Session};
 
-/// `kraftsim step` needs this for `1000 ←`. It should take less than 100 ms in a release build; the test prints the time, because
-/// it depends on the machine.
+const HEADER: &str = "controllers 1 2 3 4 5\nrandom delays\n";
+const START: &str = "format all\nstart all\nrun 20s\ncrash leader\n";
+
 #[test]
-fn a_thousand_events_back_in_a_long_run() {
-    let text = fs::read_to_string(root().join("tests/page/long.scenario")).unwrap();
-    let history = History::of(&parse(&text).unwrap(), &mut |_| Err(String::new())).unwrap();
-    let stops = history.stops().len();
-    assert!(stops > 20_000, "{stops} stops");
-    let mut slowest = 0;
-    for stop in (1_000..stops).step_by(stops / 20) {
-        let there = history.state(stop - 1_000);
-        let clock = Instant::now();
-        let back = history.state(stop - 1_000);
-        slowest = slowest.max(clock.elapsed().as_millis());
-        assert_eq!(back.hash(), there.hash());
-        assert_eq!(back.now(), history.stops()[stop - 1_000].at);
+fn a_state_in_the_past_is_that_of_a_forward_run() {
+    let mut load = |_: &str| Err(String::new());
+    let scenario = parse(&format!("{HEADER}{START}run 5min\n")).unwrap();
+    let history = History::of(&scenario, &mut load).unwrap();
+    let stops = history.stops();
+    assert!(stops.len() > 10_000, "{} stops", stops.len());
+    let after_crash = stops.partition_point(|stop| stop.at <= Time::from_secs(21));
+    let backwards = (after_crash..stops.len()).rev().step_by(stops.len() / 20);
+    let states: Vec<_> = backwards.map(|stop| history.state(stop)).collect();
+    assert!(states.len() > 10);
+
+    let mut forward = Session::begin(HEADER, &mut load).unwrap();
+    forward.say(START).unwrap();
+    let forward = forward.run_mut();
+    for back in states.iter().rev() {
+        assert_ne!(forward.hash(), back.hash());
+        let events = back.world().events();
+        assert!(forward.run_until(Time::from_secs(300), |run| run.world().events() == events));
+        assert_eq!((forward.now(), forward.hash()), (back.now(), back.hash()));
     }
-    println!("1,000 events back among {stops}: {slowest} ms at most");
 }

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use kraftsim_tests::repository::{files, root};
+use syn::visit::Visit;
 
 const LONGEST_FILE: usize = 500;
 const LONGEST_FUNCTION: usize = 80;
@@ -157,16 +158,29 @@ fn no_machine_and_no_registry_is_named() {
 #[test]
 fn no_match_over_releases_elsewhere() {
     let is_arm = |line: &str| {
-        let (pattern, _) = line.split_once("=>").unwrap_or(("", ""));
-        ["Release::V", "Release::Kip", "RuleSet::", "Line::V"]
-            .iter()
-            .any(|name| {
-                pattern
-                    .trim_start()
-                    .trim_start_matches("| ")
-                    .starts_with(name)
-            })
+        let is_pattern = |text: &str| {
+            let text = text.trim_start().trim_start_matches("| ");
+            ["Release::V", "Release::Kip", "RuleSet::", "Line::V"]
+                .iter()
+                .any(|name| text.starts_with(name))
+        };
+        let in_macro = line
+            .split_once("matches!(")
+            .and_then(|(_, rest)| rest.split_once(','));
+        line.split_once("=>")
+            .is_some_and(|(pattern, _)| is_pattern(pattern))
+            || in_macro.is_some_and(|(_, pattern)| is_pattern(pattern))
+            || line
+                .split_once(" | ")
+                .is_some_and(|(_, pattern)| is_pattern(pattern))
     };
+    for line in [
+        "Line::V3_9 => 1,",
+        "matches!(line, Line::V3_9)",
+        "    Line::V3_9 | Line::V4_0",
+    ] {
+        assert!(is_arm(line), "{line}");
+    }
     let elsewhere = sources()
         .into_iter()
         .filter(|(name, _)| !name.starts_with("crates/releases/") && !is_test(name));
@@ -305,27 +319,70 @@ fn a_doc_comment_says_more_than_the_name() {
     assert!(is_a_stub("The file.") && !is_a_stub("`node.id`") && !is_a_stub("In the unit of it."));
 }
 
+/// Public types, and public functions with arguments, that have no doc comment. rustc's `missing_docs` would also demand one for
+/// every getter and field, where it could only repeat the name.
+#[derive(Default)]
+struct Undocumented(Vec<String>);
+
+impl Undocumented {
+    fn of(text: &str) -> Vec<String> {
+        let mut found = Undocumented::default();
+        found.visit_file(&syn::parse_file(text).expect("it is Rust"));
+        found.0
+    }
+
+    fn check(
+        &mut self,
+        visibility: &syn::Visibility,
+        attributes: &[syn::Attribute],
+        name: &syn::Ident,
+    ) {
+        let is_documented = attributes.iter().any(|one| one.path().is_ident("doc"));
+        if matches!(visibility, syn::Visibility::Public(_)) && !is_documented {
+            self.0.push(name.to_string());
+        }
+    }
+}
+
+fn has_arguments(function: &syn::Signature) -> bool {
+    function
+        .inputs
+        .iter()
+        .any(|input| matches!(input, syn::FnArg::Typed(_)))
+}
+
+impl Visit<'_> for Undocumented {
+    fn visit_item(&mut self, item: &syn::Item) {
+        match item {
+            syn::Item::Struct(it) => self.check(&it.vis, &it.attrs, &it.ident),
+            syn::Item::Enum(it) => self.check(&it.vis, &it.attrs, &it.ident),
+            syn::Item::Trait(it) => self.check(&it.vis, &it.attrs, &it.ident),
+            syn::Item::Fn(it) if has_arguments(&it.sig) => {
+                self.check(&it.vis, &it.attrs, &it.sig.ident);
+            }
+            _ => syn::visit::visit_item(self, item),
+        }
+    }
+
+    fn visit_impl_item_fn(&mut self, it: &syn::ImplItemFn) {
+        if has_arguments(&it.sig) {
+            self.check(&it.vis, &it.attrs, &it.sig.ident);
+        }
+    }
+}
+
 #[test]
 fn public_types_and_functions_with_arguments_are_documented() {
+    let sample =
+        "#[derive(Debug)] pub struct A; impl A { pub const fn b(_: u8) {} pub fn c(&self) {} }";
+    assert_eq!(Undocumented::of(sample), ["A", "b"]);
     let mut bare = Vec::new();
     for (name, text) in sources().iter().filter(|(name, _)| !is_test(name)) {
-        let lines: Vec<&str> = text.lines().collect();
-        for (at, line) in lines.iter().enumerate() {
-            let code = line.trim();
-            let is_type = ["pub struct ", "pub enum ", "pub trait "]
+        bare.extend(
+            Undocumented::of(text)
                 .iter()
-                .any(|start| code.starts_with(start));
-            let takes_more =
-                code.starts_with("pub fn ") && !code.contains("(&self)") && !code.contains("()");
-            let before = lines[..at].iter().rev().map(|line| line.trim());
-            let above = before.into_iter().find(|line| !line.starts_with("#["));
-            let is_documented =
-                above.is_some_and(|line| line.starts_with("///") || line.ends_with(")]"));
-            let is_macro = code.contains('$');
-            if (is_type || takes_more) && !is_documented && !is_macro {
-                bare.push(format!("{name}:{}: {code}", at + 1));
-            }
-        }
+                .map(|item| format!("{name}: {item}")),
+        );
     }
     assert!(bare.is_empty(), "{bare:#?}");
 }

@@ -1,7 +1,7 @@
 //! The Python judge that came with the cells and our judge must give the same verdicts.
 //!
-//! This test starts some thousand processes, so it runs only on request:
-//! `cargo test --release -p kraftsim-tests --test system -- judges --ignored`
+//! This test starts some thousand processes, so `.ci/run` runs it with the release build:
+//! `KRAFTSIM=$PWD/target/release/kraftsim cargo test --workspace --test system -- judges --ignored`
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -10,30 +10,6 @@ use std::process::Command;
 use kraftsim_tests::agree::{Kraftsim, Place, Verdict, cells_in, judge};
 use kraftsim_tests::repository::{golden, root};
 use rayon::prelude::*;
-
-/// The program with the build profile of this test. It is built if necessary.
-fn program() -> PathBuf {
-    let test = std::env::current_exe().expect("a test knows its own path");
-    let profile = test.ancestors().nth(2).expect("tests lie in PROFILE/deps");
-    let mut cargo = Command::new(std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned()));
-    cargo.args(["build", "-p", "kraftsim", "--target-dir"]);
-    cargo.arg(
-        profile
-            .parent()
-            .expect("a profile lies in the target folder"),
-    );
-    if profile.ends_with("release") {
-        cargo.arg("--release");
-    }
-    assert!(
-        cargo
-            .current_dir(root())
-            .status()
-            .expect("cargo runs")
-            .success()
-    );
-    profile.join("kraftsim")
-}
 
 /// The verdicts of the Python judge by cell.
 fn verdicts_in_python(program: &Path) -> BTreeMap<String, String> {
@@ -55,7 +31,7 @@ fn verdicts_in_python(program: &Path) -> BTreeMap<String, String> {
 #[test]
 #[ignore = "starts some thousand processes; see the top of the file"]
 fn both_judges_say_the_same() {
-    let program = program();
+    let program = PathBuf::from(std::env::var_os("KRAFTSIM").expect("KRAFTSIM names the program"));
     let theirs = verdicts_in_python(&program);
     let kraftsim = Kraftsim {
         place: Place::Program(program),

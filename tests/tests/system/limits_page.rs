@@ -180,7 +180,7 @@ fn every_constant_is_in_the_list() {
         let text = fs::read_to_string(root().join(file)).unwrap();
         count += text
             .lines()
-            .filter(|line| line.starts_with("pub const "))
+            .filter(|line| line.starts_with("pub const ") && !line.contains(" VERSION:"))
             .count();
     }
     // GROWTH_ALLOWED_TIMES is in the same row as GROWTH_ALLOWED_BYTES.

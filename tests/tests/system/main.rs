@@ -1,6 +1,7 @@
 //! The tests of the whole system. They are one program, because linking one for each file takes minutes.
 
 mod arrows;
+mod attribution;
 mod batch_oracle;
 mod bytes_of_kafka;
 mod causes;
@@ -25,6 +26,7 @@ mod hygiene;
 mod inspect;
 mod judges;
 mod keeping;
+mod library;
 mod limits_page;
 mod lived;
 mod lived_directories;

@@ -8,6 +8,7 @@ use std::fs;
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::museum::{RESULTS, in_a_release, page, shows};
 use kraftsim_tests::repository;
+use simulator::search::{Failure, Signature};
 
 /// The texts between backquotes.
 fn quoted(page: &str) -> impl Iterator<Item = &str> {
@@ -69,20 +70,41 @@ fn every_scenario_shows_its_bug_and_holds_without_it() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Bugs that no recorded seed finds, so that only their scenarios test them. A bug that random runs stop finding must not
+/// get here unnoticed.
+const ONLY_IN_SCENARIOS: &str =
+    "FORGOTTEN-TRANSACTION KAFKA-13966 KAFKA-14104 KAFKA-14145 KAFKA-14238 KAFKA-14240 KAFKA-14275
+    KAFKA-14300 KAFKA-15076 KAFKA-15078 KAFKA-16286 KAFKA-17030 KAFKA-17067 KAFKA-17304 KAFKA-17608
+    KAFKA-17636 KAFKA-17794 KAFKA-17868 KAFKA-17973 KAFKA-18345 KAFKA-19192 KAFKA-19354 KAFKA-19489
+    KAFKA-19719 KAFKA-20247 KAFKA-20380 MISSING-EPOCHS OWN-VOTE-OF-NO-VOTER RECORD-AFTER-CHECKPOINT
+    VOTERS-AFTER-CHECKPOINT";
+
 #[test]
 fn the_recorded_seeds_still_find_their_bugs() {
     let searches = read_searches(RESULTS).unwrap();
-    for bug in releases::QUIRKS
-        .iter()
-        .filter(|bug| !bug.is_outside_the_contract())
-    {
-        if let Some(hit) = &searches[bug.id].median {
-            assert_eq!(
-                in_a_release(bug).violated_by(hit),
-                hit.invariants,
-                "{}",
-                bug.id
-            );
+    let (mut not_found, mut wrong) = (BTreeSet::new(), Vec::new());
+    for bug in releases::QUIRKS {
+        let Some(hit) = searches
+            .get(bug.id)
+            .and_then(|search| search.median.as_ref())
+        else {
+            not_found.extend((!bug.is_outside_the_contract()).then_some(bug.id));
+            continue;
+        };
+        let failures = in_a_release(bug).triage(hit);
+        let is_same = failures
+            .iter()
+            .map(|(failure, _)| failure.id)
+            .eq(&hit.invariants);
+        let is_named = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
+            // The faults of this seed stall a node under other schedules even without the bug, so it is reported as new.
+            "KAFKA-12181" => Signature::of(bug).matches(failure),
+            id => causes.contains(&id),
+        };
+        if !is_same || !failures.iter().all(is_named) {
+            wrong.push(format!("{}, {hit:?}: {failures:?}", bug.id));
         }
     }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert_eq!(not_found, ONLY_IN_SCENARIOS.split_whitespace().collect());
 }

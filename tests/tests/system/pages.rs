@@ -183,14 +183,15 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
     );
 }
 
-/// The tests are also built without the simulator for pages.
+/// The build decides which of the two is right. With `CI=true`, `.ci/run` builds with the simulator.
 #[test]
 fn a_playground_has_scenarios_or_says_what_it_needs() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("playground.html");
     let tour = root().join("simulations/tours/01-first-activation.scenario");
     let answer = ask(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
-    if answer.code == 2 {
+    if option_env!("KRAFTSIM_PAGE_SIMULATOR").is_none() {
+        assert_eq!(answer.code, 2, "{answer:?}");
         assert!(answer.err.contains(".ci/page"), "{answer:?}");
         assert!(!file.exists());
         return;

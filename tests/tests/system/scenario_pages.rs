@@ -27,7 +27,9 @@ const PAGES: [&str; 10] = [
 ];
 
 /// All commands of the language that this build executes, by their first words.
-const COMMANDS: [&str; 76] = [
+const COMMANDS: [&str; 78] = [
+    "version ",
+    "connection errors",
     "title ",
     "shows ",
     "seed ",

@@ -62,6 +62,21 @@ fn one_changed_number_is_noticed() {
 }
 
 #[test]
+fn the_controller_resigns_on_exactly_ten_thousand_records() {
+    let path = repository::root().join("oracle/findings/ten-thousand-records.jsonl");
+    let schedule = std::fs::read_to_string(path).unwrap();
+    let last_epoch = |schedule: &str| {
+        let mut session = DrivenSchedule::new(Release::V4_4_0.rules());
+        let answers = schedule
+            .lines()
+            .filter_map(|line| session.line(&ScheduleLine::Whole(line.to_owned())));
+        answers.collect::<Vec<_>>().pop().unwrap()["nodes"][0]["epoch"].clone()
+    };
+    assert!(last_epoch(&schedule).as_i64() > Some(1));
+    assert_eq!(last_epoch(&schedule.replace("4999", "4998")), 1);
+}
+
+#[test]
 fn a_known_bug_breaks_an_invariant_in_a_schedule_too() {
     let path = repository::root().join("oracle/schedules/kafka-20839.jsonl");
     let schedule = std::fs::read_to_string(path).unwrap();

@@ -63,10 +63,14 @@ fn paths_beyond_what_is_supported_end_as_stated() {
     }
 }
 
-/// What stands between backquotes and is the name of a scenario, or of a script for raft replicas.
+/// What stands between backquotes and is the name of a scenario, a schedule, or a script for raft replicas.
 fn scenarios(page: &str) -> impl Iterator<Item = &str> {
     let quoted = page.split('`').skip(1).step_by(2);
-    quoted.filter(|name| name.ends_with(".scenario") || name.contains("/raft/scripts/"))
+    quoted.filter(|name| {
+        name.ends_with(".scenario")
+            || name.contains("/raft/scripts/")
+            || (name.starts_with("oracle/") && name.contains(".jsonl"))
+    })
 }
 
 #[test]
@@ -95,6 +99,45 @@ fn every_finding_has_a_page_with_a_scenario() {
     for finding in FINDINGS {
         assert!(names.contains(finding.name), "{} has a page", finding.name);
     }
+}
+
+/// A page claims a release only as its recorded run of `reproduce` found it.
+#[test]
+fn the_pages_of_findings_agree_with_their_recorded_runs() {
+    let mut recorded = BTreeSet::new();
+    for path in files(&root().join("tests/reproduced"), &[".json"]) {
+        let run: Value = serde_json::from_str(&fs::read_to_string(&path).unwrap()).unwrap();
+        let [name, release] = ["finding", "release"].map(|key| run[key].as_str().unwrap());
+        let page = fs::read_to_string(root().join(format!("docs/findings/{name}.md"))).unwrap();
+        let field = |key: &str| {
+            let value = page
+                .lines()
+                .find_map(|line| line.strip_prefix(&format!("| {key} | ")));
+            value.unwrap_or_else(|| panic!("{name} states its {key}"))
+        };
+        for key in [
+            "severity",
+            "evidence",
+            "non-default settings",
+            "impact",
+            "exception",
+        ] {
+            assert!(field(key).len() > 2, "{name}: {key}");
+        }
+        let tried = field("releases tried");
+        let (shown, absent) = tried.split_once("not reproduced").unwrap_or((tried, ""));
+        let listed = if run["verdict"] == "reproduced" {
+            shown
+        } else {
+            absent
+        };
+        assert!(listed.contains(release), "{}: {tried}", path.display());
+        recorded.insert(name.to_owned());
+    }
+    assert_eq!(
+        recorded.len() + 1,
+        files(&root().join("docs/findings"), &[".md"]).len()
+    );
 }
 
 /// Whether a process ended with a fault: every kind of recording says it under `fatal`.

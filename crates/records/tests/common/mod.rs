@@ -1,4 +1,5 @@
 //! Shared helpers for the tests of this crate: fact tables, and records as text.
+#![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 #![allow(dead_code, reason = "each test binary uses its part")]
 
 use std::collections::BTreeMap;

@@ -2,6 +2,7 @@
 //! random scripts.
 //!
 //! `UPDATE_EXPECT=1 cargo test -p kraftsim-simulator --test raft` writes the current output into the scripts.
+#![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 
 mod cluster;
 mod safety;

@@ -1,9 +1,11 @@
 //! Random cuts, crashes, restarts, voter changes, checkpoints and cleanups. The cluster checks the invariants after
 //! every step. When all faults have ended, all nodes must follow one leader and have equal logs.
 
+use node::ExitReason;
 use proptest::collection::vec;
 use proptest::prelude::{ProptestConfig, TestCaseError, any, proptest};
 use proptest::{prop_assert, prop_assert_eq};
+use raft::Assertion;
 
 use crate::cluster::Cluster;
 
@@ -15,19 +17,19 @@ const NODES: [i32; 4] = [1, 2, 3, 4];
 /// Allowed reasons for the end of a replica; it is then restarted. In the first two cases, the replica learns about a
 /// leader that is not in its voter set, so it does not know the leader's address. Source:
 /// `4.4:raft/…/KafkaRaftClient.java`.
-const KNOWN_ENDS: [&str; 4] = [
+const KNOWN_EXITS: [ExitReason; 4] = [
     // The replica receives the end of the leader's epoch (`buildEndQuorumEpochRequest`).
-    "its endpoints are not known",
+    ExitReason::Assertion(Assertion::LeaderHasEndpoints),
     // The replica remembers the leader from before its start but does not follow it, and then gets a response from it
     // (`maybeTransition`).
-    "expected to be Follower, but is Unattached",
+    ExitReason::Assertion(Assertion::IsFollower),
     // A voter was removed before its answer arrived (docs/findings/removed-voter-answers.md).
-    "acknowledges the epoch and is no voter",
+    ExitReason::Assertion(Assertion::ResponderIsVoter),
     // Lingering records become one batch, which can be larger than the small segments of these runs.
-    "bytes of a segment",
+    ExitReason::BatchTooLarge,
 ];
 
-/// Executes a command of a script. The cluster may refuse it.
+/// A command of a script.
 fn command(cluster: &Cluster, kind: u8, node: i32, amount: u64) -> String {
     let leader = cluster.leader();
     match (kind, leader) {
@@ -35,7 +37,7 @@ fn command(cluster: &Cluster, kind: u8, node: i32, amount: u64) -> String {
         (1, _) => format!("heal {node}"),
         (2, _) => format!("crash {node}"),
         (3, _) => format!("start {node}"),
-        (4, _) => format!("resign {node}"),
+        (4, Some(leader)) => format!("resign {leader}"),
         (5 | 6, Some(leader)) => format!("append {leader} {}", amount % 5 + 1),
         (7, _) => format!("snapshot {node}"),
         (8, Some(leader)) => format!("add {node} at {leader}"),
@@ -51,25 +53,21 @@ fn run(begin: &str, steps: Vec<(u8, i32, u64)>) -> Result<Vec<String>, TestCaseE
     // Small segments with short retention, so that checkpoints replace them.
     cluster.obey("keep 300 900").expect("settings");
     said.extend(cluster.obey(begin).expect("a cluster begins"));
-    let mut down = [false; 5];
     for (kind, node, amount) in steps {
-        match kind {
-            2 => down[node as usize] = true,
-            3 if !std::mem::take(&mut down[node as usize]) => continue,
-            _ => {}
+        // These commands need a running node, and `start` needs one that is down.
+        if matches!(kind, 2 | 3 | 7) && cluster.is_down(node) != (kind == 3) {
+            continue;
         }
         let line = command(&cluster, kind, node, amount);
-        said.extend(cluster.obey(&line).unwrap_or_default());
+        match cluster.obey(&line) {
+            Ok(lines) => said.extend(lines),
+            // A replica refuses a checkpoint while it knows no high watermark.
+            Err(_) if kind == 7 && cluster.high_watermark(node).is_none() => {}
+            Err(error) => prop_assert!(false, "{line}: {error}: {said:#?}"),
+        }
     }
     for node in NODES {
         said.extend(cluster.obey(&format!("heal {node}")).expect("a node heals"));
-        if down[node as usize] {
-            said.extend(
-                cluster
-                    .obey(&format!("start {node}"))
-                    .expect("a node starts"),
-            );
-        }
     }
     for _ in 0..4 {
         for node in NODES {
@@ -81,13 +79,22 @@ fn run(begin: &str, steps: Vec<(u8, i32, u64)>) -> Result<Vec<String>, TestCaseE
         }
         said.extend(cluster.obey("run 20000").expect("the cluster runs"));
     }
-    let is_known = |line: &str| KNOWN_ENDS.iter().any(|known| line.contains(known));
-    let ends = |line: &&String| line.contains(" ends: ") && !is_known(line);
-    prop_assert_eq!(said.iter().find(ends), None, "{:#?}", said);
+    for exit in &cluster.exits {
+        prop_assert!(
+            exit.is_some_and(|reason| KNOWN_EXITS.contains(&reason)),
+            "{exit:?}: {said:#?}"
+        );
+    }
     prop_assert!(cluster.leader().is_some(), "{said:#?}");
+    // A new record gives the logs something in common, even if checkpoints have replaced all others.
+    let leader = cluster.leader().expect("it was checked");
+    for line in [format!("append {leader} 1"), "run 1000".to_owned()] {
+        said.extend(cluster.obey(&line).expect("the leader appends"));
+    }
     let logs = NODES.map(|node| cluster.obey(&format!("log {node}")).expect("a log is told"));
     // The logs may begin at different checkpoints.
     let shortest = logs.iter().map(Vec::len).min().unwrap_or(0);
+    prop_assert!(shortest > 0, "{logs:#?}");
     for log in &logs {
         prop_assert_eq!(
             &log[log.len() - shortest..],

@@ -276,11 +276,10 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
             &format!("PLAINTEXT://kafka-{host}:9092,CONTROLLER://kafka-{host}:9093"),
         );
     }
-    assert_eq!(
-        site.run("rehearse --on 3.9.2 --kill 3 --require healthy")
-            .code,
-        1
-    );
+    // Each of the two reaches itself at the address of the other.
+    let mut site = site;
+    site.configs.pop();
+    assert_eq!(site.run("rehearse --on 3.9.2 --require healthy").code, 1);
 }
 
 #[test]

@@ -34,6 +34,8 @@ pub(crate) struct Cluster {
     network: BTreeMap<(u64, u64), Letter>,
     last_letter: u64,
     said: Vec<String>,
+    /// Why processes exited by themselves.
+    pub(crate) exits: Vec<Option<node::ExitReason>>,
     tells_messages: bool,
     /// Number of polls of each node since the last report.
     polls: BTreeMap<i32, u32>,
@@ -74,6 +76,7 @@ impl Cluster {
             network: BTreeMap::new(),
             last_letter: 0,
             said: Vec::new(),
+            exits: Vec::new(),
             tells_messages: false,
             polls: BTreeMap::new(),
             settings: Settings::default(),

@@ -127,6 +127,9 @@ impl Cluster {
             .run_thread(NodeId(node), Thread::Raft, &mut telling);
         self.seat(node)?.events.extend(telling.0);
         if let Err(Ended::Fault { reason, .. }) = outcome {
+            let machine = self.world.machine(NodeId(node));
+            self.exits
+                .push(machine.and_then(simulator::Machine::exit_reason));
             self.crash(node)?;
             // The messages of its last poll are lost.
             self.world.take_letters();

@@ -13,6 +13,10 @@ fn no_op() -> VersionedRecord {
 }
 
 impl Cluster {
+    pub(crate) fn high_watermark(&self, node: i32) -> Option<i64> {
+        Replica::high_watermark(self.running(node)?)
+    }
+
     pub(super) fn append(&mut self, node: i32, count: i32) -> Result<(), String> {
         let records: Vec<VersionedRecord> = (0..count).map(|_| no_op()).collect();
         let prepared = self.replica(node, |replica, now, _| {

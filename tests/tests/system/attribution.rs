@@ -1,0 +1,234 @@
+//! Planted bugs are reported as new failures, and never excused.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::fs;
+
+use kraftsim::upgrade::{Beyond, Ending, Path, Quirks, Scope, run, run_with};
+use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::mutants::{RESULTS, planted};
+use rayon::prelude::*;
+use releases::Mutant;
+use simulator::observer::{Happening, JournalEntry};
+use simulator::scenario::run::{self as scenarios, Options};
+use simulator::search::cause_of_violation;
+use simulator::world::Sight;
+use simulator::{Detail, scenario::parse};
+
+fn answer(line: &str) -> Answer {
+    ask(&line.split(' ').collect::<Vec<_>>())
+}
+
+fn assert_of_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
+    let named = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), wrong(*mutant)?));
+    let wrong: Vec<String> = Mutant::ALL.par_iter().filter_map(named).collect();
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// The known bugs of the release stay in these runs, so that there is something to blame.
+#[test]
+fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
+    let searches = read_searches(RESULTS).unwrap();
+    assert_of_every_mutant(|mutant| {
+        let (name, release) = (mutant.name(), planted(mutant).release);
+        let hit = searches[name].median.as_ref().expect(name);
+        let line = format!(
+            "explore --profile {} --seeds {} --kafka {release} --with {name} --no-failures --jobs 1 --json",
+            hit.profile, hit.seed
+        );
+        let causes = |answer: &Answer| -> Vec<serde_json::Value> {
+            let document: serde_json::Value = serde_json::from_str(&answer.out).unwrap();
+            let findings = document["failures"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .flat_map(|seed| seed["violations"].as_array().unwrap());
+            let own = findings.filter(|one| hit.invariants.iter().any(|id| one["id"] == **id));
+            own.map(|one| one["known_bugs"].clone()).collect()
+        };
+        let mut answer = answer(&line);
+        if causes(&answer).is_empty() {
+            // A known bug changes the schedule, so that the mutant does no harm.
+            answer = self::answer(&format!("{line} --new-only"));
+        }
+        let causes = causes(&answer);
+        let is_new = !causes.is_empty()
+            && causes
+                .iter()
+                .all(|bugs| bugs.as_array().unwrap().is_empty());
+        (answer.code != 1 || !is_new).then(|| format!("{line}: {}, {causes:?}", answer.code))
+    });
+}
+
+#[test]
+fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
+    let paths = (1..=4).map(|seed| (seed, Path::drawn(seed, Scope::Supported)));
+    let paths: Vec<_> = paths
+        .filter(|(seed, path)| run(path, *seed).is_as_asked())
+        .collect();
+    assert!(paths.len() >= 3);
+    assert_of_every_mutant(|mutant| {
+        let quirks = Quirks {
+            with: vec![mutant.name().to_owned()],
+            without: Vec::new(),
+        };
+        paths.iter().find_map(|(seed, path)| {
+            let outcome = run_with(path, *seed, &quirks);
+            let is_excused =
+                !outcome.is_as_asked() && (outcome.is_stated() || !outcome.causes().is_empty());
+            is_excused.then(|| format!("seed {seed}: {:?}", outcome.causes()))
+        })
+    });
+    for scope in ["", " --beyond"] {
+        let line = format!("explore --profile upgrade --seeds 1..6{scope}");
+        assert_eq!(answer(&line).code, 0, "{line}");
+        assert_eq!(
+            answer(&format!("{line} --with MUTANT-COMMITTED-WITHOUT-MAJORITY")).code,
+            1
+        );
+    }
+}
+
+/// These paths have a request that is rightly refused, and a granted one that the mutant does not write.
+#[test]
+fn a_refusal_excuses_only_its_own_request() {
+    for seed in [8, 20] {
+        let line = format!("explore --profile upgrade --beyond --seeds {seed}");
+        assert_eq!(answer(&line).code, 0);
+        assert_eq!(
+            answer(&format!("{line} --with MUTANT-UPDATE-IS-NOT-WRITTEN")).code,
+            1,
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn a_quote_in_the_name_of_a_profile_stays_text() {
+    let folder = tempfile::tempdir().unwrap();
+    let [profile, file] =
+        ["a \"b\\.toml", "a.scenario"].map(|name| folder.path().join(name).display().to_string());
+    fs::write(&profile, "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n").unwrap();
+    let answer = ask(&[
+        "explore",
+        "--profile",
+        &profile,
+        "--kafka",
+        "4.4.0",
+        "--seeds",
+        "1",
+        "--write",
+        &file,
+    ]);
+    assert_eq!(
+        (answer.code, ask(&["run", &file]).code),
+        (0, 0),
+        "{answer:?}"
+    );
+}
+
+#[test]
+fn no_unsupported_step_allows_a_violation() {
+    assert!(
+        Beyond::ALL
+            .iter()
+            .all(|step| !step.may_end(Ending::Violated))
+    );
+}
+
+fn journal_with_messages(scenario: &simulator::scenario::Scenario) -> Vec<JournalEntry> {
+    let detail = Detail {
+        messages: true,
+        ..Detail::default()
+    };
+    let options = Options {
+        detail,
+        ..Options::default()
+    };
+    scenarios::run(scenario, &options, &mut |_| Err(String::new()))
+        .unwrap()
+        .journal
+}
+
+/// Without the last message that the violating node received, a reader cannot tell why it acted.
+#[test]
+fn the_causal_slice_has_the_triggering_event() {
+    let searches = read_searches(RESULTS).unwrap();
+    assert_of_every_mutant(|mutant| {
+        let hit = searches[mutant.name()].median.as_ref().unwrap();
+        let journal = journal_with_messages(&planted(mutant).scenario_of(hit));
+        let slice = cause_of_violation(&journal);
+        let violation = *slice.last().expect("the run has a violation");
+        let is_input = |entry: &JournalEntry| {
+            entry.node == journal[violation].node
+                && matches!(entry.what, Happening::Saw(Sight::Arrived { .. }))
+        };
+        let trigger = journal[..violation].iter().rposition(is_input);
+        (slice.len() < 2 || trigger.is_some_and(|at| !slice.contains(&at)))
+            .then(|| format!("{slice:?} lacks {trigger:?}"))
+    });
+
+    let text =
+        "controllers 1 2 3 4 5\nwith MUTANT-VOTE-NOT-STORED\nformat all\nstart all\nrun 2s\n";
+    let journal = journal_with_messages(&parse(text).unwrap());
+    let is_vote = |at: &usize| {
+        matches!(
+            journal[*at].what,
+            Happening::Saw(Sight::Arrived {
+                kind: "vote-request",
+                ..
+            })
+        )
+    };
+    assert!(cause_of_violation(&journal).iter().any(is_vote));
+}
+
+#[test]
+fn other_schedules_show_luck() {
+    assert_eq!(
+        answer(&format!(
+            "run --seeds 100 {}",
+            kraftsim_tests::repository::root()
+                .join("simulations/kip-1170")
+                .display()
+        ))
+        .code,
+        0
+    );
+
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("lucky.scenario").display().to_string();
+    let codes = |leader: u8| {
+        fs::write(
+            &file,
+            format!("controllers 1 2 3\nformat all\nstart all\nrun 9s\nexpect active {leader}\n"),
+        )
+        .unwrap();
+        ask(&["run", "--bless", &file]);
+        (
+            ask(&["run", &file]).code,
+            ask(&["run", "--seeds", "20", &file]).code,
+        )
+    };
+    assert!((1..=3).map(codes).any(|codes| codes == (0, 1)));
+}
+
+#[test]
+fn an_unreadable_scenario_leaves_no_report() {
+    let folder = tempfile::tempdir().unwrap();
+    let [file, page] = ["a.scenario", "a.html"].map(|name| folder.path().join(name));
+    for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {
+        fs::write(&file, text).unwrap();
+        let answer = ask(&[
+            "run",
+            file.to_str().unwrap(),
+            "--report",
+            page.to_str().unwrap(),
+        ]);
+        assert_eq!(
+            (answer.code, page.exists()),
+            (code, code == 0),
+            "{answer:?}"
+        );
+    }
+}

@@ -1,0 +1,99 @@
+//! The library fails when it should.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::time::Duration;
+
+use kraftsim::upgrade::{self, Path, Scope};
+use kraftsim::{Action, Cluster, Error, NodeId, QuorumKind, Release, Request, State, Target};
+use kraftsim_tests::cli::ask;
+
+const LIMIT: Duration = Duration::from_secs(10);
+
+fn running(seed: u64, quorum: QuorumKind) -> Cluster {
+    let mut cluster = Cluster::new(seed, 3, quorum).unwrap();
+    cluster
+        .apply(Action::Format(Target::All, Release::V4_3_1))
+        .unwrap();
+    cluster
+        .apply(Action::Start(Target::All, Release::V4_3_1))
+        .unwrap();
+    cluster.wait_until(State::Quiet, LIMIT).unwrap();
+    cluster
+}
+
+#[test]
+fn false_expectations_and_timeouts_are_errors() {
+    let fresh = || running(1, QuorumKind::Static);
+    assert!(fresh().say("expect running all").is_ok());
+    for command in [
+        "expect down all",
+        "run until down all within 1s",
+        "run while down all for 1s",
+        "never active\nrun 1s",
+    ] {
+        let mut cluster = fresh();
+        assert!(cluster.say(command).is_err(), "{command}");
+        assert!(cluster.check().is_err(), "{command}");
+        assert!(kraftsim::verify(cluster.scenario()).is_err(), "{command}");
+    }
+    assert!(fresh().run_until("down all", LIMIT).is_err());
+    assert_eq!(fresh().try_run_until("down all", LIMIT), Ok(false));
+    assert!(fresh().wait_until(State::Down(Target::All), LIMIT).is_err());
+    assert!(fresh().expect(State::Voter(NodeId(9))).is_err());
+    let refused = fresh().request(Request::UpgradeMetadataVersion("4.4-IV2"));
+    assert!(matches!(refused, Err(Error::Refused(_))), "{refused:?}");
+
+    let mut cluster = fresh();
+    cluster.say("never down 1").unwrap();
+    assert!(cluster.crash("1").is_err());
+}
+
+#[test]
+fn a_violation_is_an_error_of_the_typed_interface() {
+    let mut cluster = Cluster::described("controllers 1 2 3\nwith MUTANT-VOTE-NOT-STORED").unwrap();
+    cluster.say("format all\nstart all").unwrap();
+    let result = cluster.wait_until(State::Quiet, LIMIT);
+    assert!(
+        matches!(&result, Err(Error::Violated(one)) if one.id == "DUR-2"),
+        "{result:?}"
+    );
+}
+
+#[test]
+fn a_feature_can_be_upgraded_after_a_roll() {
+    for quorum in [QuorumKind::Static, QuorumKind::Dynamic] {
+        for seed in 1..=40 {
+            let mut cluster = running(seed, quorum);
+            cluster.apply(Action::Roll(Release::V4_4_0)).unwrap();
+            cluster
+                .request(Request::UpgradeMetadataVersion("4.4-IV2"))
+                .unwrap();
+            assert_eq!(
+                kraftsim::verify(cluster.scenario()).map_err(|error| error.to_string()),
+                Ok(())
+            );
+        }
+    }
+}
+
+#[test]
+fn errors_have_their_lines() {
+    let problem = kraftsim::play("controllers 1\nformat 1\nstrat 1\n").unwrap_err();
+    assert_eq!(problem.line, Some(3));
+    let failed = running(1, QuorumKind::Static).say("run 1s\nexpect down all");
+    assert_eq!(failed.unwrap_err().line, Some(2));
+}
+
+#[test]
+fn a_kept_run_passes_as_a_scenario() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder
+        .path()
+        .join("new folder/kept.scenario")
+        .display()
+        .to_string();
+    let message = upgrade::kept(&upgrade::run(&Path::drawn(2, Scope::Supported), 7), &file);
+    assert!(message.ends_with(&format!("'{file}'")), "{message}");
+    let answer = ask(&["run", &file]);
+    assert_eq!(answer.code, 0, "{answer:?}");
+}
