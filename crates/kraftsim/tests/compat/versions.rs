@@ -82,7 +82,11 @@ fn scenarios_of_version_0_pass_after_migration() {
     assert_eq!(results.len(), 153);
     for result in results {
         let name = result["file"].as_str().unwrap();
-        assert_eq!(result["held"], !wrong.contains(&name), "{name}");
+        assert_eq!(
+            result["verdict"] == "held",
+            !wrong.contains(&name),
+            "{name}"
+        );
         assert_eq!(
             commands(&old.read(name)),
             commands(&new.read(name)),

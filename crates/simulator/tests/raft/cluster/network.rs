@@ -129,7 +129,7 @@ impl Cluster {
         if let Err(Ended::Fault { reason, .. }) = outcome {
             let machine = self.world.machine(NodeId(node));
             self.exits
-                .push(machine.and_then(simulator::Machine::exit_reason));
+                .push(machine.and_then(|machine| machine.last_node()?.exit_reason()));
             self.crash(node)?;
             // The messages of its last poll are lost.
             self.world.take_letters();
