@@ -8,6 +8,37 @@ use std::ops::{Add, AddAssign, Sub};
 pub struct Time(u64);
 
 impl Time {
+    /// The units with their length in microseconds, the largest first.
+    pub const UNITS: [(&str, u64); 5] = [
+        ("h", 3_600_000_000),
+        ("min", 60_000_000),
+        ("s", 1_000_000),
+        ("ms", 1_000),
+        ("us", 1),
+    ];
+
+    /// The exact time with a unit, as scenarios write it: `300ms`, `3.2s`.
+    pub fn with_unit(self) -> String {
+        let micros = self.as_micros();
+        let whole = Self::UNITS[..4]
+            .iter()
+            .find(|(_, size)| micros.is_multiple_of(*size));
+        let (unit, size) = match whole {
+            _ if micros == 0 => ("s", 1),
+            Some((unit, size)) if *size > 1_000 || micros < 1_000_000 => (*unit, *size),
+            _ if micros < 1_000 => ("us", 1),
+            _ if micros < 1_000_000 => ("ms", 1_000),
+            _ => ("s", 1_000_000),
+        };
+        let (amount, rest) = (micros / size, micros % size);
+        if rest == 0 {
+            return format!("{amount}{unit}");
+        }
+        let digits = if size == 1_000 { 3 } else { 6 };
+        let fraction = format!("{rest:0digits$}");
+        format!("{amount}.{}{unit}", fraction.trim_end_matches('0'))
+    }
+
     /// The beginning of the run.
     pub const ZERO: Time = Time(0);
     /// A point in time that never comes.

@@ -41,7 +41,7 @@ pub fn kept(outcome: &Outcome, file: &str) -> String {
     match folder.and_then(|()| fs::write(file, blessed.unwrap_or(text))) {
         Ok(()) => format!(
             "{outcome}the run: kraftsim run --trace {}",
-            crate::shell::path(file)
+            simulator::describe::shell::path(file)
         ),
         Err(error) => format!("{outcome}{file} cannot be written: {error}"),
     }

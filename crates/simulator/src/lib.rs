@@ -1,14 +1,8 @@
-//! The simulation: scheduler, network, faulty disks, clocks, faults, scenarios and rehearsals.
+//! The simulation crates under one name. This crate has no code of its own.
 //!
-//! This crate does not know the command line, JSON or the real file system. The crates below it do not know that they
-//! run in a simulation.
-//!
-//! Reading order: [`world`] (machines, network, and the order of events), [`SimDisk`] (written data, durable data and
-//! faults), [`Network`] (delays, cuts, dropped messages), [`rehearse`] (starts on copies of real directories),
-//! [`observer`] (the journal of events), [`invariants`] (the rules that must hold), [`scenario`] (text files with
-//! commands and their expected output), [`describe`] (descriptions of files and records), `cluster` (a run with a
-//! director, which is recorded), [`explore`] (random runs from a seed), [`search`] (shorter failures), [`drive`] (a world that is controlled step by
-//! step, like Kafka's own classes).
+//! Reading order: [`world`] (machines, network, disks, and the order of events), [`invariants`], [`scenario`] (the language
+//! and its execution), [`run`] and [`observer`] (the engine), [`explore`] and [`search`] (random runs, shrinking),
+//! [`rehearse`] and [`upgrade`], [`drive`] (step-by-step comparison with Kafka's classes).
 //!
 //! ```
 //! use disk::Disk as _;
@@ -21,23 +15,27 @@
 //! # Ok::<(), disk::DiskError>(())
 //! ```
 
-mod cluster;
-pub mod describe;
-mod disk;
-pub mod drive;
-pub mod explore;
-pub mod invariants;
-mod network;
-pub mod observer;
-pub mod rehearse;
-pub mod run;
-pub mod scenario;
-pub mod search;
-pub mod upgrade;
-pub mod world;
-
-pub use crate::disk::{DiskFault, DiskState, FaultEffect, FileSight, NamePattern, SimDisk};
-pub use crate::network::{Direction, Fate, LinkState, MessageFate, MessageRule, Network, Resolved};
-pub use crate::world::{
-    ADMINISTRATOR, AdministratorAnswer, Detail, Down, Machine, Question, Sight, Wire, World,
+pub use ::rehearse::upgrade;
+pub use ::search::explore;
+pub use engine::{describe, observer};
+pub use world::{
+    ADMINISTRATOR, AdministratorAnswer, Detail, Direction, DiskFault, DiskState, Down, Fate,
+    FaultEffect, FileSight, LinkState, Machine, MessageFate, MessageRule, NamePattern, Network,
+    Question, Resolved, Sight, SimDisk, Wire, World,
 };
+pub use {drive, invariants, rehearse, search, world};
+
+/// The scenario language, and its execution.
+pub mod scenario {
+    pub use ::scenario::*;
+    pub use engine::playback as run;
+}
+
+/// Actions, conditions, and the loop that advances time.
+pub mod run {
+    pub use ::scenario::{
+        Action, Condition, Place, Problem, Span, Spanned, action, condition, duration,
+        feature_level, moment, nearest, nearest_key,
+    };
+    pub use engine::run::*;
+}

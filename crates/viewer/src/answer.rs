@@ -3,12 +3,12 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
+use engine::playback::{Files, Options, run};
+use engine::run::Quirks;
 use releases::Release;
+use scenario::{Problem, parse};
 use serde::Deserialize;
 use serde_json::json;
-use simulator::run::Quirks;
-use simulator::scenario::run::{Files, Options, run};
-use simulator::scenario::{Problem, parse};
 
 use crate::{Embedding, Recording, Report};
 

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
+use engine::describe::{RecordField, batch_lines, counted, record_fields};
 use raft_log::batch::{BATCH_OVERHEAD, Batch, Checksum, read_batches_with};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde::Serialize;
 use serde_json::{Value, json};
-use simulator::describe::{RecordField, batch_lines, counted, record_fields};
 
 use crate::budget::{Budget, MAX_LISTED_BATCHES};
 use crate::embedded::Omission;

@@ -1,6 +1,6 @@
 //! Bounds the size of a report on real directories, whose logs have millions of batches.
 
-use simulator::observer::{Happening, JournalEntry};
+use engine::observer::{Happening, JournalEntry};
 
 /// The batches that are listed of one file, or of a log that a node opens: the newest ones.
 pub(crate) const MAX_LISTED_BATCHES: usize = 200;
@@ -63,7 +63,8 @@ fn importance(what: &Happening) -> u8 {
 
 #[cfg(test)]
 mod tests {
-    use simulator::scenario::{parse, run::run};
+    use engine::playback::run;
+    use scenario::parse;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use simulator::scenario::run::Files;
+use engine::playback::Files;
 
 use crate::redact;
 

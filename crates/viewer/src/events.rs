@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use engine::observer::{CommandKind, EventData, Happening, Heard, JournalEntry};
 use serde_json::{Value, json};
-use simulator::Sight;
-use simulator::observer::{CommandKind, EventData, Happening, Heard, JournalEntry};
+use world::Sight;
 
 use crate::batches::{Batches, signed};
 

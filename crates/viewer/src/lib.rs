@@ -30,13 +30,13 @@ use std::io::{self, BufWriter, Write};
 
 use base64::prelude::BASE64_STANDARD;
 use base64::write::EncoderWriter;
+use engine::playback::{Options, States};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use releases::{QUIRKS, Release};
 use serde::Serialize;
 use serde_json::{Value, json};
-use simulator::Detail;
-use simulator::scenario::run::{Options, States};
+use world::Detail;
 
 use recording::PageRun;
 

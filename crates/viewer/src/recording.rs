@@ -3,15 +3,15 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::playback::{
+    Changed, Files, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
+};
 use releases::Release;
+use scenario::{Place, Scenario};
+use search::{cause_of_violation, known_causes};
 use serde::Serialize;
 use serde::ser::{SerializeMap, Serializer};
 use serde_json::{Value, json};
-use simulator::scenario::run::{
-    Changed, Files, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
-};
-use simulator::scenario::{Place, Scenario};
-use simulator::search::{cause_of_violation, known_causes};
 
 use crate::batches::{Batches, signed};
 use crate::budget::Budget;

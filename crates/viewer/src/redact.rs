@@ -3,13 +3,13 @@
 //! Sizes and positions stay the same, so a scenario runs on the redacted files as it did on the originals.
 
 use bytes::Bytes;
+use engine::describe::record_fields;
 use raft_log::batch::{
     BATCH_OVERHEAD, Batch, BatchBuilder, Checksum, read_batches, read_batches_with,
 };
 use raft_log::partition_metadata::PartitionMetadata;
 use raft_log::quorum_state::QuorumStateFile;
 use raft_log::{FileKind, leader_epochs};
-use simulator::describe::record_fields;
 
 const MASK: u8 = b'*';
 /// The position of the CRC in the header of a batch.

@@ -1,0 +1,145 @@
+//! Several runs at once, until Ctrl-C.
+
+use std::collections::BTreeMap;
+use std::ops::{ControlFlow, Range};
+use std::sync::{Mutex, mpsc};
+
+use rayon::ThreadPool;
+use rayon::prelude::*;
+use terminal::{Diagnosis, Interrupt, until_interrupted};
+
+/// More jobs than any machine has processors for.
+pub const MOST_JOBS: i64 = 1_024;
+/// How many candidates each job gets at a time: where an early one is taken, the others were tried in vain.
+const CANDIDATES_A_JOB: usize = 4;
+
+/// Threads that run simulations.
+pub struct Jobs {
+    pool: ThreadPool,
+    interrupt: Interrupt,
+}
+
+impl Jobs {
+    /// So many at once, or as many as there are processors. From now on Ctrl-C ends their runs instead of the program.
+    pub fn new(count: Option<u16>) -> Result<Self, Diagnosis> {
+        let interrupt = Interrupt::awaited();
+        let mut pool = rayon::ThreadPoolBuilder::new();
+        if let Some(count) = count {
+            pool = pool.num_threads(usize::from(count));
+        }
+        let pool = pool
+            .build()
+            .map_err(|error| Diagnosis::new(format!("the jobs cannot be started: {error}")))?;
+        Ok(Jobs { pool, interrupt })
+    }
+
+    pub fn count(&self) -> usize {
+        self.pool.current_num_threads()
+    }
+
+    /// Whether Ctrl-C was pressed.
+    pub fn interrupted(&self) -> bool {
+        self.interrupt.came()
+    }
+
+    /// What a function gives for each item, in their order; nothing for those that Ctrl-C ended or came before.
+    pub fn each<T: Send, R: Send>(
+        &self,
+        items: Vec<T>,
+        run: impl Fn(T) -> R + Sync + Send,
+    ) -> Vec<Option<R>> {
+        let run = |item| {
+            let result = (!self.interrupted()).then(|| until_interrupted(|| run(item)));
+            result.filter(|_| !self.interrupted())
+        };
+        let all = || items.into_par_iter().map(run).collect();
+        self.install(all)
+    }
+
+    /// Runs numbers while `may_begin` says so, and hands each result to `take` on this thread, in order and as soon as it can.
+    /// The first number always runs. Returns how many results were taken; none is taken after Ctrl-C or a break.
+    pub fn stream<R: Send>(
+        &self,
+        numbers: Range<u64>,
+        may_begin: impl Fn() -> bool + Sync,
+        run: impl Fn(u64) -> R + Sync,
+        mut take: impl FnMut(R) -> ControlFlow<()>,
+    ) -> u64 {
+        let first = numbers.start;
+        let numbers = Mutex::new(numbers);
+        let next = || {
+            numbers
+                .lock()
+                .ok()?
+                .next()
+                .filter(|number| *number == first || may_begin())
+        };
+        let (sender, results) = mpsc::sync_channel(self.count());
+        std::thread::scope(|scope| {
+            for sender in std::iter::repeat_n(sender, self.count()) {
+                let (next, run) = (&next, &run);
+                scope.spawn(move || {
+                    while let Some(number) = next() {
+                        let result = until_interrupted(|| run(number));
+                        if self.interrupted() || sender.send((number, result)).is_err() {
+                            return;
+                        }
+                    }
+                });
+            }
+            let (mut waiting, mut taken) = (BTreeMap::new(), 0);
+            for (number, result) in results {
+                waiting.insert(number, result);
+                while let Some(result) = waiting.remove(&(first + taken)) {
+                    taken += 1;
+                    if take(result).is_break() {
+                        return taken;
+                    }
+                }
+            }
+            taken
+        })
+    }
+
+    /// While a worker of another pool waits for this one, it takes up its own pool's next job on the same stack. A caller that
+    /// runs hundreds of commands in parallel would overflow that stack, so a plain thread waits instead.
+    fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
+        if rayon::current_thread_index().is_none() || self.pool.current_thread_index().is_some() {
+            return self.pool.install(work);
+        }
+        let result = std::thread::scope(|scope| scope.spawn(|| self.pool.install(work)).join());
+        result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    }
+
+    /// The first of so many candidates that is wanted, however many are tried at once.
+    pub fn first_of(
+        &self,
+        count: usize,
+        is_wanted: &(dyn Fn(usize) -> bool + Sync),
+    ) -> Option<usize> {
+        let at_once = CANDIDATES_A_JOB * self.count();
+        (0..count).step_by(at_once).find_map(|from| {
+            let portion = from..count.min(from + at_once);
+            let is_wanted = |at: &usize| {
+                !self.interrupted() && until_interrupted(|| is_wanted(*at)) && !self.interrupted()
+            };
+            let first = || portion.into_par_iter().find_first(is_wanted);
+            self.install(first)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Jobs;
+
+    #[test]
+    fn the_first_is_the_same_with_one_job_and_with_four() {
+        for count in [1, 4] {
+            let jobs = Jobs::new(Some(count)).unwrap();
+            assert_eq!(jobs.first_of(100, &|at| at % 7 == 6 && at > 20), Some(27));
+            assert_eq!(jobs.first_of(100, &|at| at > 100), None);
+            assert_eq!(jobs.first_of(0, &|_| true), None);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+//! A common hash for several runs.
+
+use determinism::Digest;
+
+/// The hash of a single run, or a digest of the hashes of several runs in order.
+#[derive(Clone, Debug, Default)]
+pub struct RunsHash {
+    runs: u64,
+    first: u64,
+    digest: Digest,
+}
+
+impl RunsHash {
+    /// Adds the hash of the next run.
+    pub fn take(&mut self, hash: u64) {
+        if self.runs == 0 {
+            self.first = hash;
+        }
+        self.runs += 1;
+        self.digest.write_u64(hash);
+    }
+
+    pub fn value(&self) -> u64 {
+        if self.runs == 1 {
+            self.first
+        } else {
+            self.digest.value()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::RunsHash;
+
+    #[test]
+    fn one_run_keeps_its_hash_and_the_order_of_several_counts() {
+        let of = |hashes: &[u64]| {
+            let mut all = RunsHash::default();
+            for hash in hashes {
+                all.take(*hash);
+            }
+            all.value()
+        };
+        assert_eq!(of(&[7]), 7);
+        assert_ne!(of(&[7, 8]), of(&[8, 7]));
+    }
+}

@@ -1,0 +1,118 @@
+//! The command line.
+
+use clap::{CommandFactory as _, Parser, Subcommand};
+
+use crate::command::{
+    bench, completions, diagnose, drive, explain, explore, feature_dependencies, format, info,
+    inspect, man, matrix, migrate, playground, random_uuid, rehearse, replay, run, shrink, step,
+    sweep, version_mapping,
+};
+use terminal::{CommandError, Console, Exit};
+
+/// The whole command line.
+#[derive(Debug, Parser)]
+#[command(about = "Simulates the controller quorum of Apache Kafka (KRaft), release by release")]
+#[command(
+    name = "kraftsim",
+    version,
+    propagate_version = false,
+    max_term_width = 100
+)]
+#[command(
+    after_help = "Exit status: 0 success; 1 a violation, a failed expectation, damage or a refused format; 2 bad usage or \
+                        input, or input that could not be read completely; 130 interrupted."
+)]
+pub struct Cli {
+    /// What to do.
+    #[command(subcommand)]
+    pub command: CliCommand,
+}
+
+/// One subcommand and its arguments.
+#[derive(Debug, Subcommand)]
+pub enum CliCommand {
+    /// Run scenario files and print a table of verdicts
+    Run(run::RunArgs),
+    /// Start copies of real controller directories on a release, and show the result
+    Rehearse(rehearse::RehearseArgs),
+    /// Tell why copies of real controllers have no leader, and try ways out on them
+    Diagnose(diagnose::DiagnoseArgs),
+    /// Run random clusters with random faults, one for each seed, and report violated invariants
+    Explore(explore::ExploreArgs),
+    /// Make a scenario that violates an invariant as short as possible
+    Shrink(shrink::ShrinkArgs),
+    /// Run a scenario with one fault, once for each disk operation and once for each message
+    Sweep(sweep::SweepArgs),
+    /// Run a scenario again with another release or build, and show the first difference
+    Replay(replay::ReplayArgs),
+    /// Bring scenarios of an earlier kraftsim to the current version
+    Migrate(migrate::MigrateArgs),
+    /// Go through a scenario event by event in the terminal, forward and back, and change it on the way
+    Step(step::StepArgs),
+    /// Write a page in which the reader runs and changes scenarios, without installing anything
+    Playground(playground::PlaygroundArgs),
+    /// Control replicas and controllers step by step with a schedule of JSON lines
+    Drive(drive::DriveArgs),
+    /// Show which bootstrap records are written, for every formatter, server release and kind of quorum
+    Matrix(matrix::MatrixArgs),
+    /// Show the content of a metadata directory, of a file in it, or of an archive
+    Inspect(inspect::InspectArgs),
+    /// Format directories as a release's kafka-storage does
+    Format(format::FormatArgs),
+    /// Show the same as kafka-storage info about the directories of a configuration
+    Info(info::InfoArgs),
+    /// Print a random id in Kafka's text form
+    RandomUuid(random_uuid::RandomUuidArgs),
+    /// Show the default feature levels of a metadata.version
+    VersionMapping(version_mapping::VersionMappingArgs),
+    /// Show the dependencies of a feature level
+    FeatureDependencies(feature_dependencies::FeatureDependenciesArgs),
+    /// Explain a release, a rule or a quirk in plain words
+    Explain(explain::ExplainArgs),
+    /// Measure the speed of the simulator on this machine
+    Bench(bench::BenchArgs),
+    /// Print a completion script for a shell
+    Completions(completions::CompletionsArgs),
+    /// Print the manual page
+    Man(man::ManArgs),
+}
+
+impl CliCommand {
+    /// Runs the subcommand. Its output goes to `console`.
+    pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
+        match self {
+            CliCommand::Run(args) => run::run(args, console),
+            CliCommand::Rehearse(args) => rehearse::run(args, console),
+            CliCommand::Diagnose(args) => diagnose::run(args, console),
+            CliCommand::Explore(args) => explore::run(args, console),
+            CliCommand::Shrink(args) => shrink::run(args, console),
+            CliCommand::Sweep(args) => sweep::run(args, console),
+            CliCommand::Replay(args) => replay::run(args, console),
+            CliCommand::Migrate(args) => migrate::run(args, console),
+            CliCommand::Step(args) => step::run(args, console),
+            CliCommand::Playground(args) => playground::run(args, console),
+            CliCommand::Drive(args) => drive::run(args, console),
+            CliCommand::Matrix(args) => matrix::run(args, console),
+            CliCommand::Inspect(args) => inspect::run(args, console),
+            CliCommand::Format(args) => format::run(args, console),
+            CliCommand::Info(args) => info::run(args, console),
+            CliCommand::RandomUuid(args) => random_uuid::run(args, console),
+            CliCommand::VersionMapping(args) => version_mapping::run(args, console),
+            CliCommand::FeatureDependencies(args) => feature_dependencies::run(args, console),
+            CliCommand::Explain(args) => explain::run(args, console),
+            CliCommand::Bench(args) => bench::run(args, console),
+            CliCommand::Completions(args) => completions::run(args, &mut Cli::command(), console),
+            CliCommand::Man(args) => man::run(args, Cli::command(), console),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    #[test]
+    fn the_arguments_are_well_formed() {
+        super::Cli::command().debug_assert();
+    }
+}

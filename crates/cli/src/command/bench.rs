@@ -1,0 +1,204 @@
+//! Measures the speed. The work is always the same, on one core.
+
+pub(crate) mod process;
+
+use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser as _};
+use determinism::Digest;
+use engine::describe::counted;
+use releases::Release;
+use search::explore::{Exploration, Measured, Quirks, USUAL_VOTERS, Workload};
+use serde_json::{Value, json};
+
+use crate::command::explore::profile::shipped;
+use crate::output_args::{OutputArgs, OutputForm};
+use terminal::{CommandError, Console, Exit};
+
+/// Arguments of `kraftsim bench`.
+#[derive(Clone, Debug, Args)]
+#[command(
+    after_help = "One line a workload; with --json each line is a document. A workload is the same work on \
+                        every machine: its hash says so. Only the time and the memory differ."
+)]
+pub struct BenchArgs {
+    /// Which workloads; all unless given
+    #[arg(value_name = "WORKLOAD", value_parser = workload_parser())]
+    pub workloads: Vec<Work>,
+    /// How many runs of each, with the seeds 1 to N
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub runs: Option<u64>,
+    /// How many controllers activate3, idle3 and long have; with several numbers, each has its own line
+    #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [USUAL_VOTERS], value_parser = clap::value_parser!(u64).range(1..=9))]
+    pub voters: Vec<u64>,
+    /// How many times everything is measured; the median, the fastest and the slowest time are printed
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000))]
+    pub times: u64,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// What is measured: a run of the simulator, or a profile of `explore` that comes with the program.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Work {
+    Fixed(Workload),
+    Profile(&'static str),
+}
+
+/// All of them, each with its usual number of runs, which take some seconds.
+const ALL: [(Work, u64); 6] = [
+    (Work::Fixed(Workload::Activate3), 2_000),
+    (Work::Fixed(Workload::Idle3), 50),
+    (Work::Profile("chaos3"), 100),
+    (Work::Profile("swarm"), 20),
+    (Work::Fixed(Workload::Long), 1),
+    (Work::Fixed(Workload::Rig), 20),
+];
+
+impl Work {
+    fn name(self) -> &'static str {
+        match self {
+            Work::Fixed(workload) => workload.name(),
+            Work::Profile(name) => name,
+        }
+    }
+
+    /// Whether the number of controllers can be chosen.
+    fn takes_voters(self) -> bool {
+        matches!(self, Work::Fixed(workload) if workload != Workload::Rig)
+    }
+
+    /// Runs a seed with each number from 1 to `runs`.
+    fn run(self, runs: u64, voters: u64, mut take: impl FnMut(&Measured)) {
+        match self {
+            Work::Fixed(workload) => (1..=runs).for_each(|seed| take(&workload.run(seed, voters))),
+            Work::Profile(name) => {
+                let releases = [Release::V4_3_1, Release::V4_4_0];
+                let exploration =
+                    Exploration::of_recipe(shipped(name), &releases, Quirks::default());
+                let exploration = exploration.expect("the profile comes with the program");
+                (1..=runs).for_each(|seed| take(&Measured::of(&exploration.seed(seed))));
+            }
+        }
+    }
+}
+
+fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Work> {
+    PossibleValuesParser::new(ALL.map(|(work, _)| work.name())).map(|name| {
+        let found = ALL.iter().find(|(work, _)| work.name() == name);
+        found.expect("the possible values are workloads").0
+    })
+}
+
+/// The sums over all runs of one workload.
+struct Measurement {
+    workload: Work,
+    voters: u64,
+    runs: u64,
+    events: u64,
+    messages: u64,
+    simulated_us: u64,
+    /// The median, the least and the most of all times.
+    cpu_us: (u64, u64, u64),
+    peak_rss_bytes: Option<u64>,
+    hash: u64,
+}
+
+/// Runs the command.
+pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let is_asked = |work: &Work| args.workloads.is_empty() || args.workloads.contains(work);
+    for (work, usual) in ALL.into_iter().filter(|(work, _)| is_asked(work)) {
+        let runs = args.runs.unwrap_or(usual);
+        let voters = if work.takes_voters() {
+            args.voters.as_slice()
+        } else {
+            &[USUAL_VOTERS]
+        };
+        for voters in voters {
+            let line = measured((work, *voters), runs, args.times);
+            match args.output.form() {
+                OutputForm::Json => writeln!(console.out, "{}", document(&line))?,
+                OutputForm::Text => writeln!(console.out, "{}", text(&line))?,
+            }
+            console.out.flush()?;
+        }
+    }
+    Ok(Exit::Held)
+}
+
+fn measured((workload, voters): (Work, u64), runs: u64, times: u64) -> Measurement {
+    process::forget_peak();
+    let mut cpu_us = Vec::new();
+    let (mut sum, mut digest) = (Measured::default(), Digest::new());
+    for _ in 0..times {
+        (sum, digest) = (Measured::default(), Digest::new());
+        let clock = process::CpuClock::started();
+        workload.run(runs, voters, |measured| {
+            sum.events += measured.events;
+            sum.messages += measured.messages;
+            sum.simulated += measured.simulated;
+            digest.write_u64(measured.hash);
+        });
+        cpu_us.push(clock.elapsed_us());
+    }
+    cpu_us.sort_unstable();
+    let (least, most) = (cpu_us[0], cpu_us[cpu_us.len() - 1]);
+    Measurement {
+        workload,
+        voters,
+        runs,
+        events: sum.events,
+        messages: sum.messages,
+        simulated_us: sum.simulated.as_micros(),
+        cpu_us: (cpu_us[cpu_us.len() / 2], least, most),
+        peak_rss_bytes: process::peak_bytes(),
+        hash: digest.value(),
+    }
+}
+
+fn document(line: &Measurement) -> Value {
+    json!({
+        "workload": line.workload.name(),
+        "voters": line.workload.takes_voters().then_some(line.voters),
+        "runs": line.runs,
+        "events": line.events,
+        "messages": line.messages,
+        "simulated_us": line.simulated_us,
+        "cpu_us": line.cpu_us.0,
+        "least_cpu_us": line.cpu_us.1,
+        "most_cpu_us": line.cpu_us.2,
+        "peak_rss_bytes": line.peak_rss_bytes,
+        "hash": format!("{:016x}", line.hash),
+    })
+}
+
+fn text(line: &Measurement) -> String {
+    let (median, least, most) = line.cpu_us;
+    let cpu = median.max(1);
+    let spread = if least == most {
+        String::new()
+    } else {
+        format!(" ({} to {})", least / 1_000, most / 1_000)
+    };
+    let peak = line
+        .peak_rss_bytes
+        .map_or_else(|| "?".to_owned(), |bytes| (bytes >> 20).to_string());
+    let voters = match line.voters {
+        USUAL_VOTERS => String::new(),
+        voters => format!("{}, ", counted(voters, "controller")),
+    };
+    format!(
+        "{:<10} {voters}{}, {} events, {} messages, {} ms{spread} of CPU, {} MiB at most: {} runs/s, {} events/s, {} x real time, \
+         hash {:016x}",
+        line.workload.name(),
+        counted(line.runs, "run"),
+        line.events,
+        line.messages,
+        median / 1_000,
+        peak,
+        line.runs * 1_000_000 / cpu,
+        line.events * 1_000_000 / cpu,
+        line.simulated_us / cpu,
+        line.hash
+    )
+}

@@ -1,0 +1,232 @@
+//! The commands that copy, move and write files.
+
+use config::meta_properties::{FILE_NAME as META, MetaProperties};
+use disk::{Disk, path};
+use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
+use raft_log::{legacy, quorum_state};
+use records::NodeId;
+use rehearse::diagnose::{CreatedNode, UNKNOWN_CLUSTER_ID};
+
+use super::tools::CLUSTER_ID_VARIABLE;
+use super::{Action, Script, operand, quoted};
+use files::config_file::read_named;
+use files::given::Subject;
+
+impl Script<'_> {
+    /// It must lie outside the log directories: a broker does not start with an unknown folder in one.
+    fn backup(&self, id: NodeId) -> String {
+        format!("backup-{:08x}-node-{id}", self.tag)
+    }
+
+    fn on_host(&self, id: NodeId, path: &str) -> String {
+        operand(
+            &self
+                .subject(id)
+                .map_or_else(|| path.to_owned(), |subject| subject.host_path(path)),
+        )
+    }
+
+    fn exists(&self, id: NodeId, path: &str) -> bool {
+        let changed = [path, path::parent(path)]
+            .into_iter()
+            .find_map(|path| self.changed.get(&(id, path.to_owned())));
+        changed.copied().unwrap_or_else(|| {
+            let disk = self.subject(id).map(|subject| &subject.loaded.disk);
+            disk.is_some_and(|disk| disk.look(path).is_some() || disk.clone().list(path).is_ok())
+        })
+    }
+
+    fn edit(&mut self, id: NodeId, text: String, shell: String) {
+        self.add(Some(id), Action::Edit, text, Some(shell));
+    }
+
+    /// If metadata is lost, a broker gives up the partitions that it does not know, so they are copied too.
+    pub(super) fn back_up(&mut self, subject: &Subject, with_partitions: bool) {
+        let (id, backup) = (subject.node(), self.backup(subject.node()));
+        let config = operand(&subject.setting("node.id").file);
+        let mut commands = vec![format!("mkdir -m 700 {backup} && cp -p {config} {backup}/")];
+        let dirs = [
+            subject.server().all_directories(),
+            subject.other_directories.clone(),
+        ]
+        .concat();
+        for (number, dir) in (1..).zip(&dirs) {
+            let files = [META, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
+            let files = files.iter().filter(|file| self.exists(id, file));
+            let mut files: Vec<String> = files.map(|file| self.on_host(id, file)).collect();
+            if with_partitions && self.exists(id, dir) {
+                files = vec![format!("{}/.", self.on_host(id, dir))];
+            }
+            if !files.is_empty() {
+                let into = format!("{backup}/dir-{number}");
+                commands.push(format!(
+                    "mkdir {into} && cp -pRH {} {into}/",
+                    files.join(" ")
+                ));
+            }
+        }
+        let what = if with_partitions {
+            "whole log directories"
+        } else {
+            "metadata"
+        };
+        for command in commands {
+            self.add(
+                Some(id),
+                Action::Backup,
+                format!("back up the configuration and the {what}"),
+                Some(command),
+            );
+        }
+    }
+
+    pub(super) fn set(&mut self, id: NodeId, key: &str, value: Option<&str>) {
+        let Some(setting) = self.subject(id).map(|subject| subject.setting(key)) else {
+            return;
+        };
+        let text = match value {
+            Some(value) => format!("set {} ({setting})", setting.assignment(value)),
+            None => format!("remove {setting}"),
+        };
+        let shell = setting
+            .is_property()
+            .then(|| set_property(&setting.file, key, value));
+        self.add(Some(id), Action::Edit, text, shell);
+    }
+
+    /// Returns the new path, if there was something to move.
+    pub(super) fn move_aside(&mut self, id: NodeId, file: &str) -> Option<String> {
+        self.exists(id, file).then(|| {
+            let name = path::file_name(file);
+            let aside = format!(
+                "{}/aside-{}-{name}",
+                self.backup(id),
+                self.instructions.len()
+            );
+            self.edit(
+                id,
+                format!("move {name} aside"),
+                format!("mv {} {}", self.on_host(id, file), quoted(&aside)),
+            );
+            self.changed.insert((id, file.to_owned()), false);
+            aside
+        })
+    }
+
+    pub(super) fn rename(&mut self, id: NodeId, from: &str, to: &str) {
+        self.move_aside(id, to);
+        if self.exists(id, from) {
+            let [source, dir, target] =
+                [from, path::parent(to), to].map(|path| self.on_host(id, path));
+            let text = format!("move {}", path::file_name(from));
+            self.edit(id, text, format!("mkdir -p {dir} && mv {source} {target}"));
+            self.changed
+                .extend([((id, from.to_owned()), false), ((id, to.to_owned()), true)]);
+        }
+    }
+
+    pub(super) fn put(&mut self, id: NodeId, file: &str, content: &[u8]) {
+        self.move_aside(id, file);
+        let content = String::from_utf8_lossy(content);
+        let lines = content.lines().filter(|line| !line.starts_with('#'));
+        let lines = lines.map(|line| match line.split_once('=') {
+            Some((key, UNKNOWN_CLUSTER_ID)) => format!("{key}={CLUSTER_ID_VARIABLE}"),
+            _ => quoted(line),
+        });
+        let lines = lines.collect::<Vec<_>>().join(" ");
+        // On the wrong host, `set -C` refuses to overwrite that node's file.
+        let shell = format!(
+            "(set -C; printf '%s\\n' {lines} > {})",
+            self.on_host(id, file)
+        );
+        self.edit(id, format!("write {}", path::file_name(file)), shell);
+        self.changed.insert((id, file.to_owned()), true);
+    }
+
+    pub(super) fn copy_log(&mut self, from: NodeId, to: NodeId) {
+        let archive = format!("log-{:08x}-node-{from}.tar", self.tag);
+        let [source, target] = [from, to].map(|id| self.server(id).metadata_log_dir);
+        let votes = quorum_state::FILE_NAME;
+        if self.packed.insert(from) {
+            let shell = format!(
+                "(umask 077; tar -chf {archive} --exclude {votes} -C {} {LOG})",
+                self.on_host(from, &source)
+            );
+            self.edit(from, "pack the metadata log".to_owned(), shell);
+        }
+        self.add(
+            Some(to),
+            Action::Transfer,
+            format!("fetch {archive} from the host of node {from}"),
+            None,
+        );
+        let folder = path::join(&target, LOG);
+        let has_votes = self.exists(to, &path::join(&folder, votes));
+        let aside = self.move_aside(to, &folder);
+        let shell = format!("tar -xf {archive} -C {}", self.on_host(to, &target));
+        self.edit(to, "unpack the metadata log".to_owned(), shell);
+        if let Some(aside) = aside.filter(|_| has_votes) {
+            let shell = format!("cp -p {aside}/{votes} {}/", self.on_host(to, &folder));
+            self.edit(to, "keep the node's own votes".to_owned(), shell);
+        }
+        self.changed.extend([
+            ((to, path::join(&folder, votes)), has_votes),
+            ((to, folder), true),
+        ]);
+    }
+
+    pub(super) fn create(&mut self, created: &CreatedNode) {
+        let CreatedNode {
+            node,
+            like,
+            address,
+            ..
+        } = created;
+        let text = format!(
+            "on a new host, use the configuration of node {like} with node.id={node}, the controller listener at {address}, and that host's other listeners"
+        );
+        self.add(Some(*node), Action::Edit, text, None);
+        let dir = self.server(*node).metadata_log_dir;
+        self.edit(
+            *node,
+            "create the directory".to_owned(),
+            format!("mkdir -p {}", operand(&dir)),
+        );
+        let meta = MetaProperties::v1(&created.cluster_id, *node, created.directory);
+        self.put(*node, &path::join(&dir, META), &meta.to_bytes(""));
+    }
+}
+
+/// Removes every line of a property, and appends the new one. `-i` with a suffix is the form that GNU and BSD sed share.
+fn set_property(file: &str, key: &str, value: Option<&str>) -> String {
+    let content = read_named(file).unwrap_or_default();
+    let continues = content
+        .windows(2)
+        .any(|pair| matches!(pair, [b'\\', b'\n' | b'\r']));
+    let join = if continues {
+        r" -e :a -e '/^[^#!]*\\[[:cntrl:]]\{0,1\}$/{N;ba' -e '}'"
+    } else {
+        ""
+    };
+    let pattern = key
+        .replace(
+            |c: char| !c.is_ascii_alphanumeric() && !"-_.".contains(c),
+            ".",
+        )
+        .replace('.', "[.]");
+    let file = operand(file);
+    // `sed -i` would replace a symbolic link, or a file that is mounted into a container.
+    let remove = format!(
+        "cp -p {file} {file}.bak && sed{join} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}.bak > {file}"
+    );
+    let Some(value) = value else {
+        return remove;
+    };
+    // Kafka reads the file as Latin-1.
+    let escaped = value.encode_utf16().map(|unit| match u8::try_from(unit) {
+        Ok(byte @ b' '..=b'~') if byte != b'\\' => char::from(byte).to_string(),
+        _ => format!("\\u{unit:04x}"),
+    });
+    let line = quoted(&format!("{key}={}", escaped.collect::<String>()));
+    format!("{remove} && printf '\\n%s\\n' {line} >> {file}")
+}

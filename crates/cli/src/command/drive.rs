@@ -1,0 +1,59 @@
+//! Runs schedules step by step, like the driver of Kafka's own classes.
+
+use std::io;
+
+use clap::Args;
+use releases::Release;
+
+use crate::log_args::LogArgs;
+use drive::schedule::{DrivenSchedule, LINE_BYTES, ScheduleLines};
+use terminal::diagnosis::MOST_LISTED;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+/// Arguments of `kraftsim drive`.
+#[derive(Clone, Debug, Args)]
+#[command(
+    after_help = "One command per line on standard input, one answer per line on standard output, as JSON; \
+                        oracle/README.md lists them. Invariants that were broken are named on standard error at the end. Exit status: 0 whatever the nodes answer: \
+                        each answer says by `ok` whether its command was carried out; 2 bad usage, or a line that is not a valid command."
+)]
+pub struct DriveArgs {
+    /// The release that all nodes run
+    #[arg(long, value_name = "RELEASE")]
+    pub kafka: Release,
+    /// What the crates of the model say.
+    #[command(flatten)]
+    pub log: LogArgs,
+}
+
+/// Runs the command.
+pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let _log = args.log.begin();
+    let mut session = DrivenSchedule::new(args.kafka.rules());
+    let (mut bad_lines, mut listed) = (0, Vec::new());
+    for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), LINE_BYTES)) {
+        let line =
+            line.map_err(|error| Diagnosis::new(format!("cannot read the schedule: {error}")))?;
+        if let Some(answer) = session.line(&line) {
+            writeln!(console.out, "{answer}")?;
+            console.out.flush()?;
+        }
+        if let Some(why) = session.bad_input() {
+            bad_lines += 1;
+            listed.extend((bad_lines <= MOST_LISTED).then(|| format!("line {number}: {why}")));
+        }
+    }
+    for violation in session.violations() {
+        writeln!(console.err, "{violation}")?;
+    }
+    if bad_lines == 0 {
+        return Ok(Exit::Held);
+    }
+    let error = Diagnosis::new(format!(
+        "the schedule has no valid command in {bad_lines} of its lines"
+    ))
+    .expected(
+        "one JSON command per line in UTF-8, beginning with `init`; oracle/README.md lists them",
+    );
+    Err(listed.into_iter().fold(error, Diagnosis::found).into())
+}

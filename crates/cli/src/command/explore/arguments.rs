@@ -1,0 +1,297 @@
+//! What `kraftsim explore` is asked.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
+use determinism::Digest;
+use engine::run::Quirks;
+use releases::Release;
+use search::explore::{Exploration, QuorumKind, Selection, Situation};
+
+use super::profile::{ProfileParser, SeedKind};
+use super::releases_of::ReleaseSet;
+use super::seeds::{Seeds, WITHOUT_END};
+use crate::command::shrink::EffortArgs;
+use crate::log_args::LogArgs;
+use crate::output_args::OutputArgs;
+use crate::release_args::QuirkArgs;
+use crate::trace_args::TraceArgs;
+use campaign::jobs::MOST_JOBS;
+use terminal::Diagnosis;
+
+const AFTER_HELP: &str = "\
+A seed draws a cluster, its faults and their times; the same seed is always the same run. The profiles: bootstrap, the \
+first start of one to five controllers with faults at every stage; quorum, one of ten situations after Kafka's simulation of \
+raft, then random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults. \
+After these faults comes a phase without any, in which a controller must become active. Profile upgrade, upgrade paths through all releases, \
+with a crash or a cut at most steps, must end as asked, or with a cause that is known; with --beyond, each has one \
+unsupported step.\n\n\
+Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. docs/explore.md explains them.\n\n\
+--table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, \
+static and dynamic quorums, and the releases; those options leave out what is not named. Its column of times \
+is the only thing printed that is not the same at every run.\n\n\
+Each violation is compared with the known bugs when it is found, and new failures come first.\n\n\
+Exit status: 0 every seed held; 1 some did not (with --new-only and in profile upgrade: for no known cause); 2 bad usage; 130 Ctrl-C came first, and what ran held. Ctrl-C ends with \
+the summary of what ran; a second one ends at once.";
+
+/// What is counted over the seeds, and over several calls.
+#[derive(Clone, Debug, Args)]
+pub struct CountingArgs {
+    /// End when more seeds would probably reach nothing new: at least 500 ran, and the second half of them reached no change of
+    /// roles, order of callbacks or answer that the first half had not reached. Without --seeds, there is no other end
+    #[arg(long, conflicts_with = "table")]
+    pub until_saturated: bool,
+    /// Leave out the seeds that ran before with the same options and --resume; a file in the folder of --failures lists them
+    #[arg(long, conflicts_with = "table")]
+    pub resume: bool,
+    /// Add what the seeds reached to this file, and print what no run with it reached: changes of roles, orders of callbacks,
+    /// activations, answers, lost messages
+    #[arg(long, value_name = "FILE", conflicts_with = "table")]
+    pub coverage: Option<PathBuf>,
+    /// Also find out which rules and known bugs of the releases decide something: each seed runs again with other rules. The first
+    /// seed runs about a hundred times, even with --for, and later seeds about twice
+    #[arg(long, requires = "coverage", conflicts_with = "table")]
+    pub rules: bool,
+}
+
+/// Arguments of `kraftsim explore`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+#[allow(
+    clippy::struct_excessive_bools,
+    reason = "each is a flag of the command line"
+)]
+pub struct ExploreArgs {
+    /// The kind of runs: a name, or a .toml file
+    #[arg(long, value_name = "PROFILE|FILE", value_parser = ProfileParser)]
+    pub profile: SeedKind,
+    /// The seeds: from A up to B, without B; or one seed
+    #[arg(
+        long,
+        value_name = "A..B",
+        default_value = "1..101",
+        default_value_ifs([
+            ("table", ArgPredicate::Equals("true".into()), Some("1..101")),
+            ("length", ArgPredicate::IsPresent, Some(WITHOUT_END)),
+            ("until_saturated", ArgPredicate::Equals("true".into()), Some(WITHOUT_END)),
+        ])
+    )]
+    pub seeds: Seeds,
+    /// End after this time, such as 60s or 10min, including the shrinking of failures. Without --seeds and --table, there is no other end
+    #[arg(long = "for", id = "length", value_name = "TIME", value_parser = length)]
+    pub length: Option<Duration>,
+    /// What is counted over the seeds.
+    #[command(flatten)]
+    pub counting: CountingArgs,
+    /// How many seeds run at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    pub jobs: Option<u16>,
+    /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node draws one. Profile upgrade
+    /// uses these releases for its paths, or all
+    #[arg(long, value_name = "RELEASE,…")]
+    pub kafka: Vec<ReleaseSet>,
+    /// The situations into which the quorum may be brought; by default all of them
+    #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = situation_parser())]
+    pub situations: Vec<Situation>,
+    /// The number of voters; by default it is drawn
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=5))]
+    pub voters: Option<u64>,
+    /// The kind of quorum; by default it is drawn
+    #[arg(long, value_name = "KIND", value_parser = quorum_parser())]
+    pub quorum: Option<QuorumKind>,
+    /// Print a table, one line for each situation, kind of quorum and release (without --kafka: the last patch of every release)
+    #[arg(long)]
+    pub table: bool,
+    /// Let each path of profile upgrade contain one step that Kafka's documentation does not support, such as a server that is
+    /// older than the tool that formatted its directory. Without this option, paths have supported steps only
+    #[arg(long, conflicts_with = "table")]
+    pub beyond: bool,
+    /// Write each distinct failure (an invariant, violated at one place) to a new folder in DIR: the shortest scenario that
+    /// fails in this way, the run of a seed, the events before the violation, and a summary
+    #[arg(long, value_name = "DIR", default_value = "failures")]
+    pub failures: PathBuf,
+    /// Write no failures, and do not shrink them
+    #[arg(long, conflicts_with = "failures")]
+    pub no_failures: bool,
+    /// Look only for new failures: remove the known bugs of the releases, and do not report those that remain
+    #[arg(long)]
+    pub new_only: bool,
+    /// The search for shorter scenarios.
+    #[command(flatten)]
+    pub effort: EffortArgs,
+    /// The known bugs.
+    #[command(flatten)]
+    pub quirks: QuirkArgs,
+    /// Write the run of one seed as a scenario; running it gives the same events and the same hash
+    #[arg(long, value_name = "FILE", conflicts_with = "table")]
+    pub write: Option<PathBuf>,
+    /// Write an interactive page: the run of one seed, or each distinct failure of several seeds
+    #[arg(long, value_name = "FILE", conflicts_with = "table")]
+    pub report: Option<PathBuf>,
+    /// Write what every node of the one seed leaves behind into DIR/PROFILE-SEED/node-N, as `run --keep` does
+    #[arg(long, value_name = "DIR", conflicts_with = "table")]
+    pub keep: Option<PathBuf>,
+    /// What is printed of the run of the one seed.
+    #[command(flatten)]
+    pub trace: TraceArgs,
+    /// What the crates of the model say in the run of the one seed.
+    #[command(flatten)]
+    pub log: LogArgs,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+impl ExploreArgs {
+    /// Whether something is asked for that only the run of one seed can give.
+    pub(super) fn shows_one_seed(&self) -> bool {
+        self.write.is_some()
+            || (self.report.is_some() && self.seeds.count() == 1)
+            || self.keep.is_some()
+            || self.trace.is_on()
+            || !self.log.is_empty()
+    }
+
+    /// The file for a page about several seeds.
+    pub(super) fn report_of_several(&self) -> Option<&PathBuf> {
+        self.report.as_ref().filter(|_| !self.shows_one_seed())
+    }
+
+    /// Whether distinct failures are written to folders.
+    pub(super) fn writes_failures(&self) -> bool {
+        !self.no_failures && !self.shows_one_seed()
+    }
+
+    /// What is explored on `releases`, with what was chosen instead of drawn.
+    pub(super) fn exploration(
+        &self,
+        releases: &[Release],
+        selection: Selection,
+    ) -> Result<Exploration, Diagnosis> {
+        let quirks = self.quirks_on(releases)?;
+        let exploration = match &self.profile {
+            SeedKind::Faults(profile) => {
+                Exploration::new(*profile, releases, quirks).map_err(|error| error.to_string())
+            }
+            SeedKind::Recipe { recipe, .. } => {
+                let exploration = Exploration::of_recipe(recipe.clone(), releases, quirks);
+                exploration.map_err(|error| error.to_string())
+            }
+            SeedKind::UpgradePath => unreachable!("paths are no faults"),
+        };
+        exploration
+            .map_err(Diagnosis::new)?
+            .with(selection)
+            .map_err(|error| Diagnosis::new(error.to_string()))
+    }
+
+    /// The bugs that are added to these releases, and removed from them.
+    pub(super) fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
+        let quirks = self.quirks.quirks()?;
+        Ok(if self.new_only {
+            quirks.without_known_bugs(releases)
+        } else {
+            quirks
+        })
+    }
+
+    /// What was chosen instead of drawn.
+    pub(super) fn selection(&self) -> Selection {
+        Selection {
+            situations: self.situations.clone(),
+            voters: self.voters,
+            quorum: self.quorum,
+        }
+    }
+
+    /// The releases as they are told.
+    pub(super) fn releases(&self) -> String {
+        let sets: Vec<String> = self.kafka.iter().map(ReleaseSet::to_string).collect();
+        sets.join(",")
+    }
+
+    /// The options that choose the runs, without the seeds. The content of a profile file counts, too.
+    pub(super) fn kind_of_runs(&self) -> String {
+        let again = self.again(&self.releases(), &self.selection(), 0);
+        let mut content = Digest::new();
+        content.write_bytes(format!("{:?}", self.profile).as_bytes());
+        let rules = if self.counting.rules { " --rules" } else { "" };
+        let options = again.replacen(" --seeds 0", rules, 1);
+        format!("{options} # profile {:016x}", content.value())
+    }
+
+    /// The command that shows one seed again.
+    pub(super) fn again(&self, releases: &str, selection: &Selection, seed: u64) -> String {
+        let mut words = vec![format!(
+            "kraftsim explore --profile {}",
+            engine::describe::shell::path(self.profile.name())
+        )];
+        if !selection.situations.is_empty() {
+            let names: Vec<&str> = selection.situations.iter().map(|one| one.name()).collect();
+            words.push(format!("--situation {}", names.join(",")));
+        }
+        words.extend(selection.voters.map(|voters| format!("--voters {voters}")));
+        let quorum = selection.quorum.map(QuorumKind::name);
+        words.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
+        words.push(format!("--seeds {seed}"));
+        if !releases.is_empty() {
+            words.push(format!("--kafka {releases}"));
+        }
+        words.extend(self.new_only.then(|| "--new-only".to_owned()));
+        if self.beyond {
+            words.push("--beyond".to_owned());
+        }
+        words.extend(
+            self.quirks
+                .planted
+                .iter()
+                .map(|quirk| format!("--with {quirk}")),
+        );
+        words.extend(
+            self.quirks
+                .mended
+                .iter()
+                .map(|quirk| format!("--without {quirk}")),
+        );
+        words.join(" ")
+    }
+}
+
+fn length(text: &str) -> Result<Duration, String> {
+    let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
+    match time.as_micros() {
+        0 => Err("no seed would run; name a time such as 60s".to_owned()),
+        micros => Ok(Duration::from_micros(micros)),
+    }
+}
+
+fn situation_parser() -> impl clap::builder::TypedValueParser<Value = Situation> {
+    PossibleValuesParser::new(Situation::ALL.map(Situation::name)).map(|name| {
+        name.parse::<Situation>()
+            .expect("the possible values are situations")
+    })
+}
+
+fn quorum_parser() -> impl clap::builder::TypedValueParser<Value = QuorumKind> {
+    PossibleValuesParser::new(QuorumKind::ALL.map(QuorumKind::name)).map(|name| {
+        let mut all = QuorumKind::ALL.into_iter();
+        all.find(|one| one.name() == name)
+            .expect("the possible values are kinds of quorum")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_help_explains_every_profile() {
+        for profile in SeedKind::names() {
+            assert!(AFTER_HELP.contains(&format!("{profile}, ")), "{profile}");
+        }
+        let count = Situation::ALL.len();
+        assert_eq!(count, 10, "the help says ten situations");
+    }
+}

@@ -1,0 +1,355 @@
+//! A folder for each distinct failure: the shortest scenario that shows it, and everything to look into it.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use engine::describe::counted;
+use scenario::versioned;
+use search::{Failure, Given, Shrunk};
+use serde_json::{Value, json};
+
+use super::arguments::ExploreArgs;
+use super::as_scenario;
+use super::runner::Runner;
+use super::summary::{FailingSeeds, Summary};
+use crate::command::run::report::{RunReport, cause_words};
+use crate::command::run::viewed::{PAGE_NAME, page};
+use crate::command::shrink::{Shrinking, report_of};
+use engine::describe::shell;
+use files::format_version;
+use files::limits::MOST_CONFIG_BYTES;
+use files::new_folder::{NewFolder, WriteError};
+use terminal::console::Tone;
+use terminal::{Console, Diagnosis};
+
+const SUMMARY_NAME: &str = "failure.json";
+/// The name of the shortest scenario.
+const SHRUNK_NAME: &str = "shrunk.scenario";
+/// The longest name of a folder.
+const LONGEST_NAME: usize = 60;
+
+/// A failure, and what was found out about it.
+pub(super) struct KeptFailure {
+    failure: Failure,
+    seeds: FailingSeeds,
+    /// `None` if no failures are written.
+    folder: Option<PathBuf>,
+    /// `None` if the folder exists already: it is not changed.
+    written: Option<WrittenFailure>,
+}
+
+struct WrittenFailure {
+    commands: usize,
+    /// Whether Ctrl-C or `--for` ended the search for a shorter scenario.
+    is_cut_short: bool,
+    /// The run of the shortest scenario, if `--report` needs it.
+    run: Option<RunReport>,
+}
+
+/// Shrinks each distinct failure, the new ones first, and writes it to its folder. After Ctrl-C, the failures are
+/// written as they are. After the end of `--for`, only the first one is.
+pub(super) fn keep(
+    args: &ExploreArgs,
+    summary: &Summary,
+    runner: &Runner,
+) -> Result<Vec<KeptFailure>, Diagnosis> {
+    let mut kept: Vec<KeptFailure> = Vec::new();
+    let count = summary.distinct.len();
+    for (at, seeds) in summary.distinct.values().enumerate() {
+        let failure = Failure::of(&seeds.violation);
+        let (mut folder, mut written) = (None, None);
+        // Writing a failure runs it several times.
+        let is_late = runner.until.is_some_and(|until| Instant::now() >= until)
+            && kept.iter().any(|one| one.written.is_some());
+        if args.writes_failures() && !is_late {
+            let (name, exists) = folder_for(args, seeds, &kept)?;
+            if !exists {
+                let what = format!(
+                    "failure {} of {count}, {}: looking for a shorter scenario",
+                    at + 1,
+                    failure.id
+                );
+                written = Some(write(
+                    args,
+                    seeds,
+                    &name,
+                    &shrinking(args, runner, what, count - at),
+                )?);
+            }
+            folder = Some(args.failures.join(name));
+        }
+        kept.push(KeptFailure {
+            failure,
+            seeds: seeds.clone(),
+            folder,
+            written,
+        });
+    }
+    Ok(kept)
+}
+
+/// The search for one of so many failures, which share the rest of the time.
+fn shrinking<'a>(
+    args: &ExploreArgs,
+    runner: &'a Runner,
+    what: String,
+    failures: usize,
+) -> Shrinking<'a> {
+    let now = Instant::now();
+    let share = |until: Instant| now + until.saturating_duration_since(now) / failures as u32;
+    Shrinking {
+        jobs: &runner.jobs,
+        effort: args.effort.effort,
+        until: runner.until.map(share),
+        what,
+    }
+}
+
+/// The name of a failure's folder, and whether an earlier run wrote it. The folder of a known bug never stands for a new failure.
+fn folder_for(
+    args: &ExploreArgs,
+    seeds: &FailingSeeds,
+    kept: &[KeptFailure],
+) -> Result<(String, bool), Diagnosis> {
+    let plain = name_of(&Failure::of(&seeds.violation));
+    let seed = seeds.earliest.seed;
+    let names = [plain.clone(), format!("{plain}-{seed}")].into_iter();
+    for name in names.chain((2..u32::MAX).map(|number| format!("{plain}-{seed}-{number}"))) {
+        let folder = args.failures.join(&name);
+        if folder.symlink_metadata().is_err() {
+            return Ok((name, false));
+        }
+        if kept.iter().all(|one| one.folder.as_ref() != Some(&folder)) && holds(&folder, seeds)? {
+            return Ok((name, true));
+        }
+    }
+    Err(Diagnosis::new("there is no free name for a failure")
+        .at(args.failures.display().to_string()))
+}
+
+/// Whether a folder has this failure, with the same cause.
+fn holds(folder: &Path, seeds: &FailingSeeds) -> Result<bool, Diagnosis> {
+    let file = folder.join(SUMMARY_NAME);
+    let bytes = disk::regular::read(&file, MOST_CONFIG_BYTES).unwrap_or_default();
+    let Ok(stored) = serde_json::from_slice::<Value>(&bytes) else {
+        return Ok(false);
+    };
+    format_version::of_json(&stored).map_err(|newer| newer.at(&file))?;
+    let symptom = stored["violation"]["symptom"].as_str();
+    Ok(folder.join(SHRUNK_NAME).is_file()
+        && stored["known_bugs"] == json!(seeds.bugs)
+        && symptom.is_none_or(|name| name == seeds.violation.breach.symptom().name()))
+}
+
+/// The invariant, and the words of the place: `Q-1-the-voter-set-at-offset-has-new-members`.
+fn name_of(failure: &Failure) -> String {
+    let place = failure.place.to_ascii_lowercase();
+    let words = place.split(|c: char| !c.is_ascii_alphanumeric());
+    let mut name = failure.id.to_owned();
+    for word in words.filter(|word| !word.is_empty()) {
+        if name.len() + 1 + word.len() > LONGEST_NAME {
+            break;
+        }
+        name = format!("{name}-{word}");
+    }
+    name
+}
+
+/// The run of the earliest seed, its shortest scenario, and the run of this scenario.
+fn shortened(
+    args: &ExploreArgs,
+    seeds: &FailingSeeds,
+    search: &Shrinking<'_>,
+) -> Result<(RunReport, Shrunk, RunReport), Diagnosis> {
+    let outcome = &seeds.earliest;
+    let original = as_scenario::run_as_scenario(args, outcome)?;
+    let shrunk = search.run(
+        &outcome.scenario(),
+        &Given::new(),
+        (seeds.violation.id, &seeds.bugs),
+    );
+    let shrunk = shrunk.ok().flatten().ok_or_else(|| {
+        Diagnosis::new(format!("seed {} does not fail as a scenario", outcome.seed))
+            .advice("this is a defect of kraftsim: please report it with the command that you ran")
+    })?;
+    let report = report_of(&shrunk, &original.source)?;
+    Ok((original, shrunk, report))
+}
+
+/// The runs for a page: the shortest scenario of each distinct failure, or the last seed if all held.
+pub(super) fn runs_to_show(
+    args: &ExploreArgs,
+    summary: &Summary,
+    kept: Vec<KeptFailure>,
+    runner: &Runner,
+) -> Result<Vec<RunReport>, Diagnosis> {
+    if summary.distinct.is_empty() {
+        let last = summary.last.iter();
+        return last
+            .map(|outcome| as_scenario::run_as_scenario(args, outcome))
+            .collect();
+    }
+    // `keep` has returned the failures in the same order.
+    let mut known = kept.into_iter().map(|one| one.written?.run);
+    let left = (1..=summary.distinct.len()).rev();
+    let runs = summary.distinct.values().zip(left).map(|(seeds, left)| {
+        let (id, seed) = (seeds.violation.id, seeds.earliest.seed);
+        let what = format!("{id}: looking for a shorter scenario");
+        let mut run = match known.next().flatten() {
+            Some(run) => run,
+            None => shortened(args, seeds, &shrinking(args, runner, what, left))?.2,
+        };
+        let count = counted(seeds.count, "seed");
+        run.outcome.title = Some(format!(
+            "{id} is violated in {count}, for example seed {seed}"
+        ));
+        run.source.name = format!("{id}-{seed}.scenario");
+        Ok(run)
+    });
+    runs.collect()
+}
+
+fn write(
+    args: &ExploreArgs,
+    seeds: &FailingSeeds,
+    name: &str,
+    search: &Shrinking<'_>,
+) -> Result<WrittenFailure, Diagnosis> {
+    let (original, shrunk, mut report) = shortened(args, seeds, search)?;
+    SHRUNK_NAME.clone_into(&mut report.source.name);
+    let mut written = WrittenFailure {
+        commands: shrunk.commands,
+        is_cut_short: search.is_over(),
+        run: None,
+    };
+    let summary = document(args, seeds, &shrunk);
+    write_files(&args.failures, name, (&original, &report), &summary).map_err(|error| {
+        Diagnosis::new("a failure cannot be written")
+            .at(args.failures.display().to_string())
+            .found(error.to_string())
+            .advice("name another folder with --failures, or write none with --no-failures")
+    })?;
+    written.run = args.report.is_some().then_some(report);
+    Ok(written)
+}
+
+fn write_files(
+    parent: &Path,
+    name: &str,
+    (original, shrunk): (&RunReport, &RunReport),
+    summary: &Value,
+) -> Result<(), WriteError> {
+    NewFolder::create_filled(parent, name, |folder| {
+        folder.file("original.scenario", original.blessed().as_bytes())?;
+        folder.file(SHRUNK_NAME, versioned(&shrunk.blessed()).as_bytes())?;
+        folder.file("events.txt", events(shrunk).as_bytes())?;
+        folder.file(PAGE_NAME, &page(std::slice::from_ref(shrunk)))?;
+        folder.file(SUMMARY_NAME, format!("{summary:#}\n").as_bytes())
+    })
+}
+
+/// A line for each event that led to the violation.
+fn events(shrunk: &RunReport) -> String {
+    let lines = shrunk.cause_lines().into_iter();
+    lines.map(|line| line + "\n").collect()
+}
+
+fn document(args: &ExploreArgs, seeds: &FailingSeeds, shrunk: &Shrunk) -> Value {
+    let again = |seed: &u64| args.again(&args.releases(), &args.selection(), *seed);
+    json!({
+        "version": format_version::CURRENT,
+        "violation": files::json::violation(&shrunk.violation),
+        "known_bugs": seeds.bugs,
+        "profile": args.profile.name(),
+        "kafka": args.releases(),
+        "failing_seeds": seeds.count,
+        "seeds": seeds.seeds,
+        "original_seed": seeds.earliest.seed,
+        "commands_before": shrunk.commands_before,
+        "commands": shrunk.commands,
+        "again": seeds.seeds.iter().map(again).collect::<Vec<_>>(),
+    })
+}
+
+impl KeptFailure {
+    pub(super) fn document(&self) -> Value {
+        json!({
+            "id": self.failure.id,
+            "place": self.failure.place,
+            "seeds": self.seeds.count,
+            "symptom": self.failure.symptom.name(),
+            "first_seeds": self.seeds.seeds,
+            "folder": self.folder.as_ref().map(|folder| folder.display().to_string()),
+            "existed": self.folder.is_some() && self.written.is_none(),
+            "commands": self.written.as_ref().map(|written| written.commands),
+            "known_bugs": self.seeds.bugs,
+        })
+    }
+
+    pub(super) fn has_folder(&self) -> bool {
+        self.folder.is_some()
+    }
+
+    fn print(&self, console: &mut Console) -> io::Result<()> {
+        let count = counted(self.seeds.count, "seed");
+        let heading = console.paint(Tone::Bad, &format!("{}, {count}", self.failure.id));
+        let cause = cause_words(&self.seeds.bugs);
+        let Some(folder) = &self.folder else {
+            return writeln!(
+                console.out,
+                "{heading}: {cause}, for example seed {} ({})",
+                self.seeds.earliest.seed,
+                self.failure.symptom.name()
+            );
+        };
+        let state = match &self.written {
+            None => "this folder exists already and was not changed".to_owned(),
+            Some(written) => counted(written.commands as u64, "command"),
+        };
+        let file = shell::path(folder.join(SHRUNK_NAME));
+        writeln!(
+            console.out,
+            "{heading}: {cause}, {state}\n  kraftsim run {file}"
+        )?;
+        if self
+            .written
+            .as_ref()
+            .is_some_and(|written| written.is_cut_short)
+        {
+            writeln!(
+                console.out,
+                "  interrupted; to go on: kraftsim shrink {file}"
+            )?;
+        }
+        Ok(())
+    }
+}
+
+/// Prints a failure a line, and the command that shows it.
+pub(super) fn print(console: &mut Console, kept: &[KeptFailure]) -> io::Result<()> {
+    if !kept.is_empty() {
+        writeln!(console.out)?;
+    }
+    kept.iter().try_for_each(|failure| failure.print(console))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Failure, name_of};
+
+    #[test]
+    fn a_folder_has_the_words_of_the_place() {
+        let failure = Failure {
+            id: "Q-1",
+            symptom: invariants::Symptom::SeveralVoterChanges,
+            exit: None,
+            place: "the voter set at offset # has # new members and lacks # of the one at offset #"
+                .to_owned(),
+        };
+        assert_eq!(
+            name_of(&failure),
+            "Q-1-the-voter-set-at-offset-has-new-members-and-lacks-of-the"
+        );
+    }
+}

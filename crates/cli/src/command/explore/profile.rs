@@ -1,0 +1,174 @@
+//! Profiles by name: those of the simulator, those that come as files with the program, and the user's own files.
+
+use std::fmt;
+use std::path::Path;
+
+use clap::builder::{PossibleValue, TypedValueParser};
+use clap::error::ErrorKind;
+use scenario::nearest;
+use search::explore::{FaultContract, Profile, Recipe};
+
+use super::profile_file::recipe;
+use files::limits::MOST_CONFIG_BYTES;
+
+/// The files that come with the program.
+const FILES: [(&str, &str); 6] = [
+    ("chaos3", include_str!("../../../profiles/chaos3.toml")),
+    ("swarm", include_str!("../../../profiles/swarm.toml")),
+    ("disk", include_str!("../../../profiles/disk.toml")),
+    ("snapshot", include_str!("../../../profiles/snapshot.toml")),
+    ("tiny", include_str!("../../../profiles/tiny.toml")),
+    ("calm", include_str!("../../../profiles/calm.toml")),
+];
+
+/// What a seed draws.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SeedKind {
+    /// A cluster and its faults.
+    Faults(Profile),
+    /// The same, as a file says.
+    Recipe {
+        /// The name on the command line.
+        name: String,
+        recipe: Recipe,
+    },
+    UpgradePath,
+}
+
+impl SeedKind {
+    /// The name of the profile on the command line.
+    pub fn name(&self) -> &str {
+        match self {
+            SeedKind::Faults(profile) => profile.name(),
+            SeedKind::Recipe { name, .. } => name,
+            SeedKind::UpgradePath => "upgrade",
+        }
+    }
+
+    /// Whether more nodes may lose data than Kafka survives.
+    pub(super) fn leaves_contract(&self) -> bool {
+        matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::Left)
+    }
+
+    /// The name without its folder and its suffix.
+    pub(super) fn stem(&self) -> &str {
+        let stem = Path::new(self.name()).file_stem();
+        stem.and_then(|stem| stem.to_str()).unwrap_or("seed")
+    }
+
+    /// The names of all profiles that come with the program.
+    pub(super) fn names() -> impl Iterator<Item = &'static str> {
+        let simulators = Profile::ALL.into_iter().map(Profile::name);
+        let files = FILES.iter().map(|(name, _)| *name);
+        simulators.chain(["upgrade"]).chain(files)
+    }
+
+    fn of(name: &str) -> Result<Self, String> {
+        if name == "upgrade" {
+            return Ok(SeedKind::UpgradePath);
+        }
+        if let Ok(profile) = name.parse() {
+            return Ok(SeedKind::Faults(profile));
+        }
+        let own = || {
+            let path = Path::new(name);
+            path.extension()
+                .is_some_and(|ending| ending == "toml")
+                .then_some(path)
+        };
+        let shipped = FILES.iter().find(|(known, _)| *known == name);
+        let text = match (shipped, own()) {
+            (Some((_, text)), _) => (*text).to_owned(),
+            (None, Some(path)) => files::text_file::read(path, MOST_CONFIG_BYTES)
+                .map_err(|why| format!("it cannot be read: {why}"))?,
+            (None, None) => {
+                let near = nearest(name, SeedKind::names());
+                let near = near.map(|near| format!("; did you mean `{near}`?"));
+                let all: Vec<&str> = SeedKind::names().collect();
+                return Err(format!(
+                    "expected a .toml file, or one of {}{}",
+                    all.join(", "),
+                    near.unwrap_or_default()
+                ));
+            }
+        };
+        let name = name.to_owned();
+        let recipe = recipe(&text)?;
+        Ok(SeedKind::Recipe { name, recipe })
+    }
+}
+
+impl fmt::Display for SeedKind {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+/// The recipe of a profile that comes as a file with the program.
+///
+/// # Panics
+///
+/// Panics if there is no such file.
+pub fn shipped(name: &str) -> Recipe {
+    match SeedKind::of(name) {
+        Ok(SeedKind::Recipe { recipe, .. }) => recipe,
+        other => panic!("{name} comes with the program: {other:?}"),
+    }
+}
+
+/// Reads a name or a path, and lists the names in completions.
+#[derive(Clone)]
+pub(super) struct ProfileParser;
+
+impl TypedValueParser for ProfileParser {
+    type Value = SeedKind;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        argument: Option<&clap::Arg>,
+        value: &std::ffi::OsStr,
+    ) -> Result<SeedKind, clap::Error> {
+        let text = value.to_string_lossy();
+        SeedKind::of(&text).map_err(|why| {
+            let argument = argument.map(ToString::to_string).unwrap_or_default();
+            let what = format!("invalid value '{text}' for '{argument}': {why}\n");
+            clap::Error::raw(ErrorKind::ValueValidation, what).with_cmd(command)
+        })
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(SeedKind::names().map(PossibleValue::new)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use releases::Release;
+    use search::explore::{Exploration, Quirks};
+
+    use super::{FILES, SeedKind, shipped};
+
+    #[test]
+    fn every_shipped_profile_runs_and_holds() {
+        for (name, _) in FILES {
+            let releases = [Release::V4_4_0];
+            let quirks = Quirks {
+                with: Vec::new(),
+                without: vec!["VOTERS-AFTER-TRUNCATION".to_owned()],
+            };
+            let exploration = Exploration::of_recipe(shipped(name), &releases, quirks).unwrap();
+            for seed in 1..=3 {
+                let outcome = exploration.seed(seed);
+                assert_eq!(outcome.violations, [], "{name} {seed}");
+                assert!(outcome.faults > 0 || seed > 1, "{name}: {}", outcome.drawn);
+            }
+        }
+    }
+
+    #[test]
+    fn an_unknown_name_is_told_with_the_nearest_one() {
+        let error = SeedKind::of("chaos").unwrap_err();
+        assert!(error.contains("`chaos3`"), "{error}");
+    }
+}

@@ -1,0 +1,276 @@
+//! Reads a profile from a file. Each mistake is told with its line and its key.
+
+use std::collections::BTreeMap;
+
+use engine::describe::visible;
+use scenario::{duration, nearest};
+use search::explore::{FaultContract, QuorumKind, Recipe, RecipeError};
+use serde::Deserialize;
+use toml::{Spanned, Value};
+
+type Entries = BTreeMap<String, Spanned<Value>>;
+
+/// All keys of a file.
+const KEYS: [&str; 13] = [
+    "version",
+    "voters",
+    "most-observers",
+    "quorum",
+    "small-checkpoints",
+    "disk-mishaps",
+    "faults-for",
+    "longest-pause",
+    "at-activations",
+    "changes",
+    "clients",
+    "power-fails-everywhere",
+    "faults",
+];
+
+/// The longest part of a wrong value that is shown.
+const SHOWN: usize = 40;
+
+struct ProfileFile<'a> {
+    text: &'a str,
+    entries: Entries,
+    /// The entries below `[faults]`.
+    faults: Entries,
+}
+
+#[derive(Deserialize)]
+struct FaultsOnly {
+    faults: Entries,
+}
+
+/// Reads the text of a profile file.
+pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
+    let entries: Entries = toml::from_str(text).map_err(|error| {
+        let line = error.span().map_or(1, |span| line_of(text, span.start));
+        format!("line {line}: {}", visible(error.message()))
+    })?;
+    let faults = toml::from_str::<FaultsOnly>(text).map(|only| only.faults);
+    let file = ProfileFile {
+        text,
+        entries,
+        faults: faults.unwrap_or_default(),
+    };
+    // A newer version can have other keys.
+    if let Some(version) = file.optional("version", "a number, such as 1", number)? {
+        files::format_version::check(version)
+            .map_err(|newer| file.at(&file.entries["version"], &newer.to_string()))?;
+    }
+    file.known_keys()?;
+    let recipe = Recipe {
+        voters: file.required("voters", "a list of numbers, such as [3, 5]", numbers)?,
+        most_observers: file.number("most-observers")?,
+        quorum: file.optional("quorum", "\"static\" or \"dynamic\"", quorum)?,
+        small_checkpoints: file.number("small-checkpoints")?,
+        disk_mishaps: file.number("disk-mishaps")?,
+        faults_for_ms: file.required(
+            "faults-for",
+            "two times, such as [\"20s\", \"60s\"]",
+            times,
+        )?,
+        longest_pause_ms: file.required("longest-pause", "a time, such as \"3s\"", ms)?,
+        at_activations: file.flag("at-activations")?,
+        changes: file.flag("changes")?,
+        clients: file.flag("clients")?,
+        contract: if file.flag("power-fails-everywhere")? {
+            FaultContract::Left
+        } else {
+            FaultContract::Kept
+        },
+        faults: file.weights()?,
+    };
+    recipe.check().map_err(|error| file.impossible(&error))?;
+    Ok(recipe)
+}
+
+fn numbers(value: &Value) -> Option<Vec<u64>> {
+    value.as_array()?.iter().map(number).collect()
+}
+
+fn number(value: &Value) -> Option<u64> {
+    value.as_integer()?.try_into().ok()
+}
+
+fn quorum(value: &Value) -> Option<QuorumKind> {
+    let name = value.as_str()?;
+    let mut all = QuorumKind::ALL.into_iter();
+    all.find(|kind| kind.name() == name)
+}
+
+fn ms(value: &Value) -> Option<u64> {
+    Some(duration::parse(value.as_str()?).ok()?.as_millis())
+}
+
+fn times(value: &Value) -> Option<(u64, u64)> {
+    match value.as_array()?.as_slice() {
+        [least, most] => Some((ms(least)?, ms(most)?)),
+        _ => None,
+    }
+}
+
+impl ProfileFile<'_> {
+    fn known_keys(&self) -> Result<(), String> {
+        let is_unknown = |(key, _): &(&String, _)| !KEYS.contains(&key.as_str());
+        let Some((key, value)) = self.entries.iter().find(is_unknown) else {
+            return Ok(());
+        };
+        let advice = match nearest(key, KEYS) {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => format!("there are {}", KEYS.join(", ")),
+        };
+        let what = format!("there is no key `{}`; {advice}", visible(key));
+        Err(self.at(value, &what))
+    }
+
+    fn required<T>(
+        &self,
+        key: &str,
+        expected: &str,
+        read: impl Fn(&Value) -> Option<T>,
+    ) -> Result<T, String> {
+        let found = self.optional(key, expected, read)?;
+        found.ok_or_else(|| format!("the key `{key}` is missing; it is {expected}"))
+    }
+
+    fn optional<T>(
+        &self,
+        key: &str,
+        expected: &str,
+        read: impl Fn(&Value) -> Option<T>,
+    ) -> Result<Option<T>, String> {
+        let Some(value) = self.entries.get(key) else {
+            return Ok(None);
+        };
+        let found = read(value.get_ref()).ok_or_else(|| self.wrong(key, value, expected))?;
+        Ok(Some(found))
+    }
+
+    fn number(&self, key: &str) -> Result<u64, String> {
+        let found = self.optional(key, "a whole number, such as 20", number)?;
+        Ok(found.unwrap_or_default())
+    }
+
+    fn flag(&self, key: &str) -> Result<bool, String> {
+        let found = self.optional(key, "true or false", Value::as_bool)?;
+        Ok(found.unwrap_or_default())
+    }
+
+    fn weights(&self) -> Result<BTreeMap<String, u32>, String> {
+        let expected = "a part of the file that begins with the line [faults]";
+        self.optional("faults", expected, |value| value.as_table().map(|_| ()))?;
+        let weights = self.faults.iter().map(|(fault, value)| {
+            let weight = number(value.get_ref()).and_then(|weight| weight.try_into().ok());
+            let expected = "a whole number, such as 3";
+            let weight = weight.ok_or_else(|| self.wrong(fault, value, expected))?;
+            Ok((fault.clone(), weight))
+        });
+        weights.collect()
+    }
+
+    fn wrong(&self, key: &str, value: &Spanned<Value>, expected: &str) -> String {
+        let found = self.text.get(value.span()).unwrap_or_default();
+        let mut found: String = found.lines().next().unwrap_or_default().to_owned();
+        if let Some((end, _)) = found.char_indices().nth(SHOWN) {
+            found.truncate(end);
+            found.push('…');
+        }
+        let what = format!(
+            "`{}` is {}, and must be {expected}",
+            visible(key),
+            visible(&found)
+        );
+        self.at(value, &what)
+    }
+
+    /// A value that can be read, but makes no cluster.
+    fn impossible(&self, error: &RecipeError) -> String {
+        let value = match error {
+            RecipeError::Number { key, .. } => self.entries.get(*key),
+            RecipeError::Fault(fault) => self.faults.get(&fault.0),
+            RecipeError::Quirk(_) => None,
+        };
+        value.map_or(error.to_string(), |value| {
+            self.at(value, &error.to_string())
+        })
+    }
+
+    fn at(&self, value: &Spanned<Value>, what: &str) -> String {
+        format!("line {}: {what}", line_of(self.text, value.span().start))
+    }
+}
+
+fn line_of(text: &str, byte: usize) -> usize {
+    text.bytes()
+        .take(byte)
+        .filter(|byte| *byte == b'\n')
+        .count()
+        + 1
+}
+
+#[cfg(test)]
+mod tests {
+    use super::recipe;
+
+    #[test]
+    fn mistakes_are_told_with_their_line_and_key() {
+        let text = include_str!("../../../profiles/tiny.toml");
+        assert!(recipe(text).is_ok());
+        let line = |key: &str| {
+            let at = text.lines().position(|line| line.starts_with(key));
+            at.unwrap_or_else(|| panic!("{key}")) + 1
+        };
+        for (key, wrong, said) in [
+            ("crash =", "crahs = 1", "unknown fault `crahs`"),
+            (
+                "crash =",
+                "crash = -1",
+                "`crash` is -1, and must be a whole number, such as 3",
+            ),
+            (
+                "voters =",
+                "votres = [1]",
+                "there is no key `votres`; did you mean `voters`?",
+            ),
+            (
+                "voters =",
+                "voters = \"3\"",
+                "`voters` is \"3\", and must be a list of numbers, such as [3, 5]",
+            ),
+            (
+                "voters =",
+                "voters = [50]",
+                "a number of voters is 50, and must be 1 to 9",
+            ),
+            ("voters =", "voters = [1", ""),
+            (
+                "faults-for =",
+                "faults-for = [\"1s\"]",
+                "`faults-for` is [\"1s\"], and must be two times",
+            ),
+            (
+                "longest-pause =",
+                "longest-pause = \"500\"",
+                "`longest-pause` is \"500\", and must be a time",
+            ),
+        ] {
+            let lines = text
+                .lines()
+                .map(|line| if line.starts_with(key) { wrong } else { line });
+            let error = recipe(&lines.collect::<Vec<_>>().join("\n")).unwrap_err();
+            let place = if said.is_empty() {
+                "line ".to_owned()
+            } else {
+                format!("line {}: ", line(key))
+            };
+            assert!(error.starts_with(&(place + said)), "{wrong}: {error}");
+        }
+        let missing = recipe("voters = [1]\n").unwrap_err();
+        assert!(
+            missing.contains("the key `faults-for` is missing; it is two times"),
+            "{missing}"
+        );
+    }
+}

@@ -1,0 +1,169 @@
+//! Remembers which seeds have run, so that the next exploration can go on.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::coverage::text_of_earlier_runs;
+use super::seeds::Seeds;
+use files::format_version;
+use files::new_folder::replace_file;
+use terminal::Diagnosis;
+
+const FILE_NAME: &str = "seeds-that-ran.txt";
+
+/// The seeds that have run, for each kind of exploration, in a file next to the failures.
+pub(super) struct RanSeeds {
+    path: PathBuf,
+    /// The options that choose the runs, without the seeds.
+    what: String,
+    /// Ranges in order, with gaps between them.
+    ran: BTreeMap<String, Vec<Seeds>>,
+}
+
+impl RanSeeds {
+    pub(super) fn read(failures: &Path, what: String) -> Result<Self, Diagnosis> {
+        let path = failures.join(FILE_NAME);
+        let ran = ranges(&path)?;
+        Ok(RanSeeds { path, what, ran })
+    }
+
+    /// The seeds that have not run, in order.
+    pub(super) fn rest_of(&self, seeds: Seeds) -> Vec<Seeds> {
+        let ran = self.ran.get(&self.what).map_or(&[][..], Vec::as_slice);
+        let (mut rest, mut from) = (Vec::new(), seeds.from);
+        for range in ran {
+            let to = range.from.min(seeds.to);
+            if from < to {
+                rest.push(Seeds { from, to });
+            }
+            from = from.max(range.to);
+        }
+        if from < seeds.to {
+            rest.push(Seeds { from, ..seeds });
+        }
+        rest
+    }
+
+    /// The seeds that failed, in order.
+    pub(super) fn failed_of(&self, seeds: Seeds) -> Vec<Seeds> {
+        let failed = self.ran.get(&failing(&self.what)).into_iter().flatten();
+        let common = failed.map(|range| Seeds {
+            from: range.from.max(seeds.from),
+            to: range.to.min(seeds.to),
+        });
+        common.filter(|range| range.from < range.to).collect()
+    }
+
+    /// Notes that these seeds have run, and which of them failed. The file is read again first: another exploration may have noted its seeds meanwhile.
+    pub(super) fn add(&self, seeds: &[Seeds], failed: &[Seeds]) -> Result<(), Diagnosis> {
+        let mut ran = ranges(&self.path)?;
+        add(ran.entry(self.what.clone()).or_default(), seeds);
+        if !failed.is_empty() {
+            add(ran.entry(failing(&self.what)).or_default(), failed);
+        }
+        let lines = ran.iter().flat_map(|(what, ran)| {
+            ran.iter()
+                .map(move |Seeds { from, to }| format!("{from}..{to} {what}\n"))
+        });
+        let folder = self.path.parent().map_or(Ok(()), fs::create_dir_all);
+        let written =
+            folder.and_then(|()| replace_file(&self.path, &format_version::with_header(lines)));
+        written.map_err(|error| {
+            Diagnosis::new(format!("the seeds that ran cannot be noted: {error}"))
+                .at(self.path.display().to_string())
+                .advice(
+                    "--resume needs this file; name a folder that you can write to with --failures",
+                )
+        })
+    }
+}
+
+/// The name under which the seeds that failed stand.
+fn failing(what: &str) -> String {
+    format!("failed: {what}")
+}
+
+/// The ranges in a file that earlier explorations wrote.
+fn ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
+    let unreadable = |found: String| {
+        Diagnosis::new("the seeds of earlier runs cannot be read")
+            .at(path.display().to_string())
+            .found(found)
+            .advice("remove this file to begin with the first seed again")
+    };
+    let mut ran: BTreeMap<String, Vec<Seeds>> = BTreeMap::new();
+    let text = text_of_earlier_runs(path, "--failures")?;
+    for (_, line) in format_version::lines_of(&text).map_err(|newer| newer.at(path))? {
+        let parts = line.split_once(' ');
+        let seeds = parts.and_then(|(seeds, what)| Some((what, seeds.parse().ok()?)));
+        let (what, seeds) = seeds.ok_or_else(|| unreadable(format!("the line {line:?}")))?;
+        ran.entry(what.to_owned()).or_default().push(seeds);
+    }
+    for ran in ran.values_mut() {
+        add(ran, &[]);
+    }
+    Ok(ran)
+}
+
+/// Adds a seed that is greater than all seeds so far.
+pub(super) fn add_seed(ran: &mut Vec<Seeds>, seed: u64) {
+    match ran.last_mut() {
+        Some(range) if range.to == seed => range.to += 1,
+        _ => ran.push(Seeds {
+            from: seed,
+            to: seed + 1,
+        }),
+    }
+}
+
+/// Adds ranges, puts all in order, and joins those that touch.
+fn add(ran: &mut Vec<Seeds>, seeds: &[Seeds]) {
+    ran.extend(seeds);
+    ran.sort_by_key(|range| range.from);
+    ran.dedup_by(|next, range| {
+        let touches = next.from <= range.to;
+        if touches {
+            range.to = range.to.max(next.to);
+        }
+        touches
+    });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{BTreeMap, PathBuf, RanSeeds, Seeds, add, add_seed};
+
+    fn ran(ranges: &[&str]) -> RanSeeds {
+        let mut ran = Vec::new();
+        for range in ranges {
+            add(&mut ran, &[range.parse().unwrap()]);
+        }
+        RanSeeds {
+            path: PathBuf::new(),
+            what: String::new(),
+            ran: BTreeMap::from([(String::new(), ran)]),
+        }
+    }
+
+    #[test]
+    fn no_seed_is_skipped_that_did_not_run() {
+        for (ranges, left) in [
+            (&[][..], &["1..9"][..]),
+            (&["100..200"], &["1..9"]),
+            (&["1..5"], &["5..9"]),
+            (&["5..7", "1..5"], &["7..9"]),
+            (&["1..4", "5..7"], &["4..5", "7..9"]),
+            (&["3..4", "8..20"], &["1..3", "4..8"]),
+            (&["1..20"], &[]),
+        ] {
+            let left: Vec<Seeds> = left.iter().map(|one| one.parse().unwrap()).collect();
+            assert_eq!(ran(ranges).rest_of("1..9".parse().unwrap()), left);
+        }
+        let mut seeds = Vec::new();
+        for seed in [3, 4, 6] {
+            add_seed(&mut seeds, seed);
+        }
+        assert_eq!(seeds, ["3..5", "6..7"].map(|one| one.parse().unwrap()));
+    }
+}

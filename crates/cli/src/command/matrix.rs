@@ -1,0 +1,44 @@
+//! Shows which records an activation writes, for each formatter and each server.
+
+mod cell;
+mod cells;
+mod document;
+mod prepared;
+mod report;
+mod table;
+
+use std::path::PathBuf;
+
+use clap::Args;
+
+use self::cells::Matrix;
+use crate::output_args::{OutputArgs, OutputForm};
+use terminal::{CommandError, Console, Exit};
+
+/// Arguments of `kraftsim matrix`.
+#[derive(Clone, Debug, Args)]
+pub struct MatrixArgs {
+    /// Print comma separated values instead of text
+    #[arg(long, conflicts_with = "json")]
+    pub csv: bool,
+    /// Write the matrix as an interactive page, too: each cell opens its run
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// Runs the command.
+pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let matrix = Matrix::compute();
+    if let Some(path) = &args.report {
+        report::save(path, &matrix, &console.typed)?;
+    }
+    match args.output.form() {
+        _ if args.csv => console.out.write_all(table::csv(&matrix).as_bytes())?,
+        OutputForm::Json => files::json::print(console, &document::document(&matrix))?,
+        OutputForm::Text => table::print(console, &matrix)?,
+    }
+    Ok(Exit::Held)
+}

@@ -1,0 +1,145 @@
+//! One start of one server with one disk.
+
+use invariants::SourceKind;
+use records::feature::{FeatureTable, Line, MetadataVersion};
+use records::metadata::{MetadataRecord, VersionedRecord};
+use rehearse::{PhaseVerdict, Plan, PlannedNode, rehearse};
+use releases::Release;
+
+use scenario::action::QuorumKind;
+
+use super::prepared::Prepared;
+use files::given::standing;
+
+/// A cell of the matrix. `T` is the type of its rows.
+pub struct Cell<T> {
+    pub row: T,
+    /// How the controller learns its voters.
+    pub quorum: QuorumKind,
+    /// The release of the server.
+    pub server: Release,
+    pub outcome: CellOutcome,
+}
+
+/// The result of starting a server with a disk.
+#[derive(Clone, Debug)]
+pub struct CellOutcome {
+    /// Whether the controller became active, found no leader, or ended.
+    pub verdict: PhaseVerdict,
+    /// The source of the bootstrap records.
+    pub source: SourceKind,
+    /// Number of bootstrap records.
+    pub records: usize,
+    /// How the bootstrap records were written, if there were any.
+    pub write: Option<Write>,
+    /// The metadata.version in the bootstrap records.
+    pub metadata_version: Option<&'static str>,
+    /// The reason for the end of the process.
+    pub refusal: Option<String>,
+}
+
+/// How bootstrap records are written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Write {
+    /// In a metadata transaction, between its begin and end records.
+    Transaction,
+    /// In one batch.
+    AtomicBatch,
+}
+
+impl Write {
+    /// `transaction`, `atomic-batch`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Write::Transaction => "transaction",
+            Write::AtomicBatch => "atomic-batch",
+        }
+    }
+}
+
+impl CellOutcome {
+    /// Starts `server` on a copy of a prepared disk.
+    pub fn of(prepared: &Prepared, server: Release) -> Self {
+        let node = PlannedNode {
+            config: prepared.config.clone(),
+            disk: prepared.disk.clone(),
+            release: server,
+        };
+        let id = prepared.config.node_id();
+        let mut phases = rehearse(&Plan::new(vec![node])).phases;
+        let mut phase = phases.pop().expect("a rehearsal has a phase");
+        let mut node = phase.nodes.remove(&id).expect("the node was started");
+        let activation = node.deciding_activation();
+        let records = activation
+            .map(|one| one.records.clone())
+            .unwrap_or_default();
+        let source = activation.map_or(SourceKind::None, |one| one.source);
+        let begins = standing::log(&mut node.disk, prepared.config.server())
+            .iter()
+            .any(|batch| {
+                let data = batch
+                    .records()
+                    .filter(|_| !batch.is_control())
+                    .filter_map(Result::ok);
+                let mut decoded =
+                    data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok());
+                decoded.any(|one| matches!(one.record, MetadataRecord::BeginTransaction(_)))
+            });
+        let write = if begins {
+            Write::Transaction
+        } else {
+            Write::AtomicBatch
+        };
+        CellOutcome {
+            verdict: phase.verdict,
+            source,
+            records: records.len(),
+            write: Some(write).filter(|_| !records.is_empty()),
+            metadata_version: records.iter().rev().find_map(metadata_version),
+            refusal: node.refusal,
+        }
+    }
+
+    /// `legacy-file`, …, `none`.
+    pub fn source_name(&self) -> &'static str {
+        self.source.name()
+    }
+
+    /// A short code for the cell. The legend of the table explains it.
+    pub fn code(&self) -> String {
+        match (self.verdict, self.source) {
+            (PhaseVerdict::Exited, _) => "x".to_owned(),
+            (PhaseVerdict::NoLeader, _) => "o".to_owned(),
+            (PhaseVerdict::Active, SourceKind::None) => "-".to_owned(),
+            (PhaseVerdict::Active, source) => {
+                let letter = match source {
+                    SourceKind::LegacyFile => 'L',
+                    SourceKind::ZeroCheckpoint => 'Z',
+                    SourceKind::Default => 'D',
+                    SourceKind::Configured => 'C',
+                    SourceKind::None => '-',
+                };
+                let write = match self.write {
+                    Some(Write::Transaction) => "t",
+                    Some(Write::AtomicBatch) | None => "",
+                };
+                format!("{letter}{}{write}", self.records)
+            }
+        }
+    }
+}
+
+/// The name of the metadata.version, if the record sets one.
+fn metadata_version(record: &VersionedRecord) -> Option<&'static str> {
+    let MetadataRecord::FeatureLevel(feature) = &record.record else {
+        return None;
+    };
+    let level = MetadataVersion(feature.feature_level);
+    let known = |line: &Line| FeatureTable::of(*line).metadata_version(level);
+    let info = Line::ALL
+        .iter()
+        .rev()
+        .find_map(known)
+        .filter(|_| feature.name == "metadata.version")?;
+    Some(info.name)
+}

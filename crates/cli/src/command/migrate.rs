@@ -1,0 +1,118 @@
+//! Brings scenarios of an earlier kraftsim to the current version.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use engine::describe::visible;
+use engine::playback::Options;
+use scenario::action::Declaration;
+use scenario::{VERSION, versioned};
+
+use super::run::report::RunReport;
+use super::run::{page, report};
+use files::new_folder::replace_file;
+use files::scenarios;
+use files::scenarios::ScenarioText;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+const AFTER_HELP: &str = "\
+A scenario gets the current `version` line and, if its transcript differs, the transcript of today. This happens only if all its \
+expectations and invariants hold; no command is changed. Files that have the current version are left alone. The files are \
+rewritten in place, so keep them under version control and read the diff.\n\n\
+Exit status: 0 all scenarios have the current version; 1 some need your decision; 2 a scenario cannot be read.";
+
+/// The seeds that `--reseed` tries.
+const MAX_SEED: u64 = 100;
+
+/// Arguments of `kraftsim migrate`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+#[non_exhaustive]
+pub struct MigrateArgs {
+    /// Scenario files, or directories of them
+    #[arg(value_name = "FILE|DIR", required = true)]
+    pub paths: Vec<PathBuf>,
+    /// If an expectation fails and no invariant does, look for a seed under which it holds. A seed of version 0 gives another
+    /// schedule today, so a scenario that depended on luck can need this
+    #[arg(long)]
+    pub reseed: bool,
+}
+
+/// Runs the command.
+pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let mut exit = Exit::Held;
+    for source in scenarios::find(&args.paths)? {
+        match report(source, &Options::default()) {
+            Ok(run) => exit = exit.max(migrate(run, args.reseed, console)?),
+            Err(problem) => {
+                write!(console.err, "{}", problem.rendered(console.style))?;
+                exit = exit.max(Exit::BadInput);
+            }
+        }
+    }
+    Ok(exit)
+}
+
+fn migrate(mut run: RunReport, reseed: bool, console: &mut Console) -> Result<Exit, CommandError> {
+    let name = visible(&run.source.name).into_owned();
+    if run.scenario.version() == Some(VERSION) {
+        let state = if run.held() {
+            ""
+        } else {
+            ", and fails: see `kraftsim run`"
+        };
+        writeln!(console.out, "{name}: has version {VERSION} already{state}")?;
+        return Ok(Exit::failed_if(u64::from(!run.held())));
+    }
+    let mut done = if run.held() {
+        "passes unchanged"
+    } else {
+        "all expectations hold; the transcript is renewed"
+    }
+    .to_owned();
+    if !run.outcome.expectations_hold() {
+        // Another seed would only hide a violation.
+        let may_reseed = run.outcome.unexpected_violations().next().is_none();
+        let Some((seed, lucky)) = (reseed && may_reseed).then(|| reseeded(&run)).flatten() else {
+            run.outcome.mismatches.clear();
+            page::details(console, &run)?;
+            let advice = if may_reseed && !reseed {
+                "; if it depended on its schedule, try --reseed"
+            } else {
+                ""
+            };
+            writeln!(console.out, "{name}: NOT migrated{advice}")?;
+            return Ok(Exit::Failed);
+        };
+        done = format!(
+            "its expectations depend on the schedule, and hold with seed {seed}; the transcript is renewed"
+        );
+        run = lucky;
+    }
+    let text = if run.held() {
+        run.source.text.clone()
+    } else {
+        run.blessed()
+    };
+    replace_file(&run.source.path, &versioned(&text)).map_err(|error| {
+        Diagnosis::new(format!("the scenario cannot be written: {error}"))
+            .at(&run.source.name)
+            .advice("migrate needs the right to write to this file and to its folder")
+    })?;
+    writeln!(console.out, "{name}: {done}")?;
+    Ok(Exit::Held)
+}
+
+fn reseeded(run: &RunReport) -> Option<(u64, RunReport)> {
+    (0..=MAX_SEED).find_map(|seed| {
+        let source = ScenarioText {
+            path: run.source.path.clone(),
+            name: run.source.name.clone(),
+            text: run
+                .scenario
+                .with_declaration(&run.source.text, &Declaration::Seed(seed)),
+        };
+        let other = report(source, &Options::default()).ok()?;
+        other.outcome.expectations_hold().then_some((seed, other))
+    })
+}

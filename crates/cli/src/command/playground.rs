@@ -1,0 +1,57 @@
+//! Writes the page of `run --report` without a run: the reader chooses a scenario, and the page runs it.
+
+use std::io::{BufWriter, Write as _};
+use std::path::PathBuf;
+
+use clap::Args;
+use engine::describe::counted;
+use engine::playback::Options;
+use viewer::Exercise;
+
+use super::run;
+use files::new_folder::{check_new_file, new_file, not_completed};
+use files::scenarios;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+/// Arguments of `kraftsim playground`.
+#[derive(Clone, Debug, Args)]
+pub struct PlaygroundArgs {
+    /// The new page
+    #[arg(value_name = "PAGE")]
+    pub page: PathBuf,
+    /// The scenarios that the reader can choose: files, or directories of them. Scenarios that load recorded directories are
+    /// left out
+    #[arg(value_name = "FILE|DIR", required = true)]
+    pub paths: Vec<PathBuf>,
+}
+
+/// Runs the command.
+pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    if !viewer::is_alive() {
+        let problem = Diagnosis::new("this build has no simulator for pages");
+        return Err(problem
+            .advice("build kraftsim with .ci/page: see docs/page.md")
+            .into());
+    }
+    check_new_file(&args.page, "PAGE")?;
+    let mut exercises = Vec::new();
+    for source in scenarios::find(&args.paths)? {
+        match run::report(source, &Options::default()) {
+            Ok(report) if report.loaded.is_empty() => exercises.push(Exercise {
+                text: report.source.shown(),
+                file: report.source.name,
+            }),
+            Ok(report) => writeln!(console.err, "left out: {}", report.source.name)?,
+            Err(problem) => write!(console.err, "{}", problem.rendered(console.style))?,
+        }
+    }
+    let mut out = BufWriter::new(new_file(&args.page, "PAGE")?);
+    let written = viewer::write_playground(&mut out, &exercises).and_then(|()| out.flush());
+    written.map_err(|error| not_completed(&args.page, &error))?;
+    writeln!(
+        console.out,
+        "{}",
+        counted(exercises.len() as u64, "scenario")
+    )?;
+    Ok(Exit::bad_input_if(u64::from(exercises.is_empty())))
+}

@@ -1,0 +1,217 @@
+//! Real controller directories in, activation out.
+
+mod args;
+mod arguments;
+mod document;
+mod junit;
+mod kept;
+mod logs;
+mod markdown;
+mod page;
+pub(crate) mod path_file;
+mod plan;
+mod steps;
+pub(super) mod summary;
+pub(super) mod text;
+pub(super) mod timings;
+pub(super) mod tool_outputs;
+pub(super) mod verdict;
+pub(super) mod words;
+
+use records::NodeId;
+use rehearse::{Inventory, catch_up};
+use releases::Rules;
+use scenario::moment;
+
+use self::args::ReportForm;
+use self::steps::TypedStep;
+use self::summary::Summary;
+use self::timings::{Runner, Runs};
+use self::verdict::{COUNTS_NOTE, Given, Kind, Verdict};
+use files::given::{Subject, no_such_node};
+use files::json;
+use files::json::Secrets;
+use files::new_folder::{check_different, check_new_file, check_new_folder};
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+pub use self::args::{CopiesArgs, RehearseArgs};
+
+/// Runs the command.
+pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let given = prepare(&args.copies, &args.path.steps, console)?;
+    check_options(args, &given)?;
+    let _log = args.log.begin();
+    let runner = Runner::new(&given.inventory, args.copies.jobs)?;
+    let runs = if args.crash_each {
+        runner.crashes(&given.plans[0])
+    } else {
+        runner.seeds(&given.plans, args.copies.seeds, args.leader.map(NodeId))
+    };
+    let is_interrupted = runner.finish();
+    let Some(runs) = runs else {
+        return no_result(console);
+    };
+    let verdicts = given
+        .plans
+        .iter()
+        .zip(&runs.timings)
+        .map(|(plan, timings)| {
+            let mut verdict = Verdict::of(&given, plan, timings);
+            verdict.add(is_interrupted.then_some(Kind::Interrupted.into()));
+            args.require.iter().for_each(|one| verdict.require(*one));
+            verdict
+        });
+    let mut verdicts: Vec<Verdict> = verdicts.collect();
+    // Of several orders of a roll, the worst is the verdict of the command.
+    verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
+    let summaries: Vec<Summary> = verdicts
+        .iter()
+        .map(|one| Summary::of(&given, one, &runs))
+        .collect();
+    // If something cannot be written, the results are printed first.
+    let written = write(args, console, &given, &runs, &summaries[0]);
+    if args.output.form() == ReportForm::Json {
+        let secrets = Secrets::shown_if(args.show_secrets);
+        let mut document = document::document(&given.subjects, &given.plans, &runs, secrets);
+        document["verdict"] = verdicts[0].json(&verdicts[0].headline());
+        json::print(console, &document)?;
+    } else {
+        print(args, console, &given, &runs, &summaries)?;
+    }
+    written?;
+    Ok(verdicts[0].exit())
+}
+
+/// Refuses options that would fail only after all runs.
+fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
+    let nodes: Vec<NodeId> = given.subjects.iter().map(Subject::node).collect();
+    if let Some(stranger) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
+        return Err(no_such_node(&nodes, stranger));
+    }
+    let folders = [("--write", &args.write), ("--keep", &args.keep)];
+    check_different(&[folders[0], folders[1], ("--report", &args.report)])?;
+    for (option, target) in folders {
+        if let Some(target) = target {
+            kept::is_outside_of_data(option, target, &args.copies.nodes.data, &given.plans)?;
+            check_new_folder(target, option)?;
+        }
+    }
+    if let Some(file) = &args.report {
+        kept::is_outside_of_data("--report", file, &args.copies.nodes.data, &given.plans)?;
+        check_new_file(file, "--report")?;
+    }
+    Ok(())
+}
+
+fn write(
+    args: &RehearseArgs,
+    console: &mut Console,
+    given: &Given,
+    runs: &Runs,
+    summary: &Summary,
+) -> Result<(), CommandError> {
+    let plans = &given.plans;
+    let mut typed = console.typed.clone();
+    if args.copies.nodes.now.is_none() {
+        typed.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
+    }
+    let page = kept::Page {
+        verdict: &summary.for_page(),
+        secrets: Secrets::shown_if(args.show_secrets),
+        typed: &typed,
+    };
+    let written = args
+        .write
+        .as_deref()
+        .map_or(Ok(()), |dir| kept::write(plans, runs, dir, &page, console));
+    let reported = args.report.as_deref().map_or(Ok(()), |file| {
+        kept::report(plans, runs, file, &page, console)
+    });
+    let kept = args
+        .keep
+        .as_deref()
+        .map_or(Ok(()), |dir| kept::keep(plans, runs, dir, console));
+    Ok(written.and(reported).and(kept)?)
+}
+
+fn print(
+    args: &RehearseArgs,
+    console: &mut Console,
+    given: &Given,
+    runs: &Runs,
+    summaries: &[Summary],
+) -> std::io::Result<()> {
+    let note = (runs.timings[0].count() > 1).then_some(COUNTS_NOTE);
+    match args.output.form() {
+        ReportForm::JUnit => junit::print(console, summaries),
+        ReportForm::Markdown => {
+            summaries
+                .iter()
+                .try_for_each(|one| markdown::print(console, one))?;
+            note.map_or(Ok(()), |note| writeln!(console.out, "* {note}"))
+        }
+        ReportForm::Text | ReportForm::Json => {
+            summaries
+                .iter()
+                .try_for_each(|one| text::print(console, one))?;
+            if args.verbose {
+                page::print(console, &given.subjects, &runs.first)?;
+            }
+            let clock = format!("clock {}", moment::shown(given.plans[0].clock_ms));
+            let hash = format!("hash {:016x}", runs.first.hash);
+            let mut lines = note.into_iter().chain([clock.as_str(), &hash]);
+            lines.try_for_each(|line| writeln!(console.out, "{}", console.paint(Tone::Faint, line)))
+        }
+    }
+}
+
+/// For Ctrl-C during the first run.
+pub(super) fn no_result(console: &mut Console) -> Result<Exit, CommandError> {
+    writeln!(
+        console.err,
+        "interrupted before the first run ended: there is no result"
+    )?;
+    Ok(Exit::Interrupted)
+}
+
+/// Reads the nodes, and makes the plans of their first start and these steps.
+pub(super) fn prepare(
+    copies: &CopiesArgs,
+    steps: &[TypedStep],
+    console: &mut Console,
+) -> Result<Given, CommandError> {
+    let releases = rules_named(copies, steps)?;
+    let mut subjects = copies.nodes.read(&releases, console)?;
+    let mut plans = plan::plans(copies, steps, &mut subjects, &releases)?;
+    let inventory = Inventory::of(&plans[0]);
+    if let (true, [first, others @ ..]) = (copies.live_copies, plans.as_mut_slice()) {
+        catch_up(first, &inventory);
+        for plan in others {
+            plan.nodes.clone_from(&first.nodes);
+        }
+    }
+    Ok(Given {
+        subjects,
+        plans,
+        inventory,
+        is_live: copies.live_copies,
+    })
+}
+
+/// The rules of every release that is named, in that order.
+fn rules_named(copies: &CopiesArgs, steps: &[TypedStep]) -> Result<Vec<Rules>, Diagnosis> {
+    let quirks = copies.quirks.quirks()?;
+    let later = steps.iter().flat_map(|step| match step {
+        TypedStep::Then(releases) | TypedStep::Roll(releases) => releases.0.as_slice(),
+        _ => &[],
+    });
+    let rules = copies
+        .on
+        .iter()
+        .chain(later)
+        .map(|named| quirks.rules(named.release));
+    rules
+        .collect::<Result<_, _>>()
+        .map_err(|error| Diagnosis::new(error.to_string()))
+}

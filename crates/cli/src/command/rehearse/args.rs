@@ -1,0 +1,149 @@
+//! What can be typed.
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+
+use super::arguments::Assignment;
+use super::steps::PathArgs;
+use crate::log_args::LogArgs;
+use crate::release_args::QuirkArgs;
+use campaign::jobs::MOST_JOBS;
+use files::given::NodesArgs;
+
+/// So many seeds are tried at most.
+const MOST_SEEDS: u64 = 10_000;
+
+const AFTER_HELP: &str = "\
+A phase ends when the controllers that run are active, registered and quiet, or after 12 s of simulated time. The \
+rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
+has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
+Exit status: 0 the rehearsal was made; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage or input, such as a directory that does \
+not exist, or files that cannot be read whole: nothing can be concluded from a part. docs/limits.md says how much is read \
+at most.";
+
+/// Which nodes are copied, and how their copies run.
+#[derive(Clone, Debug, Args)]
+pub struct CopiesArgs {
+    /// Their configurations, directories and clocks.
+    #[command(flatten)]
+    pub nodes: NodesArgs,
+    /// The release that the nodes run: RELEASE for all of them, ID=RELEASE for one
+    #[arg(long, value_name = "[ID=]RELEASE", required = true)]
+    pub on: Vec<Assignment>,
+    /// The known bugs.
+    #[command(flatten)]
+    pub quirks: QuirkArgs,
+    /// The first seed: it decides delays, elections and pauses between starts
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub seed: u64,
+    /// How many seeds are tried, one after the other
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MOST_SEEDS))]
+    pub seeds: u64,
+    /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
+    #[arg(long)]
+    pub live_copies: bool,
+    /// How many runs happen at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    pub jobs: Option<u16>,
+}
+
+/// Arguments of `kraftsim rehearse`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub struct RehearseArgs {
+    /// The nodes, and what they run first.
+    #[command(flatten)]
+    pub copies: CopiesArgs,
+    /// What happens after the first start.
+    #[command(flatten)]
+    pub path: PathArgs,
+    /// Read options from a file, one a line, without the dashes (docs/upgrades.md)
+    #[arg(long = "path", value_name = "FILE")]
+    pub path_file: Option<PathBuf>,
+    /// Run the path once for every disk operation and every arriving message, and kill that node there
+    #[arg(long, conflicts_with_all = ["leader", "seeds"])]
+    pub crash_each: bool,
+    /// End with status 1 unless this holds in every run
+    #[arg(long, value_name = "WHAT")]
+    pub require: Vec<Requirement>,
+    /// Write one run of each way to end as a scenario, with the directories that it loads and an interactive page, into a new folder
+    #[arg(long, value_name = "DIR")]
+    pub write: Option<PathBuf>,
+    /// Write one run of each way to end as an interactive page: one HTML file that needs no network. It contains the metadata
+    /// of the nodes, but no secrets without --show-secrets
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
+    /// Write the directories that one run of each way to end leaves into a new folder
+    #[arg(long, value_name = "DIR")]
+    pub keep: Option<PathBuf>,
+    /// Look only at runs in which this node wins the first election, if there are any
+    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
+    pub leader: Option<i32>,
+    /// Show the files that were found, the logs, what Kafka's tools would print, and what a real start would have changed,
+    /// under the first seed
+    #[arg(short, long)]
+    pub verbose: bool,
+    /// What the crates of the model say.
+    #[command(flatten)]
+    pub log: LogArgs,
+    /// Show SCRAM keys, passwords and other secrets in the records of --json, and keep them in pages, which then get mode 0600
+    #[arg(long)]
+    pub show_secrets: bool,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: ReportArgs,
+}
+
+/// How a rehearsal is printed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReportForm {
+    Text,
+    Json,
+    JUnit,
+    Markdown,
+}
+
+/// The options of which one chooses a [`ReportForm`].
+#[derive(Clone, Debug, Args)]
+#[group(multiple = false)]
+#[expect(
+    clippy::doc_markdown,
+    reason = "the docs of the options are help texts"
+)]
+pub struct ReportArgs {
+    /// Print one JSON document instead of text
+    #[arg(long)]
+    json: bool,
+    /// Print a JUnit report: a test suite with a case for each phase
+    #[arg(long)]
+    junit: bool,
+    /// Print Markdown, for a pull request
+    #[arg(long)]
+    markdown: bool,
+}
+
+impl ReportArgs {
+    /// What was asked for.
+    pub fn form(&self) -> ReportForm {
+        match self {
+            ReportArgs { json: true, .. } => ReportForm::Json,
+            ReportArgs { junit: true, .. } => ReportForm::JUnit,
+            ReportArgs { markdown: true, .. } => ReportForm::Markdown,
+            _ => ReportForm::Text,
+        }
+    }
+}
+
+/// What can be asked of every run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Requirement {
+    /// A controller is active at the end of every phase, and no rolling restart stopped halfway
+    Active,
+    /// A controller is active at the end, and has everything that the given directories hold
+    NoLoss,
+    /// After every phase the cluster can go back to the releases before
+    WayBack,
+    /// After every phase all nodes run and follow an active controller, and no request is refused
+    Healthy,
+}

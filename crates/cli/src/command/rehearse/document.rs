@@ -1,0 +1,160 @@
+//! A rehearsal as one JSON document.
+
+use rehearse::diagnose::gathered;
+use rehearse::{Ending, Loss, NodeOutcome, PhaseEnd, PhaseOutcome, Plan, QuorumFacts, WayBack};
+use serde_json::{Map, Value, json};
+
+use super::timings::Runs;
+use super::words;
+use files::given::standing::{indexed_log, list, shown_batches};
+use files::given::subject::Subject;
+use files::json;
+use files::json::Secrets;
+
+/// The document: what was found, phase by phase what came of it under the first seed, then how the other seeds ended.
+pub(super) fn document(
+    subjects: &[Subject],
+    plans: &[Plan],
+    runs: &Runs,
+    secrets: Secrets,
+) -> Value {
+    let rehearsal = &runs.first;
+    let outcomes = plans.iter().zip(&runs.timings).flat_map(|(plan, timings)| {
+        let endings = timings.endings.iter();
+        endings.map(|ending| outcome(plan, ending))
+    });
+    json!({
+        "found": subjects.iter().map(|subject| (subject.id(), found(subject))).collect::<Map<_, _>>(),
+        "phases": rehearsal.phases.iter().map(|one| phase(subjects, one, secrets)).collect::<Vec<_>>(),
+        "violations": rehearsal.violations.iter().map(json::violation).collect::<Vec<_>>(),
+        "hash": format!("{:016x}", rehearsal.hash),
+        "outcomes": outcomes.collect::<Vec<_>>(),
+    })
+}
+
+/// Runs that end alike.
+fn outcome(plan: &Plan, ending: &Ending) -> Value {
+    let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
+    let phases = steps.zip(&ending.example.phases).map(|(step, phase)| {
+        json!({
+            "step": words::phase(plan, step),
+            "outcome": phase.verdict.name(),
+            "leader": phase.leader.map(|leader| leader.0),
+            "losses": phase.losses.iter().map(loss).collect::<Vec<_>>(),
+            "quorum": phase.facts.as_ref().map(quorum),
+            "answers": phase.answers.iter().map(|(command, answer)| json!({ "command": command, "answer": answer })).collect::<Vec<_>>(),
+            "way_back": phase.way_back.iter().map(way_back).collect::<Vec<_>>(),
+            "reasons": gathered(&phase.findings).iter().map(ToString::to_string).collect::<Vec<_>>(),
+        })
+    });
+    json!({
+        "seeds": ending.runs.iter().map(|run| run.seed).collect::<Vec<_>>(),
+        "phases": phases.collect::<Vec<_>>(),
+        "violations": ending.example.violations.iter().map(json::violation).collect::<Vec<_>>(),
+        "hash": format!("{:016x}", ending.example.hash),
+    })
+}
+
+fn loss(loss: &Loss) -> Value {
+    json!({
+        "held_by": loss.held_by.iter().map(|id| id.0).collect::<Vec<_>>(),
+        "first_offset": loss.offsets.0,
+        "last_offset": loss.offsets.1,
+        "epoch": loss.epoch,
+    })
+}
+
+fn quorum(facts: &QuorumFacts) -> Value {
+    json!({
+        "metadata_version": facts.metadata_version,
+        "features": facts.features,
+        "voters": facts.voters.iter().map(|id| id.0).collect::<Vec<_>>(),
+    })
+}
+
+fn way_back(way: &WayBack) -> Value {
+    json!({ "release": way.release.name(), "barred_by": way.barred_by })
+}
+
+fn found(subject: &Subject) -> Value {
+    json!({
+        "config": subject.config_path,
+        "files": subject.found.iter().map(|one| file(&one.name, one.content.len() as u64, one.text())).collect::<Vec<_>>(),
+        "notes": subject.loaded.notes,
+    })
+}
+
+fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Value {
+    let each = |what: &dyn Fn(&Subject, &NodeOutcome) -> Value| -> Map<String, Value> {
+        let started = subjects
+            .iter()
+            .filter_map(|subject| Some((subject, phase.nodes.get(&subject.node())?)));
+        started
+            .map(|(subject, node)| (subject.id(), what(subject, node)))
+            .collect()
+    };
+    json!({
+        "release": release(phase),
+        "outcome": phase.verdict.name(),
+        "leader": phase.leader.map(|leader| leader.0),
+        "ended_by": match phase.end {
+            PhaseEnd::Quiet => "quiet",
+            PhaseEnd::TimeLimit => "time-limit",
+        },
+        "simulated_us": phase.took.as_micros(),
+        "hash": format!("{:016x}", phase.hash),
+        "reasons": gathered(&phase.findings).iter().map(ToString::to_string).collect::<Vec<_>>(),
+        "nodes": each(&|_, node| node_summary(node)),
+        "log": each(&|subject, node| {
+            let log = indexed_log(&node.disk, subject.server());
+            shown_batches(&log, 0).into_iter().map(|batch| json::batch(batch, secrets)).collect()
+        }),
+        "log_omitted_batches": each(&|subject, node| {
+            let log = indexed_log(&node.disk, subject.server());
+            (log.len() - shown_batches(&log, 0).len()).into()
+        }),
+        "files": each(&|subject, node| {
+            let mut disk = node.disk.clone();
+            let files = list(&mut disk, subject.server(), &subject.config_path);
+            files.iter().map(|one| file(&one.name, one.size, one.text(&mut disk).as_deref())).collect()
+        }),
+    })
+}
+
+/// The release of all nodes, or of each where they differ.
+fn release(phase: &PhaseOutcome) -> Value {
+    let mut nodes = phase
+        .nodes
+        .iter()
+        .map(|(id, node)| (id.to_string(), Value::from(node.release.name())));
+    let all: Map<String, Value> = nodes.by_ref().collect();
+    let first = all.values().next().cloned().unwrap_or_default();
+    if all.values().all(|release| *release == first) {
+        first
+    } else {
+        Value::Object(all)
+    }
+}
+
+fn node_summary(node: &NodeOutcome) -> Value {
+    let activation = node.deciding_activation();
+    json!({
+        "release": node.release.name(),
+        "exited": node.refusal.is_some(),
+        "refusal": node.refusal,
+        "leader": node.leader.map(|leader| leader.0),
+        "hangs": node.hangs,
+        "bootstrap_source": activation.map_or("none", |one| one.source.name()),
+        "bootstrap_records": activation.map_or(0, |one| one.records.len()),
+        "activation": activation.map(|one| &one.text),
+        "warnings": node.warnings,
+    })
+}
+
+fn file(name: &str, size: u64, text: Option<&str>) -> Value {
+    let mut entry = json!({ "name": name, "size": size });
+    if let Some(text) = text {
+        entry["text"] = Value::from(text);
+    }
+    entry
+}

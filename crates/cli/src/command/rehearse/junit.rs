@@ -1,0 +1,47 @@
+//! Each summary as a test suite of one case a phase.
+
+use std::io;
+
+use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
+
+use super::summary::Summary;
+use terminal::Console;
+
+/// Prints the report as XML.
+pub(super) fn print(console: &mut Console, summaries: &[Summary]) -> io::Result<()> {
+    let mut report = Report::new("kraftsim");
+    report.add_test_suites(summaries.iter().map(suite));
+    let xml = report.to_string().map_err(io::Error::other)?;
+    writeln!(console.out, "{xml}")
+}
+
+fn suite(summary: &Summary) -> TestSuite {
+    let mut suite = TestSuite::new("kraftsim rehearse");
+    suite.add_property(("status", summary.status.name()));
+    suite.add_property(("verdict", summary.headline.text.as_str()));
+    suite.add_properties(
+        summary
+            .not_checked
+            .iter()
+            .map(|what| ("not checked", what.as_str())),
+    );
+    let details = || summary.details.iter().map(|detail| detail.text.as_str());
+    suite.set_system_out(details().collect::<Vec<_>>().join("\n"));
+    for (at, phase) in summary.phases.iter().enumerate() {
+        let lines: Vec<&str> = phase.lines.iter().map(|line| line.text.as_str()).collect();
+        let status = phase
+            .failure
+            .as_ref()
+            .map_or_else(TestCaseStatus::success, |failure| {
+                let mut status = TestCaseStatus::non_success(NonSuccessKind::Failure);
+                status.set_message(failure.as_str());
+                let all: Vec<&str> = details().chain(lines.iter().copied()).collect();
+                status.set_description(all.join("\n"));
+                status
+            });
+        let mut case = TestCase::new(format!("{}. {}", at + 1, phase.title), status);
+        case.set_system_out(lines.join("\n"));
+        suite.add_test_case(case);
+    }
+    suite
+}

@@ -1,0 +1,271 @@
+//! One run of each way to end, written to the real file system: as a scenario, or as the directories that it leaves.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use disk::{Disk as _, SharedFiles};
+use engine::playback::Left;
+use records::NodeId;
+use rehearse::{Ending, Plan, PlannedNode, Rehearsal};
+use scenario::Spanned;
+use scenario::action::DiskAction;
+use scenario::{Command, Scenario, ScenarioLine, Statement};
+
+use super::timings::Runs;
+use super::words;
+use crate::command::run;
+use crate::command::run::keep;
+use crate::command::run::report::RunReport;
+use crate::command::run::viewed::{PAGE_NAME, PageOptions};
+use files::given::Gathered;
+use files::json::Secrets;
+use files::loader::Loader;
+use files::new_folder::{Access, NewFolder, WriteError};
+use files::scenarios::ScenarioText;
+use terminal::{Console, Diagnosis};
+
+/// Where the directories lie that the scenarios load.
+const FOUND: &str = "found";
+
+/// What the page of a rehearsal has besides its runs.
+pub(super) struct Page<'a> {
+    pub(super) verdict: &'a viewer::Verdict,
+    pub(super) secrets: Secrets,
+    /// The command line that repeats the rehearsal.
+    pub(super) typed: &'a [String],
+}
+
+impl Page<'_> {
+    fn options<'a>(&'a self, verdict: &'a viewer::Verdict) -> PageOptions<'a> {
+        PageOptions {
+            verdict: Some(verdict),
+            grids: &[],
+            typed: Some(self.typed),
+            secrets: self.secrets,
+        }
+    }
+}
+
+/// Makes a folder for copies of the nodes' files, which hold all their secrets.
+fn private_folder(
+    dir: &Path,
+    option: &str,
+    console: &mut Console,
+    fill: impl FnOnce(&NewFolder) -> Result<(), Diagnosis>,
+) -> Result<(), Diagnosis> {
+    NewFolder::with_access(dir, option, Access::OwnerOnly, fill)?;
+    Access::OwnerOnly.warn(dir, console);
+    Ok(())
+}
+
+/// Refuses a target inside a directory that is read. Nothing may change there.
+pub(super) fn is_outside_of_data(
+    option: &str,
+    target: &Path,
+    gathered: &[Gathered],
+    plans: &[Plan],
+) -> Result<(), Diagnosis> {
+    let target = std::path::absolute(target).unwrap_or_else(|_| target.to_path_buf());
+    // The target does not exist yet, and perhaps its parents do not either.
+    let Some(existing) = target.ancestors().find_map(|part| part.canonicalize().ok()) else {
+        return Ok(());
+    };
+    let configured = plans.iter().flat_map(|plan| &plan.nodes);
+    let configured = configured.flat_map(|node| node.config.server().all_directories());
+    let gathered = gathered.iter().map(|one| one.path.clone());
+    for place in configured.chain(gathered) {
+        let inside = Path::new(&place).canonicalize();
+        if inside.is_ok_and(|place| place.is_dir() && existing.starts_with(place)) {
+            return Err(Diagnosis::new(format!(
+                "{option} would write into a directory that is only read"
+            ))
+            .at(target.display().to_string())
+            .found(format!("it lies in {place}"))
+            .advice("name a folder outside of the nodes' directories"));
+        }
+    }
+    Ok(())
+}
+
+fn endings<'a>(
+    plans: &'a [Plan],
+    runs: &'a Runs,
+) -> impl Iterator<Item = (usize, &'a Plan, &'a Ending)> {
+    let endings = plans
+        .iter()
+        .zip(&runs.timings)
+        .flat_map(|(plan, timings)| timings.endings.iter().map(move |ending| (plan, ending)));
+    (1..)
+        .zip(endings)
+        .map(|(number, (plan, ending))| (number, plan, ending))
+}
+
+/// Writes `DIR/ending-N/node-ID` with what each node leaves.
+pub(super) fn keep(
+    plans: &[Plan],
+    runs: &Runs,
+    dir: &Path,
+    console: &mut Console,
+) -> Result<(), Diagnosis> {
+    private_folder(dir, "--keep", console, |folder| {
+        keep_in(folder, plans, runs)
+    })
+}
+
+fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagnosis> {
+    for (number, plan, ending) in endings(plans, runs) {
+        let last = ending.example.phases.last();
+        for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
+            let config = plan.nodes.iter().find(|one| one.config.node_id() == *id);
+            let config = config
+                .expect("a rehearsal has the plan's nodes")
+                .config
+                .server();
+            let left = Left {
+                node: *id,
+                properties: config.lines.clone(),
+                directories: config.all_directories(),
+                disk: node.disk.clone(),
+            };
+            keep::node_left(&left, folder, &format!("ending-{number}/node-{id}"))
+                .map_err(|error| error.of_option("--keep"))?;
+        }
+    }
+    Ok(())
+}
+
+/// Writes `DIR/ending-N.scenario` for each way to end, the directories that they load below `DIR/found`,
+/// and a page that shows these runs.
+pub(super) fn write(
+    plans: &[Plan],
+    runs: &Runs,
+    dir: &Path,
+    page: &Page<'_>,
+    console: &mut Console,
+) -> Result<(), Diagnosis> {
+    let failed = |error: WriteError| error.of_option("--write");
+    let (reports, verdict) = replays(plans, runs, page, console);
+    private_folder(dir, "--write", console, |folder| {
+        for (node, name, directory) in directories(&plans[0]) {
+            let mut disk = node.disk.clone();
+            // The directories of an unformatted node need not exist.
+            let copied = if disk.list(&directory).is_ok() {
+                folder.copy(&mut disk, &directory, &name)
+            } else {
+                folder.folder(&name)
+            };
+            copied.map_err(failed)?;
+        }
+        for report in &reports {
+            let text = scenario::versioned(&report.blessed());
+            folder
+                .file(&report.source.name, text.as_bytes())
+                .map_err(failed)?;
+        }
+        // The scenarios beside the page repeat its runs.
+        let options = PageOptions {
+            typed: None,
+            ..page.options(&verdict)
+        };
+        folder
+            .file(PAGE_NAME, &options.render(&reports))
+            .map_err(failed)
+    })
+}
+
+/// Makes a file with a page that shows one run of each way to end.
+pub(super) fn report(
+    plans: &[Plan],
+    runs: &Runs,
+    file: &Path,
+    page: &Page<'_>,
+    console: &mut Console,
+) -> Result<(), Diagnosis> {
+    let (reports, verdict) = replays(plans, runs, page, console);
+    let access = page.options(&verdict).save(file, &reports)?;
+    access.warn(file, console);
+    Ok(())
+}
+
+/// The directories of a plan's nodes, each with the name that the scenarios have for it.
+fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, String)> {
+    plan.nodes.iter().flat_map(|node| {
+        let id = node.config.node_id();
+        let all = node.config.server().all_directories().into_iter();
+        all.enumerate().map(move |(at, directory)| {
+            let name = format!("{FOUND}/node-{id}/directory-{}", at + 1);
+            (node, name, directory)
+        })
+    })
+}
+
+/// Runs one scenario for each way to end. Nothing is written: the directories are in memory.
+///
+/// A scenario that does not repeat its run would contradict the verdict. It is left out, and the returned verdict says so.
+fn replays(
+    plans: &[Plan],
+    runs: &Runs,
+    page: &Page<'_>,
+    console: &mut Console,
+) -> (Vec<RunReport>, viewer::Verdict) {
+    let mut shared = SharedFiles::default();
+    let (mut loads, mut found) = (Vec::new(), BTreeMap::new());
+    for (node, name, directory) in directories(&plans[0]) {
+        let files = node.disk.files_in(&directory);
+        let files = files
+            .map(|file| (file.name.to_owned(), file.content()))
+            .collect();
+        loads.push(load(node.config.node_id(), &name, &directory));
+        found.insert(name, files);
+        shared.extend(&node.disk.shared_files());
+    }
+    let (mut reports, mut verdict) = (Vec::new(), page.verdict.clone());
+    for (number, plan, ending) in endings(plans, runs) {
+        let name = format!("ending-{number}.scenario");
+        let source = ScenarioText {
+            path: name.clone().into(),
+            name,
+            text: as_scenario(plan, &ending.example, &loads),
+        };
+        let mut loader = Loader::of_files(&source.path, found.clone());
+        loader.shared = shared.clone();
+        let why = match run::report_with(source, &viewer::options(), loader) {
+            Ok(report) if report.outcome.hash == ending.example.hash => {
+                reports.push(report);
+                continue;
+            }
+            Ok(_) => "it depends on input that scenarios leave out, such as a password".to_owned(),
+            Err(problem) => problem.rendered(terminal::Style::Plain),
+        };
+        let note = format!("ending {number} cannot be shown as a scenario: {why}");
+        // A closed standard error must not keep the result from being printed.
+        let _ = writeln!(console.err, "warning: {note}");
+        verdict = verdict.details([note]);
+    }
+    (reports, verdict)
+}
+
+fn load(id: NodeId, from: &str, into: &str) -> Command {
+    Command::Action(
+        DiskAction::Load {
+            node: Spanned::made(id),
+            path: Spanned::made(from.to_owned()),
+            into: Some(into.to_owned()),
+        }
+        .into(),
+    )
+}
+
+fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
+    let declared = |command: &&Command| matches!(command, Command::Declaration(_));
+    let world = run.script.iter().take_while(declared).count();
+    let (world, deeds) = run.script.split_at(world);
+    let commands = world.iter().chain(loads).chain(deeds).cloned();
+    let lines = commands.map(|command| ScenarioLine::Statement(Statement::made(command)));
+    let scenario = Scenario {
+        lines: lines.collect(),
+    };
+    let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
+    let steps: Vec<String> = steps.map(|step| words::phase(plan, step)).collect();
+    format!("title \"A rehearsal: {}\"\n{scenario}", steps.join("; "))
+}

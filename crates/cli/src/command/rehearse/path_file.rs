@@ -1,0 +1,94 @@
+//! `--path FILE`: options of `rehearse` in a file, one a line, without the dashes.
+
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
+
+use clap::{Args as _, Command};
+use scenario::nearest;
+
+use super::args::RehearseArgs;
+use files::limits::MOST_CONFIG_BYTES;
+use files::text_file;
+use terminal::Diagnosis;
+
+/// Options whose values name files: in a path file they stand relative to it.
+const NAMES_A_FILE: [&str; 3] = ["config", "then-config", "data"];
+/// Options with two values, of which the second may be left out.
+const TWO_VALUES: [&str; 1] = ["roll"];
+
+/// The arguments with the lines of each `--path FILE` in its place.
+pub(crate) fn expanded(args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> {
+    if args.get(1).is_none_or(|command| command != "rehearse") {
+        return Ok(args);
+    }
+    let mut expanded = Vec::with_capacity(args.len());
+    let mut args = args.into_iter();
+    while let Some(arg) = args.next() {
+        let joined = arg.to_str().and_then(|arg| arg.strip_prefix("--path="));
+        let file = match joined {
+            Some(file) => Some(OsString::from(file)),
+            None if arg == "--path" => args.next(),
+            None => None,
+        };
+        match file {
+            Some(file) => expanded.extend(options_in(Path::new(&file))?),
+            // A --path without a file is refused as every other option without its value.
+            None => expanded.push(arg),
+        }
+    }
+    Ok(expanded)
+}
+
+fn options_in(file: &Path) -> Result<Vec<OsString>, Diagnosis> {
+    let shown = file.display().to_string();
+    let cannot = |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&shown);
+    let text = text_file::read(file, MOST_CONFIG_BYTES).map_err(cannot)?;
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let lines = files::format_version::lines_of(&text).map_err(|newer| newer.at(file))?;
+    let command = RehearseArgs::augment_args(Command::new("rehearse"));
+    let known: Vec<&str> = command
+        .get_arguments()
+        .filter_map(|arg| arg.get_long())
+        .filter(|name| *name != "path")
+        .collect();
+    let folder = file.parent().unwrap_or(Path::new(""));
+    let mut options = Vec::new();
+    for (at, line) in lines {
+        let line = line.trim();
+        if line.is_empty() || line.starts_with('#') {
+            continue;
+        }
+        let (name, value) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
+        if !known.contains(&name) {
+            let place = format!("{shown}:{}", at + 1);
+            let told = Diagnosis::new(format!("`{name}` is not an option of rehearse")).at(place);
+            let near = nearest(name, known.iter().copied());
+            return Err(match near {
+                Some(near) => told.advice(format!("did you mean `{near}`?")),
+                None => told.expected("an option without its dashes, such as: roll 4.4.0"),
+            });
+        }
+        options.push(OsString::from(format!("--{name}")));
+        options.extend(values(name, value.trim(), folder));
+    }
+    Ok(options)
+}
+
+fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
+    if value.is_empty() {
+        return Vec::new();
+    }
+    if TWO_VALUES.contains(&name) {
+        return value.split_whitespace().map(OsString::from).collect();
+    }
+    if !NAMES_A_FILE.contains(&name) {
+        return vec![value.into()];
+    }
+    let (node, file) = match value.split_once('=') {
+        Some((node, file)) if name != "config" => (format!("{node}="), file),
+        _ => (String::new(), value),
+    };
+    let mut joined = OsString::from(node);
+    joined.push::<&OsStr>(folder.join(file).as_ref());
+    vec![joined]
+}

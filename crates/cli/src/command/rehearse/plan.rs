@@ -1,0 +1,308 @@
+//! From what was typed to what is rehearsed.
+
+use std::collections::BTreeMap;
+
+use node::{Advertised, NodeConfig};
+use records::NodeId;
+use rehearse::{Beat, Exchange, Plan, PlannedNode, RollOrder, StartOrder, Step};
+use releases::{Release, Rules};
+use scenario::action::Change;
+use scenario::known_feature;
+use scenario::{Spanned, feature_level};
+
+use super::args::CopiesArgs;
+use super::arguments::assign;
+use super::steps::{TypedRollOrder, TypedStep};
+use files::given::no_such_node;
+use files::given::{Image, Subject};
+use terminal::Diagnosis;
+
+/// More orders than those of this many nodes are not tried.
+const MOST_PERMUTED: usize = 5;
+
+/// Makes the plans that the arguments ask for: one, or one for each order of a roll.
+pub(super) fn plans(
+    args: &CopiesArgs,
+    typed: &[TypedStep],
+    subjects: &mut [Subject],
+    rules: &[Rules],
+) -> Result<Vec<Plan>, Diagnosis> {
+    let nodes = distinct(subjects)?;
+    let mut plan = Plan::new(planned(args, subjects, &nodes)?);
+    plan.seed = args.seed;
+    plan.clock_ms = args.nodes.clock_ms();
+    plan.quirks = args.quirks.quirks()?;
+    let mut steps = Steps {
+        nodes: &nodes,
+        subjects,
+        image: args.nodes.image,
+        rules,
+        runs: plan
+            .nodes
+            .iter()
+            .map(|node| (node.config.node_id(), node.release))
+            .collect(),
+        waiting: BTreeMap::new(),
+        done: Vec::new(),
+        first_order: StartOrder::default(),
+        every_order: None,
+    };
+    for step in typed {
+        steps.take(step)?;
+    }
+    steps.restart_for_configs();
+    plan.order = steps.first_order;
+    plan.steps = steps.done;
+    let Some(at) = steps.every_order else {
+        return Ok(vec![plan]);
+    };
+    if nodes.len() > MOST_PERMUTED {
+        let what = format!(
+            "every order of {} nodes, and at most {MOST_PERMUTED} are permuted",
+            nodes.len()
+        );
+        return Err(
+            Diagnosis::new(what).advice("name some orders, one run each: --roll RELEASE 2,3,1")
+        );
+    }
+    let ordered = |order: Vec<NodeId>| {
+        let mut plan = plan.clone();
+        if let Some(Step::Roll(_, given)) = plan.steps.get_mut(at) {
+            *given = RollOrder::Given(order);
+        }
+        plan
+    };
+    Ok(orders(&nodes).into_iter().map(ordered).collect())
+}
+
+/// The nodes of the configurations, each once.
+fn distinct(subjects: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
+    let nodes: Vec<NodeId> = subjects.iter().map(Subject::node).collect();
+    for (at, node) in nodes.iter().enumerate() {
+        if let Some(first) = nodes[..at].iter().position(|other| other == node) {
+            return Err(
+                Diagnosis::new(format!("two configurations are of node {node}"))
+                    .at(format!(
+                        "{} and {}",
+                        subjects[first].config_path, subjects[at].config_path
+                    ))
+                    .expected("one server.properties for each node"),
+            );
+        }
+    }
+    Ok(nodes)
+}
+
+/// The nodes with what each runs first.
+fn planned(
+    args: &CopiesArgs,
+    subjects: &[Subject],
+    nodes: &[NodeId],
+) -> Result<Vec<PlannedNode>, Diagnosis> {
+    let releases = assign(nodes, &BTreeMap::new(), &args.on)?;
+    if let Some(node) = nodes.iter().find(|node| !releases.contains_key(node)) {
+        return Err(
+            Diagnosis::new(format!("no release is given for node {node}")).expected(format!(
+                "--on RELEASE for all nodes, or --on {node}=RELEASE"
+            )),
+        );
+    }
+    let planned = subjects.iter().map(|subject| PlannedNode {
+        config: subject.loaded.config.clone(),
+        disk: subject.loaded.disk.clone(),
+        release: releases[&subject.node()],
+    });
+    Ok(planned.collect())
+}
+
+/// Typed steps on their way to a plan's.
+struct Steps<'a> {
+    nodes: &'a [NodeId],
+    subjects: &'a mut [Subject],
+    image: Option<Image>,
+    rules: &'a [Rules],
+    /// What each node runs after the steps so far.
+    runs: BTreeMap<NodeId, Release>,
+    /// Configurations that the next start brings.
+    waiting: BTreeMap<NodeId, NodeConfig>,
+    done: Vec<Step>,
+    first_order: StartOrder,
+    /// The roll that is tried in every order.
+    every_order: Option<usize>,
+}
+
+impl Steps<'_> {
+    fn take(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
+        let starts = matches!(
+            step,
+            TypedStep::Then(_)
+                | TypedStep::Roll(_)
+                | TypedStep::Config(..)
+                | TypedStep::StartOrder(_)
+        );
+        if !starts && !matches!(step, TypedStep::RollOrder(_) | TypedStep::Unsafe) {
+            self.restart_for_configs();
+        }
+        let next = match step {
+            TypedStep::Then(releases) => {
+                Step::Restart(self.exchange(&releases.0)?, StartOrder::default())
+            }
+            TypedStep::Roll(releases) => {
+                Step::Roll(self.exchange(&releases.0)?, RollOrder::default())
+            }
+            TypedStep::RollOrder(order) => return self.roll_order(order),
+            TypedStep::Config(id, file) => {
+                let subject = self.subjects.iter_mut().find(|one| one.node() == *id);
+                let subject = subject.ok_or_else(|| no_such_node(self.nodes, *id))?;
+                let config = subject.next_configuration(file, self.image, self.rules)?;
+                if config.node_id != *id {
+                    return Err(Diagnosis::new(format!(
+                        "this is not a configuration of node {id}"
+                    ))
+                    .at(file.as_str())
+                    .expected(format!("node.id={id}"))
+                    .found(format!("node.id={}", config.node_id)));
+                }
+                let config = NodeConfig::new(config).with_advertised(Advertised::AlsoMapped);
+                self.waiting.insert(*id, config);
+                return Ok(());
+            }
+            TypedStep::Upgrade(feature, level) => feature_step(feature, level, Change::Upgrade)?,
+            TypedStep::Downgrade(feature, level) => {
+                feature_step(feature, level, Change::Downgrade)?
+            }
+            TypedStep::Unsafe => return self.unsafe_downgrade(),
+            TypedStep::AddVoter(id) => Step::AddVoter(self.known(*id)?),
+            TypedStep::RemoveVoter(id) => Step::RemoveVoter(self.known(*id)?),
+            TypedStep::Kill(id) => Step::Kill(self.known(*id)?),
+            TypedStep::Reformat(id) => Step::Reformat(self.known(*id)?),
+            TypedStep::StartOrder(beats) => return self.start_order(beats),
+        };
+        self.done.push(next);
+        Ok(())
+    }
+
+    fn exchange(
+        &mut self,
+        releases: &[super::arguments::Assignment],
+    ) -> Result<Exchange, Diagnosis> {
+        self.runs = assign(self.nodes, &self.runs, releases)?;
+        Ok(Exchange {
+            releases: self.runs.clone(),
+            configs: std::mem::take(&mut self.waiting),
+        })
+    }
+
+    /// Configurations that no later start brings are worth one of their own.
+    fn restart_for_configs(&mut self) {
+        if !self.waiting.is_empty() {
+            let exchange = Exchange {
+                releases: BTreeMap::new(),
+                configs: std::mem::take(&mut self.waiting),
+            };
+            self.done
+                .push(Step::Restart(exchange, StartOrder::default()));
+        }
+    }
+
+    fn known(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
+        if self.nodes.contains(&id) {
+            Ok(id)
+        } else {
+            Err(no_such_node(self.nodes, id))
+        }
+    }
+
+    fn roll_order(&mut self, order: &TypedRollOrder) -> Result<(), Diagnosis> {
+        let at = self.done.len().checked_sub(1);
+        let Some(Step::Roll(_, known)) = self.done.last_mut() else {
+            return Err(Diagnosis::new("this order of nodes must follow a release")
+                .expected("--roll RELEASE ORDER"));
+        };
+        match order {
+            TypedRollOrder::Every if self.every_order.is_some() => {
+                return Err(Diagnosis::new("two rolls are to be tried in every order")
+                    .advice("try them one after the other"));
+            }
+            TypedRollOrder::Every => self.every_order = at,
+            TypedRollOrder::Given(ids) => {
+                let repeated = (1..ids.len()).find(|at| ids[..*at].contains(&ids[*at]));
+                if let Some(at) = repeated {
+                    return Err(Diagnosis::new(format!("node {} is rolled twice", ids[at]))
+                        .expected("each node once"));
+                }
+                *known = RollOrder::Given(ids.clone());
+                for id in ids {
+                    self.known(*id)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn unsafe_downgrade(&mut self) -> Result<(), Diagnosis> {
+        match self.done.last_mut() {
+            Some(Step::UpdateFeature { change, .. }) if *change == Change::Downgrade => {
+                *change = Change::UnsafeDowngrade;
+                Ok(())
+            }
+            _ => Err(Diagnosis::new("--unsafe must follow a downgrade")
+                .expected("--downgrade-feature FEATURE=LEVEL --unsafe")),
+        }
+    }
+
+    fn start_order(&mut self, beats: &[Beat]) -> Result<(), Diagnosis> {
+        for beat in beats {
+            if let Beat::Start(id) = beat {
+                self.known(*id)?;
+            }
+        }
+        let order = match self.done.last_mut() {
+            None => &mut self.first_order,
+            Some(Step::Restart(_, order)) => order,
+            Some(_) => {
+                return Err(
+                    Diagnosis::new("--start-order must follow a start of all nodes").expected(
+                        "--on RELEASE --start-order …, or --then RELEASE --start-order …",
+                    ),
+                );
+            }
+        };
+        *order = StartOrder::Given(beats.to_vec());
+        Ok(())
+    }
+}
+
+fn feature_step(feature: &str, level: &str, change: Change) -> Result<Step, Diagnosis> {
+    let read = known_feature(feature, &(0..0))
+        .and_then(|()| feature_level(feature, &Spanned::made(level.to_owned())));
+    let level = read.map_err(|problem| {
+        let told = Diagnosis::new(problem.message);
+        match problem.suggestion {
+            Some(advice) => told.advice(advice),
+            None => told,
+        }
+    })?;
+    Ok(Step::UpdateFeature {
+        feature: feature.to_owned(),
+        level,
+        change,
+    })
+}
+
+/// All orders of some nodes.
+fn orders(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
+    if nodes.is_empty() {
+        return vec![Vec::new()];
+    }
+    let mut all = Vec::new();
+    for (at, first) in nodes.iter().enumerate() {
+        let mut rest = nodes.to_vec();
+        rest.remove(at);
+        for mut order in orders(&rest) {
+            order.insert(0, *first);
+            all.push(order);
+        }
+    }
+    all
+}

@@ -1,0 +1,208 @@
+//! The steps of a path as they are typed: options whose order counts.
+
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
+use determinism::Time;
+use records::NodeId;
+use rehearse::Beat;
+use scenario::duration;
+
+use super::arguments::Assignments;
+
+/// One option of a path, or a word that belongs to the one before it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TypedStep {
+    Then(Assignments),
+    Roll(Assignments),
+    /// Behind `--roll RELEASE`.
+    RollOrder(TypedRollOrder),
+    /// `--then-config ID=FILE`
+    Config(NodeId, String),
+    /// Feature and level, as written.
+    Upgrade(String, String),
+    Downgrade(String, String),
+    /// `--unsafe`, behind a downgrade.
+    Unsafe,
+    AddVoter(NodeId),
+    RemoveVoter(NodeId),
+    Kill(NodeId),
+    Reformat(NodeId),
+    /// Behind `--on`, or behind `--then`.
+    StartOrder(Vec<Beat>),
+}
+
+/// In which order nodes are rolled.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TypedRollOrder {
+    Given(Vec<NodeId>),
+    /// Each order is a run of its own.
+    Every,
+}
+
+/// The steps of a path, in the order in which they were typed.
+#[derive(Clone, Debug, Default)]
+pub struct PathArgs {
+    pub steps: Vec<TypedStep>,
+}
+
+type Reader = fn(&str) -> Result<TypedStep, String>;
+
+/// Name, value's name, help, reader.
+const OPTIONS: [(&str, &str, &str, Reader); 11] = [
+    (
+        "then",
+        "[ID=]RELEASE,…",
+        "Stop all nodes cleanly, and start them on these releases; a node that is not named keeps its own",
+        |text| text.parse().map(TypedStep::Then),
+    ),
+    (
+        "roll",
+        "[ID=]RELEASE,… [ORDER|every-order]",
+        "Restart the nodes one by one on these releases: in this order of ids, in every order, or the leader last",
+        roll,
+    ),
+    (
+        "then-config",
+        "ID=FILE",
+        "Give a node another server.properties, which it reads at the next --then or --roll; without one, all nodes are \
+         restarted for it",
+        |text| assigned(text).map(|(id, file)| TypedStep::Config(id, file.to_owned())),
+    ),
+    (
+        "upgrade-feature",
+        "FEATURE=LEVEL",
+        "Ask for a higher feature level, such as metadata.version=4.0-IV3",
+        |text| level(text).map(|(feature, level)| TypedStep::Upgrade(feature, level)),
+    ),
+    (
+        "downgrade-feature",
+        "FEATURE=LEVEL",
+        "Ask for a lower feature level; with --unsafe behind it, even if metadata is lost",
+        |text| level(text).map(|(feature, level)| TypedStep::Downgrade(feature, level)),
+    ),
+    (
+        "unsafe",
+        "",
+        "The downgrade before this may lose metadata",
+        |_| Ok(TypedStep::Unsafe),
+    ),
+    (
+        "add-voter",
+        "ID",
+        "Add a controller that runs to the voters",
+        |text| node(text).map(TypedStep::AddVoter),
+    ),
+    (
+        "remove-voter",
+        "ID",
+        "Remove a controller from the voters",
+        |text| node(text).map(TypedStep::RemoveVoter),
+    ),
+    (
+        "kill",
+        "ID",
+        "Kill a node's process, as by kill -9, and start it again once the others have an active controller",
+        |text| node(text).map(TypedStep::Kill),
+    ),
+    (
+        "reformat",
+        "ID",
+        "Stop a node, empty its directories, format them again, and start it",
+        |text| node(text).map(TypedStep::Reformat),
+    ),
+    (
+        "start-order",
+        "ID,+TIME,…",
+        "How the nodes start that start together, such as 2,3,+10s,1; it belongs to the --on or --then before it",
+        |text| start_order(text).map(TypedStep::StartOrder),
+    ),
+];
+
+impl Args for PathArgs {
+    fn augment_args(command: Command) -> Command {
+        OPTIONS
+            .iter()
+            .fold(command, |command, (name, value, help, read)| {
+                let read = *read;
+                let parser = move |text: &str| read(text);
+                let arg = Arg::new(*name)
+                    .long(*name)
+                    .help(*help)
+                    .action(ArgAction::Append);
+                let arg = match *name {
+                    "unsafe" => arg.num_args(0).default_missing_value("unsafe"),
+                    "roll" => arg.num_args(1..=2).value_name(*value),
+                    _ => arg.value_name(*value),
+                };
+                command.arg(arg.allow_hyphen_values(false).value_parser(parser))
+            })
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for PathArgs {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let mut steps = Vec::new();
+        for (name, ..) in OPTIONS {
+            let values = matches.get_many::<TypedStep>(name).into_iter().flatten();
+            let places = matches.indices_of(name).into_iter().flatten();
+            steps.extend(places.zip(values.cloned()));
+        }
+        steps.sort_by_key(|(place, _)| *place);
+        let steps = steps.into_iter().map(|(_, step)| step).collect();
+        Ok(PathArgs { steps })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
+}
+
+fn roll(text: &str) -> Result<TypedStep, String> {
+    if text == "every-order" {
+        return Ok(TypedStep::RollOrder(TypedRollOrder::Every));
+    }
+    let ids: Result<Vec<NodeId>, _> = text.split(',').map(node).collect();
+    match ids {
+        Ok(ids) => Ok(TypedStep::RollOrder(TypedRollOrder::Given(ids))),
+        Err(_) => text.parse().map(TypedStep::Roll),
+    }
+}
+
+fn node(text: &str) -> Result<NodeId, String> {
+    let id = text
+        .parse()
+        .map_err(|_| format!("`{text}` is not a node id"))?;
+    Ok(NodeId(id))
+}
+
+/// `ID=…`
+fn assigned(text: &str) -> Result<(NodeId, &str), String> {
+    let (id, rest) = text
+        .split_once('=')
+        .ok_or_else(|| format!("`{text}` names no node: write ID={text}"))?;
+    Ok((node(id)?, rest))
+}
+
+/// `FEATURE=LEVEL`
+fn level(text: &str) -> Result<(String, String), String> {
+    let (feature, level) = text
+        .split_once('=')
+        .ok_or_else(|| format!("`{text}` names no level: write FEATURE=LEVEL"))?;
+    Ok((feature.to_owned(), level.to_owned()))
+}
+
+fn start_order(text: &str) -> Result<Vec<Beat>, String> {
+    let beat = |word: &str| match word.strip_prefix('+') {
+        Some(time) => length(time).map(Beat::Wait),
+        None => node(word).map(Beat::Start),
+    };
+    text.split(',').map(beat).collect()
+}
+
+fn length(text: &str) -> Result<Time, String> {
+    duration::parse(text).map_err(|problem| problem.to_string())
+}

@@ -1,0 +1,387 @@
+//! What a rehearsal comes to, as lines that every form of output shows.
+
+use std::collections::BTreeMap;
+
+use engine::describe::visible;
+use records::NodeId;
+
+use rehearse::diagnose::gathered;
+use rehearse::{Ending, PhaseOutcome, PhaseVerdict, Rehearsal, Timings};
+
+use super::timings::Runs;
+use super::verdict::{Given, Kind, Problem, Status, Verdict};
+use super::words;
+use files::given::standing::StandingFile;
+use files::given::subject::Subject;
+use terminal::console::Tone;
+
+/// So many damaged files are listed on the first screen.
+const MAX_DAMAGED_FILES: usize = 8;
+
+/// How the registrations begin that a rehearsal asks for by itself: it asks until each is done.
+const BROKERS: &str = "register broker ";
+
+/// A line and how it is meant.
+pub(in crate::command) struct SummaryLine {
+    pub(in crate::command) tone: Tone,
+    pub(in crate::command) text: String,
+}
+
+/// What a rehearsal comes to.
+pub(super) struct Summary {
+    pub(super) status: Status,
+    pub(super) headline: SummaryLine,
+    /// What belongs to the headline, and what was to be seen before the start.
+    pub(super) details: Vec<SummaryLine>,
+    pub(super) not_checked: Vec<String>,
+    pub(super) phases: Vec<PhaseSummary>,
+    /// How the runs end, where they do not all end alike.
+    pub(super) endings: Vec<String>,
+    pub(super) advice: Vec<String>,
+}
+
+/// What one phase comes to.
+pub(super) struct PhaseSummary {
+    /// What happens in it.
+    pub(super) title: String,
+    /// Who is active at its end, and how often.
+    pub(super) active: String,
+    pub(super) lines: Vec<SummaryLine>,
+    /// The worst problem of the verdict that fails this phase.
+    pub(super) failure: Option<String>,
+}
+
+fn line(tone: Tone, text: impl Into<String>) -> SummaryLine {
+    SummaryLine {
+        tone,
+        text: text.into(),
+    }
+}
+
+impl Summary {
+    /// Renders the verdict of a plan.
+    pub(super) fn of(given: &Given, verdict: &Verdict, runs: &Runs) -> Self {
+        let timings = verdict.timings;
+        let phases = (0..timings.active.len()).map(|at| PhaseSummary::of(verdict, runs, at));
+        let mut details = details(verdict);
+        let found = given.inventory.differences().into_iter();
+        let found = found.filter(|_| !given.is_live || !verdict.is_lossless());
+        details.extend(found.map(|text| line(Tone::Warning, format!("before the start, {text}"))));
+        if verdict.is_lossless() {
+            details.extend(unused_bootstrap_files(&given.subjects, timings));
+        }
+        details.extend(notes(verdict));
+        Summary {
+            status: verdict.status(),
+            headline: line(verdict.status().tone(), visible(&verdict.headline())),
+            details,
+            not_checked: not_checked(verdict),
+            phases: phases.collect(),
+            endings: endings(timings),
+            advice: advice(verdict),
+        }
+    }
+
+    /// The same for the top of an HTML report.
+    pub(super) fn for_page(&self) -> viewer::Verdict {
+        let status = match self.status {
+            Status::Passed => viewer::Status::Passed,
+            Status::Warning | Status::Incomplete => viewer::Status::Warning,
+            Status::Unhealthy | Status::Failed => viewer::Status::Failed,
+        };
+        let phases = (1..).zip(&self.phases).flat_map(|(number, phase)| {
+            let lines = phase.lines.iter().map(|line| format!("   {}", line.text));
+            std::iter::once(format!("{number}. {}: {}", phase.title, phase.active)).chain(lines)
+        });
+        let details = self.details.iter().map(|line| line.text.clone());
+        let advice = self
+            .advice
+            .iter()
+            .map(|advice| format!("what to do: {advice}"));
+        viewer::Verdict::new(status, self.headline.text.clone())
+            .details(
+                details
+                    .chain(phases)
+                    .chain(advice)
+                    .chain([super::verdict::COUNTS_NOTE.to_owned()]),
+            )
+            .not_checked(self.not_checked.clone())
+    }
+}
+
+fn lines_of(problem: &Problem) -> impl Iterator<Item = SummaryLine> {
+    let tone = match problem.kind.status() {
+        Status::Passed => Tone::Faint,
+        status => status.tone(),
+    };
+    problem
+        .kind
+        .details()
+        .into_iter()
+        .map(move |text| line(tone, visible(&text)))
+}
+
+/// The lines below the headline. Where records are lost, that is why invariants do not hold, and their names are enough.
+pub(in crate::command) fn details(verdict: &Verdict) -> Vec<SummaryLine> {
+    let has_loss = verdict.has(|kind| matches!(kind, Kind::Loss { .. }));
+    let (mut lines, mut violated, mut damaged) = (Vec::new(), Vec::new(), 0);
+    for problem in verdict.problems.iter().filter(|one| one.kind.is_on_top()) {
+        damaged += usize::from(matches!(problem.kind, Kind::Damage(_)));
+        match &problem.kind {
+            Kind::Violation(violation) if has_loss => violated.push(violation.id),
+            Kind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
+            _ => lines.extend(lines_of(problem)),
+        }
+    }
+    if damaged > MAX_DAMAGED_FILES {
+        lines.push(line(
+            Tone::Bad,
+            format!("{damaged} files are damaged in all; --json lists them"),
+        ));
+    }
+    if !violated.is_empty() {
+        lines.push(line(
+            Tone::Faint,
+            format!("so these invariants do not hold: {}", violated.join(", ")),
+        ));
+    }
+    lines
+}
+
+pub(in crate::command) fn notes(verdict: &Verdict) -> Vec<SummaryLine> {
+    let notes = verdict.notes.iter();
+    notes
+        .map(|note| line(Tone::Faint, format!("note: {}", visible(note))))
+        .collect()
+}
+
+pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
+    let all = verdict.not_checked.iter();
+    all.map(|one| visible(&one.to_string()).into_owned())
+        .collect()
+}
+
+fn ends_well(run: &Rehearsal) -> bool {
+    let last = run.phases.last();
+    last.is_some_and(|phase| phase.verdict == PhaseVerdict::Active)
+}
+
+/// Bootstrap files that stand beside a log with content: no activation reads them any more.
+fn unused_bootstrap_files(subjects: &[Subject], timings: &Timings) -> Option<SummaryLine> {
+    let examples = timings.endings.iter().map(|ending| &ending.example);
+    let nodes = examples
+        .flat_map(|run| &run.phases)
+        .flat_map(|phase| phase.nodes.values());
+    let mut activations = nodes.flat_map(|node| &node.activations).peekable();
+    activations.peek()?;
+    if activations.any(|one| !one.records.is_empty()) {
+        return None;
+    }
+    let has_file = |subject: &&Subject| subject.found.iter().any(StandingFile::is_legacy_file);
+    let nodes: Vec<NodeId> = subjects
+        .iter()
+        .filter(has_file)
+        .map(Subject::node)
+        .collect();
+    let text = format!(
+        "bootstrap.checkpoint of {} is unused, since the metadata log has content",
+        words::nodes(&nodes)
+    );
+    (!nodes.is_empty()).then(|| line(Tone::Faint, text))
+}
+
+impl PhaseSummary {
+    fn of(verdict: &Verdict, runs: &Runs, at: usize) -> Self {
+        let (plan, timings) = (verdict.plan, verdict.timings);
+        let step = at.checked_sub(1).map(|step| &plan.steps[step]);
+        let usual = timings.endings.first().map(|ending| &ending.example.phases);
+        let mut lines = Vec::new();
+        if let Some(phases) = usual {
+            let (before, now) = (at.checked_sub(1).map(|before| &phases[before]), &phases[at]);
+            let facts = now.facts.as_ref();
+            let facts = facts.and_then(|facts| words::facts(before, facts));
+            lines.extend(facts.map(|text| line(Tone::Faint, text)));
+        }
+        lines.extend(troubles(timings, at));
+        // A problem without a step counts for the first one.
+        let problems = || {
+            verdict
+                .problems
+                .iter()
+                .filter(|one| one.step.unwrap_or(0) == at)
+        };
+        lines.extend(
+            problems()
+                .filter(|one| !one.kind.is_on_top())
+                .flat_map(lines_of),
+        );
+        if at > 0 && problems().any(|one| matches!(one.kind, Kind::Loss { .. })) {
+            lines.push(line(Tone::Bad, "this step loses metadata: see above"));
+        }
+        lines.extend(ways_back(&runs.first.phases[at]));
+        let failure = problems().find(|one| one.kind.status() >= Status::Incomplete);
+        PhaseSummary {
+            title: words::phase(plan, step),
+            active: who(&timings.active[at], timings),
+            lines,
+            failure: failure.map(|one| visible(&one.headline(timings)).into_owned()),
+        }
+    }
+}
+
+/// What went wrong in a phase, and what an administrator was told: each line once, with how often it is so.
+fn troubles(timings: &Timings, at: usize) -> Vec<SummaryLine> {
+    let mut counted: Vec<(SummaryLine, usize)> = Vec::new();
+    for ending in &timings.endings {
+        for new in of_phase(&ending.example.phases[at]) {
+            let known = counted.iter_mut().find(|(line, _)| line.text == new.text);
+            match known {
+                Some((_, count)) => *count += ending.runs.len(),
+                None => counted.push((new, ending.runs.len())),
+            }
+        }
+    }
+    let all = timings.count();
+    let shown = counted.into_iter().map(|(mut line, count)| {
+        if count < all {
+            line.text = format!("{} ({count} of {all})", line.text);
+        }
+        line
+    });
+    shown.collect()
+}
+
+fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
+    let mut lines = Vec::new();
+    // What was done shows in what the quorum knows.
+    let asked = phase
+        .answers
+        .iter()
+        .zip(&phase.codes)
+        .filter(|((command, _), _)| !command.starts_with(BROKERS));
+    for ((command, answer), code) in
+        asked.filter(|(_, code)| **code != engine::observer::ResponseCode::NONE)
+    {
+        let text = if *code == engine::observer::ResponseCode::DISCONNECTED {
+            format!("`{command}` got {}; it may be done or not", visible(answer))
+        } else {
+            format!("`{command}` is refused: {}", visible(answer))
+        };
+        lines.push(line(Tone::Bad, text));
+    }
+    if let Some(id) = phase.stopped_after {
+        let text =
+            format!("the roll ends after node {id}: it does not run, or no controller is active");
+        lines.push(line(Tone::Bad, text));
+    }
+
+    for finding in gathered(&phase.findings) {
+        let text = format!("why: {}", visible(&finding.sentence));
+        lines.push(line(Tone::Warning, text));
+    }
+    lines
+}
+
+/// The releases to which the cluster can go back on one line, and a line for each that is barred.
+fn ways_back(phase: &PhaseOutcome) -> Vec<SummaryLine> {
+    let open = phase.way_back.iter().filter(|way| way.barred_by.is_none());
+    let open: Vec<&str> = open.map(|way| way.release.name()).collect();
+    let mut lines = Vec::new();
+    if !open.is_empty() {
+        let text = format!("can go back to {}", open.join(" and "));
+        lines.push(line(Tone::Faint, text));
+    }
+    for way in &phase.way_back {
+        if let Some(why) = &way.barred_by {
+            let text = format!("cannot go back to {}: {}", way.release, visible(why));
+            lines.push(line(Tone::Warning, text));
+        }
+    }
+    lines
+}
+
+/// `node 2 is active`, or who is active how often, the most frequent first.
+fn who(active: &BTreeMap<Option<NodeId>, usize>, timings: &Timings) -> String {
+    let (all, unit) = (timings.count(), words::unit(timings));
+    let name = |id: Option<NodeId>| match id {
+        Some(id) => format!("node {id}"),
+        None => "no controller".to_owned(),
+    };
+    let mut counts: Vec<(usize, Option<NodeId>)> = active.iter().map(|(id, n)| (*n, *id)).collect();
+    counts.sort_by_key(|(count, id)| (std::cmp::Reverse(*count), *id));
+    match counts.as_slice() {
+        [] => String::new(),
+        [(_, id)] => format!("{} is active", name(*id)),
+        [(count, id), others @ ..] => {
+            let others = others.iter();
+            let others = others.map(|(count, id)| format!(", {} in {count}", name(*id)));
+            let others: String = others.collect();
+            format!("{} is active in {count} of {all} {unit}{others}", name(*id))
+        }
+    }
+}
+
+/// The kinds of endings, where there are several: how often, and how to see one.
+fn endings(timings: &Timings) -> Vec<String> {
+    let mut kinds: Vec<(&str, usize, &Ending)> = Vec::new();
+    for ending in &timings.endings {
+        let (how, count) = (how(&ending.example), ending.runs.len());
+        match kinds.iter_mut().find(|(known, ..)| *known == how) {
+            Some((_, known, _)) => *known += count,
+            None => kinds.push((how, count, ending)),
+        }
+    }
+    if kinds.len() < 2 {
+        return Vec::new();
+    }
+    let shown = kinds.into_iter().map(|(how, count, ending)| {
+        let run = &ending.example;
+        let place = match run.crash {
+            None => format!("--seed {} --seeds 1", run.seed),
+            Some(point) => format!("killed {}", words::crash(point)),
+        };
+        format!("{count:>5} × {how}, such as {place}")
+    });
+    shown.collect()
+}
+
+/// A run's end in a few words.
+fn how(run: &Rehearsal) -> &'static str {
+    let last = run.phases.last();
+    if run.has_losses() {
+        "records are lost"
+    } else if ends_well(run) {
+        "a controller is active at the end"
+    } else if last.is_some_and(|phase| phase.verdict == PhaseVerdict::Exited) {
+        "every process ends"
+    } else {
+        "no controller is active at the end"
+    }
+}
+
+/// What to do, as far as the runs tell.
+fn advice(verdict: &Verdict) -> Vec<String> {
+    let mut advice = Vec::new();
+    let is_harm = |one: &&Problem| {
+        matches!(one.kind, Kind::Loss { .. } | Kind::Damage(_))
+            && one.kind.status() == Status::Failed
+    };
+    let is_sick = |one: &Problem| one.step == Some(0) && one.kind.status() == Status::Unhealthy;
+    match verdict.problems.iter().filter(is_harm).map(|one| one.step.unwrap_or(0)).min() {
+        Some(0) => advice.push("copy every node's directories before any start; `kraftsim diagnose` looks for a recovery procedure".to_owned()),
+        Some(at) => advice.push(format!("do not take step {} unless you can do without what it loses; copy every node's directories before it", at + 1)),
+        None if verdict.problems.iter().any(is_sick) => advice.push("`kraftsim diagnose` looks for a recovery procedure".to_owned()),
+        None => {}
+    }
+    let barred = verdict
+        .problems
+        .iter()
+        .find(|one| matches!(one.kind, Kind::NoRollback(_)));
+    if let Some(at) = barred.and_then(|one| one.step) {
+        advice.push(format!(
+            "copy every node's directories before step {}: there is no other way back from it",
+            at + 1
+        ));
+    }
+    advice
+}

@@ -1,0 +1,53 @@
+//! The first screen.
+
+use std::io;
+
+use super::summary::{Summary, SummaryLine};
+use terminal::Console;
+use terminal::console::Tone;
+
+/// Prints what matters, the worst first.
+pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {
+    painted(console, "", &summary.headline)?;
+    for detail in &summary.details {
+        painted(console, "  ", detail)?;
+    }
+    not_checked(console, &summary.not_checked)?;
+    for (at, phase) in summary.phases.iter().enumerate() {
+        let title = console.paint(Tone::Strong, &phase.title);
+        let active = if phase.failure.is_some() {
+            console.paint(Tone::Bad, &phase.active)
+        } else {
+            phase.active.clone()
+        };
+        writeln!(console.out, "{}. {title}: {active}", at + 1)?;
+        for line in &phase.lines {
+            painted(console, "   ", line)?;
+        }
+    }
+    if !summary.endings.is_empty() {
+        for ending in &summary.endings {
+            writeln!(console.out, "{ending}")?;
+        }
+    }
+    for advice in &summary.advice {
+        let mark = console.paint(Tone::Strong, "what to do");
+        writeln!(console.out, "{mark}: {advice}")?;
+    }
+    Ok(())
+}
+
+pub(in crate::command) fn not_checked(console: &mut Console, all: &[String]) -> io::Result<()> {
+    let mark = console.paint(Tone::Warning, "not checked");
+    all.iter()
+        .try_for_each(|what| writeln!(console.out, "  {mark}: {what}"))
+}
+
+pub(in crate::command) fn painted(
+    console: &mut Console,
+    indent: &str,
+    line: &SummaryLine,
+) -> io::Result<()> {
+    let text = console.paint(line.tone, &line.text);
+    writeln!(console.out, "{indent}{text}")
+}

@@ -1,0 +1,160 @@
+//! Runs plans under many seeds, or with many crashes, some at once.
+
+use std::time::Duration;
+
+use indicatif::ProgressBar;
+use records::NodeId;
+use rehearse::{
+    Inventory, LookBack, Plan, Rehearsal, RunKey, Timings, crash_points, first_leader,
+    rehearse_against,
+};
+
+use campaign::jobs::Jobs;
+use terminal::Diagnosis;
+use terminal::{progress_bar, until_interrupted};
+
+/// So many further seeds are looked at for runs in which a wanted node wins the first election.
+const ELECTIONS_TRIED: u64 = 64;
+
+/// What came of all runs.
+pub(in crate::command) struct Runs {
+    /// The run under the first seed.
+    pub(in crate::command) first: Rehearsal,
+    /// Of each plan that was begun before Ctrl-C.
+    pub(in crate::command) timings: Vec<Timings>,
+}
+
+/// Runs rehearsals of the same directories, with a progress bar, until Ctrl-C.
+pub(in crate::command) struct Runner<'a> {
+    inventory: &'a Inventory,
+    jobs: Jobs,
+    bar: ProgressBar,
+}
+
+impl<'a> Runner<'a> {
+    pub(in crate::command) fn new(
+        inventory: &'a Inventory,
+        jobs: Option<u16>,
+    ) -> Result<Self, Diagnosis> {
+        let jobs = Jobs::new(jobs)?;
+        let bar = progress_bar(0, "{bar:30} {pos} of {len} runs, {elapsed}");
+        if !bar.is_hidden() {
+            // One run of a large cluster takes seconds.
+            bar.enable_steady_tick(Duration::from_millis(500));
+        }
+        Ok(Runner {
+            inventory,
+            jobs,
+            bar,
+        })
+    }
+
+    /// Removes the progress bar, and returns whether Ctrl-C was pressed.
+    pub(in crate::command) fn finish(self) -> bool {
+        self.bar.finish_and_clear();
+        self.jobs.interrupted()
+    }
+
+    /// Runs each plan under `count` seeds from its own on. With a wanted leader: under the first seeds that let it win the first
+    /// election, or under the first ones if none does. `None` if Ctrl-C came before the end of the first run.
+    pub(in crate::command) fn seeds(
+        &self,
+        plans: &[Plan],
+        count: u64,
+        leader: Option<NodeId>,
+    ) -> Option<Runs> {
+        let groups = plans
+            .iter()
+            .map(|plan| (plan, self.chosen_seeds(plan, count, leader)));
+        self.run(&groups.collect::<Vec<_>>())
+    }
+
+    /// Runs the plan once as it is, and once for each moment at which a process can be killed.
+    pub(in crate::command) fn crashes(&self, plan: &Plan) -> Option<Runs> {
+        let points = until_interrupted(|| crash_points(plan))
+            .into_iter()
+            .map(Some);
+        let seed = plan.seed;
+        let keys = std::iter::once(None)
+            .chain(points)
+            .map(|crash| RunKey { seed, crash });
+        self.run(&[(plan, keys.collect())])
+    }
+
+    /// Runs a recovery procedure under `count` seeds; `None` after Ctrl-C, because a part of them does not show that it works.
+    pub(in crate::command) fn trial(&self, plan: &Plan, count: u64) -> Option<Timings> {
+        self.bar.inc_length(count);
+        let mut timings = Timings::default();
+        self.fold(plan, &first_seeds(plan, count), &mut timings);
+        (!self.jobs.interrupted()).then_some(timings)
+    }
+
+    /// The very first run happens on this thread, whose log may be heard, and tries the rollbacks.
+    fn run(&self, groups: &[(&Plan, Vec<RunKey>)]) -> Option<Runs> {
+        self.bar
+            .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
+        let (plan, keys) = groups.first()?;
+        let first = until_interrupted(|| self.one(plan, keys[0], LookBack::Tried));
+        if self.jobs.interrupted() {
+            return None;
+        }
+        let timings = groups.iter().enumerate().map(|(at, (plan, keys))| {
+            let mut timings = Timings::of((at == 0).then(|| first.clone()));
+            self.fold(plan, &keys[timings.count()..], &mut timings);
+            timings
+        });
+        let timings = timings.take_while(|timings| timings.count() > 0).collect();
+        Some(Runs { first, timings })
+    }
+
+    /// Holds one run for each job at a time, and adds them in the order of their keys.
+    fn fold(&self, plan: &Plan, keys: &[RunKey], timings: &mut Timings) {
+        for keys in keys.chunks(self.jobs.count()) {
+            let runs = self
+                .jobs
+                .each(keys.to_vec(), |key| self.one(plan, key, LookBack::NotTried));
+            runs.into_iter().flatten().for_each(|run| timings.add(run));
+        }
+    }
+
+    fn one(&self, plan: &Plan, RunKey { seed, crash }: RunKey, way_back: LookBack) -> Rehearsal {
+        let run = rehearse_against(
+            &Plan {
+                seed,
+                crash,
+                way_back,
+                ..plan.clone()
+            },
+            self.inventory,
+        );
+        self.bar.inc(1);
+        run
+    }
+
+    fn chosen_seeds(&self, plan: &Plan, count: u64, leader: Option<NodeId>) -> Vec<RunKey> {
+        if leader.is_none() || plan.nodes.len() == 1 {
+            return first_seeds(plan, count);
+        }
+        let wins = |key: RunKey| {
+            (first_leader(&Plan {
+                seed: key.seed,
+                ..plan.clone()
+            }) == leader)
+                .then_some(key)
+        };
+        let candidates = first_seeds(plan, count + ELECTIONS_TRIED);
+        let portions = candidates.chunks(self.jobs.count());
+        let won = portions.flat_map(|keys| self.jobs.each(keys.to_vec(), wins));
+        let won: Vec<RunKey> = won.flatten().flatten().take(count as usize).collect();
+        if won.is_empty() {
+            first_seeds(plan, count)
+        } else {
+            won
+        }
+    }
+}
+
+fn first_seeds(plan: &Plan, count: u64) -> Vec<RunKey> {
+    let seeds = (0..count).map(|at| plan.seed.wrapping_add(at));
+    seeds.map(|seed| RunKey { seed, crash: None }).collect()
+}

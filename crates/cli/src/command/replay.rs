@@ -1,0 +1,359 @@
+//! A scenario again, on another release, with another bug, or on another build: what is the first difference?
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use determinism::Time;
+use disk::regular;
+use engine::describe::{counted, visible};
+use engine::playback::Options;
+use releases::Release;
+use serde::{Deserialize, Serialize};
+use serde_json::error::Category;
+use serde_json::json;
+use world::Detail;
+
+use super::run;
+use super::run::document::Document;
+use super::run::report::RunReport;
+use crate::output_args::{OutputArgs, OutputForm};
+use crate::release_args::{QuirkArgs, release_parser};
+use files::limits::MOST_RECORDED_RUN_BYTES;
+use files::problems::LocatedProblem;
+use files::scenarios;
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+const AFTER_HELP: &str = "\
+To compare two builds, save a run with the first one, and give it to the second one:\n  \
+kraftsim run --trace --json FILE > run.json\n  kraftsim replay FILE --recorded run.json\n\n\
+Exit status: 0 the events of both runs are the same; 1 they differ; 2 the scenario or the recording cannot be read.";
+
+/// How many common events are printed before the first difference.
+const MOST_BEFORE: usize = 3;
+
+/// Arguments of `kraftsim replay`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub struct ReplayArgs {
+    /// The scenario of both runs
+    #[arg(value_name = "FILE")]
+    pub scenario: PathBuf,
+    /// Compare with this run, the output of `kraftsim run --trace --json`, instead of a run of the scenario as it is
+    #[arg(long, value_name = "RUN.json")]
+    pub recorded: Option<PathBuf>,
+    /// Let every process run this release the second time
+    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
+    pub kafka: Option<Release>,
+    /// The known bugs of the second run.
+    #[command(flatten)]
+    pub quirks: QuirkArgs,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// A run, reduced to what is compared. `kraftsim run --trace --json` prints the same names.
+#[derive(Debug, Deserialize)]
+struct Replayed {
+    /// A number for the commands of the scenario.
+    scenario: String,
+    hash: String,
+    trace: Vec<ReplayedEvent>,
+    warnings: Vec<Said>,
+    failures: Vec<Said>,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+struct ReplayedEvent {
+    at_us: u64,
+    node: Option<i32>,
+    what: String,
+    /// Recordings of release 0.1.0 lack this and `release`: see [`Self::complete`].
+    #[serde(default)]
+    kind: String,
+    #[serde(default)]
+    release: Option<String>,
+}
+
+/// A command without effect, or an expectation that failed.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+struct Said {
+    line: usize,
+    message: String,
+}
+
+/// The output of `kraftsim run --trace --json`.
+#[derive(Deserialize)]
+struct Recorded {
+    scenarios: Vec<Replayed>,
+}
+
+#[derive(Deserialize)]
+struct Versioned {
+    version: Option<u64>,
+}
+
+/// Runs the command.
+pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let detail = Detail {
+        progress: true,
+        ..Detail::default()
+    };
+    let as_written = Options {
+        detail,
+        ..Options::default()
+    };
+    let changed = Options {
+        release: args.kafka,
+        quirks: args.quirks.quirks()?,
+        ..as_written.clone()
+    };
+    scenarios::one(&args.scenario)?;
+    if args.recorded.is_none() && changed == as_written {
+        let what = "nothing is different in the second run";
+        let advice = "say what differs with --kafka, --with, --without or --recorded";
+        return Err(Diagnosis::new(what).advice(advice).into());
+    }
+    let run = |options: &Options| -> Result<Replayed, Refusal> {
+        let report = run::report(scenarios::one(&args.scenario)?, options)?;
+        Ok(Replayed::of(report))
+    };
+    let runs = || {
+        let Some(path) = &args.recorded else {
+            return Ok((run(&as_written)?, run(&changed)?));
+        };
+        let first = recorded(path)?;
+        let as_detailed = Options {
+            detail: first.detail(),
+            ..changed.clone()
+        };
+        let second = run(&as_detailed)?;
+        if first.scenario != second.scenario {
+            let what = "this is a recording of another scenario, or the scenario was changed since";
+            let told = Diagnosis::new(what).at(path.display().to_string());
+            let advice = "record it again with `kraftsim run --trace --json`";
+            return Err(Refusal::Input(told.advice(advice)));
+        }
+        Ok((first, second))
+    };
+    match runs() {
+        Ok((first, second)) => compare(&first, &second, args.output.form(), console),
+        Err(Refusal::Scenario(said)) => {
+            write!(console.err, "{}", said.rendered(console.style))?;
+            Ok(Exit::BadInput)
+        }
+        Err(Refusal::Input(said)) => Err(said.into()),
+    }
+}
+
+/// Why there is no run.
+enum Refusal {
+    Scenario(LocatedProblem),
+    Input(Diagnosis),
+}
+
+impl From<LocatedProblem> for Refusal {
+    fn from(said: LocatedProblem) -> Self {
+        Refusal::Scenario(said)
+    }
+}
+
+impl From<Diagnosis> for Refusal {
+    fn from(said: Diagnosis) -> Self {
+        Refusal::Input(said)
+    }
+}
+
+impl Replayed {
+    /// What the trace contains besides the usual events: `--trace=messages,disk` adds messages and disk operations.
+    fn detail(&self) -> Detail {
+        let has = |kind: &str| self.trace.iter().any(|event| event.kind == kind);
+        Detail {
+            messages: has("message"),
+            disk: has("disk"),
+            progress: true,
+        }
+    }
+
+    /// Takes the same way as a recording: through the document that `run --trace --json` prints.
+    fn of(report: RunReport) -> Self {
+        let document = Document {
+            reports: &[report],
+            unreadable: 0,
+            trace: true,
+        };
+        let document = serde_json::to_value(&document).expect("a report can be written as JSON");
+        let recorded: Recorded =
+            serde_json::from_value(document).expect("a report has what is compared");
+        let mut runs = recorded.scenarios.into_iter();
+        runs.next().expect("there is one report")
+    }
+}
+
+fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
+    let unreadable = |found: String| {
+        Diagnosis::new("the recorded run cannot be read")
+            .at(path.display().to_string())
+            .expected("the output of `kraftsim run --trace --json` for one scenario")
+            .found(found)
+    };
+    let bytes = regular::read(path, MOST_RECORDED_RUN_BYTES);
+    let bytes = bytes.map_err(|error| unreadable(error.to_string()))?;
+    if let Ok(Versioned {
+        version: Some(version),
+    }) = serde_json::from_slice(&bytes)
+    {
+        files::format_version::check(version).map_err(|newer| newer.at(path))?;
+    }
+    let recorded: Recorded = serde_json::from_slice(&bytes).map_err(|error| {
+        let (line, column) = (error.line(), error.column());
+        unreadable(match error.classify() {
+            Category::Data => "JSON of another kind; was the run made without --trace?".to_owned(),
+            _ => format!("text that is not JSON, at line {line}, column {column}"),
+        })
+    })?;
+    let (count, mut runs) = (recorded.scenarios.len(), recorded.scenarios.into_iter());
+    match (runs.next(), count) {
+        (Some(mut run), 1) => {
+            run.trace.iter_mut().for_each(ReplayedEvent::complete);
+            Ok(run)
+        }
+        _ => Err(unreadable(format!("{count} scenarios"))),
+    }
+}
+
+fn compare(
+    first: &Replayed,
+    second: &Replayed,
+    form: OutputForm,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let events = first.trace.iter().zip(&second.trace);
+    let same = events.take_while(|(one, other)| one.is_like(other)).count();
+    let (one, other) = (first.trace.get(same), second.trace.get(same));
+    let identical = first.hash == second.hash && one.is_none() && other.is_none();
+    let new = |first: &[Said], second: &[Said]| -> Vec<Said> {
+        let new = second.iter().filter(|said| !first.contains(said));
+        new.cloned().collect()
+    };
+    let releases = other_releases(&first.trace[..same], &second.trace[..same]);
+    let warnings = new(&first.warnings, &second.warnings);
+    let failures = new(&first.failures, &second.failures);
+    let exit = Exit::failed_if(u64::from(!identical));
+    if form == OutputForm::Json {
+        let document = json!({
+            "identical": identical,
+            "same_events": same,
+            "other_releases": releases,
+            "difference": if identical { None } else { Some([one, other]) },
+            "without_effect": warnings,
+            "failures": failures,
+        });
+        files::json::print(console, &document)?;
+        return Ok(exit);
+    }
+    if identical {
+        let same = counted(same as u64, "event");
+        let line = match releases.as_slice() {
+            [] => format!("identical: {same}, hash {}", first.hash),
+            _ => format!(
+                "the same {same}, hash {}; only the releases differ: {}",
+                first.hash,
+                releases.join(", ")
+            ),
+        };
+        writeln!(console.out, "{}", console.paint(Tone::Good, &line))?;
+        return Ok(exit);
+    }
+    let heading = match (one, other) {
+        (Some(one), Some(other)) => {
+            format!("event {} {}", same + 1, one.differs_from(other))
+        }
+        (None, None) => "the same events, but messages or files differ".to_owned(),
+        _ => format!("one run has only {}", counted(same as u64, "event")),
+    };
+    writeln!(console.out, "{}", console.paint(Tone::Bad, &heading))?;
+    for event in &first.trace[same.saturating_sub(MOST_BEFORE)..same] {
+        writeln!(console.out, "  both:    {event}")?;
+    }
+    for (name, event) in [("first: ", one), ("second:", other)] {
+        let text = event.map_or("no more events".to_owned(), ToString::to_string);
+        writeln!(console.out, "  {name}  {text}")?;
+    }
+    for said in warnings.iter().chain(&failures) {
+        let message = visible(&said.message);
+        writeln!(
+            console.out,
+            "only in the second run, line {}: {message}",
+            said.line
+        )?;
+    }
+    Ok(exit)
+}
+
+/// The releases that started at the same moments: `4.4.0 is 4.3.1 in the second run`, each pair once.
+fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<String> {
+    let pairs = first
+        .iter()
+        .zip(second)
+        .filter(|(one, other)| one.what != other.what);
+    let pairs: BTreeSet<_> = pairs
+        .filter_map(|(one, other)| Some((one.release()?, other.release()?)))
+        .collect();
+    let words = |(one, other)| format!("{one} in the first run, {other} in the second");
+    pairs.into_iter().map(words).collect()
+}
+
+impl ReplayedEvent {
+    /// Whether both events are the same. Another release of a process that starts does not count: [`other_releases`] tells it.
+    fn is_like(&self, other: &ReplayedEvent) -> bool {
+        (self.at_us, self.node) == (other.at_us, other.node)
+            && (self.what == other.what || self.release.is_some() && other.release.is_some())
+    }
+
+    fn release(&self) -> Option<&str> {
+        self.release.as_deref()
+    }
+
+    /// Migrates an event of release 0.1.0, which stored only its text.
+    fn complete(&mut self) {
+        let node = self
+            .node
+            .filter(|_| self.kind.is_empty())
+            .map(|node| format!("node {node}"));
+        let Some(rest) = node.and_then(|node| self.what.strip_prefix(&node)) else {
+            return;
+        };
+        self.release = rest.strip_prefix(" starts on ").map(str::to_owned);
+        let kinds = [(" sends ", "message"), ("'s disk: ", "disk")].into_iter();
+        self.kind = kinds
+            .filter(|(verb, _)| rest.starts_with(verb))
+            .map(|(_, kind)| kind)
+            .collect();
+    }
+
+    /// The one field that differs, or that the events have nothing to do with each other.
+    fn differs_from(&self, other: &ReplayedEvent) -> &'static str {
+        if (self.node, &self.what) == (other.node, &other.what) {
+            "differs in its time"
+        } else if (self.at_us, self.node) == (other.at_us, other.node) {
+            "differs in its text"
+        } else {
+            "is another one"
+        }
+    }
+}
+
+impl fmt::Display for ReplayedEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(
+            f,
+            "{}  {}",
+            Time::from_micros(self.at_us),
+            visible(&self.what)
+        )
+    }
+}

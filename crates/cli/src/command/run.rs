@@ -1,0 +1,289 @@
+//! Runs scenario files and prints a table of verdicts.
+
+pub(crate) mod document;
+pub(crate) mod keep;
+pub(crate) mod page;
+pub(crate) mod report;
+mod schedules;
+pub(crate) mod viewed;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use engine::observer::JournalEntry;
+use engine::playback as simulated;
+use engine::playback::Options;
+use releases::Release;
+use scenario::{Scenario, parse};
+use search::{cause_of_violation, known_causes};
+use world::{Detail, Wire};
+
+use self::report::RunReport;
+use crate::log_args::LogArgs;
+use crate::output_args::{OutputArgs, OutputForm};
+use crate::release_args::{QuirkArgs, release_parser};
+use crate::trace_args::TraceArgs;
+use files::json;
+use files::new_folder::{Access, check_different, check_new_file, replace_file};
+use files::scenarios::ScenarioText;
+use files::{loader, problems, scenarios};
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+/// Arguments of `kraftsim run`.
+#[derive(Clone, Debug, Args)]
+#[command(
+    after_help = "Exit status: 0 all scenarios held; 1 an expectation, an output or an invariant did not; \
+                        2 a scenario cannot be read."
+)]
+pub struct RunArgs {
+    /// Scenario files, or directories of them
+    #[arg(value_name = "FILE|DIR", required = true)]
+    pub paths: Vec<PathBuf>,
+    /// Write what the commands print into the scenarios as their expected output
+    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended"])]
+    pub bless: bool,
+    /// Also check the expectations under N other schedules: the seeds 1 to N, each with random delays
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    pub seeds: Option<u32>,
+    /// Run under this one of the schedules of --seeds; the output is not compared then
+    #[arg(long, value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
+    pub schedule: Option<u64>,
+    /// Let every process run this release, whatever the scenarios say; their output is not compared then
+    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
+    pub kafka: Option<Release>,
+    /// The known bugs; with any, output is not compared.
+    #[command(flatten)]
+    pub quirks: QuirkArgs,
+    /// Let every message pass through real bytes, or none, whatever the scenarios say
+    #[arg(long, value_name = "on|off", value_parser = wire)]
+    pub wire: Option<Wire>,
+    /// Write what every node leaves behind into DIR/SCENARIO/node-N: its directories, and a server.properties that
+    /// points to them. What still runs at the end is left as if it were killed
+    #[arg(long, value_name = "DIR")]
+    pub keep: Option<PathBuf>,
+    /// Write the runs as an interactive page: one HTML file that needs no network
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
+    /// Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
+    #[arg(long)]
+    pub show_secrets: bool,
+    /// What the crates of the model say.
+    #[command(flatten)]
+    pub log: LogArgs,
+    /// What is printed beside the verdicts.
+    #[command(flatten)]
+    pub trace: TraceArgs,
+    /// How to print it.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+fn wire(text: &str) -> Result<Wire, String> {
+    match text {
+        "on" => Ok(Wire::On),
+        "off" => Ok(Wire::Off),
+        _ => Err("it is on or off".to_owned()),
+    }
+}
+
+/// Runs the command.
+pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let _log = args.log.begin();
+    let for_output = match args.report {
+        Some(_) => viewer::options(),
+        None => Options::default(),
+    };
+    let options = Options {
+        release: args.kafka,
+        quirks: args.quirks.quirks()?,
+        wire: args.wire,
+        detail: args.trace.detail().and(for_output.detail),
+        ..for_output
+    };
+    check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
+    let sources = scenarios::find(&args.paths)?;
+    if let Some(dir) = &args.keep {
+        keep::check(&sources, dir)?;
+    }
+    if let Some(file) = &args.report {
+        check_new_file(file, "--report")?;
+    }
+    let mut reports = Vec::new();
+    let mut unreadable = 0;
+    for source in sources {
+        let load = loader::Loader::beside(&source.path);
+        match report_under(source, &options, load, args.schedule) {
+            Ok(report) => reports.push(report),
+            Err(said) => {
+                unreadable += 1;
+                write!(console.err, "{}", said.rendered(console.style))?;
+            }
+        }
+    }
+    let is_interrupted = match args.seeds {
+        Some(count) => schedules::check(&mut reports, count)?,
+        None => false,
+    };
+    if args.bless {
+        bless(&mut reports, console)?;
+    }
+    // If something cannot be written, the results are printed first.
+    let keep = |dir| keep::keep(&reports, dir);
+    let kept = args.keep.as_deref().map_or(Ok(()), keep);
+    let is_private = |report| keep::access(report) == Access::OwnerOnly;
+    if let (Some(dir), Ok(())) = (&args.keep, &kept)
+        && reports.iter().any(is_private)
+    {
+        Access::OwnerOnly.warn(dir, console);
+    }
+    let saved = save_page(args, &options, &reports, unreadable, console);
+    match args.output.form() {
+        OutputForm::Json => {
+            let document = document::Document {
+                reports: &reports,
+                unreadable,
+                trace: args.trace.is_on(),
+            };
+            json::print(console, &document)?;
+        }
+        OutputForm::Text => page::print(console, &reports, unreadable, args.trace.is_on())?,
+    }
+    kept?;
+    saved?;
+    let failed = reports.iter().filter(|report| !report.held()).count();
+    Ok(Exit::failed_if(failed as u64)
+        .max(Exit::interrupted_if(is_interrupted))
+        .max(Exit::bad_input_if(unreadable as u64)))
+}
+
+/// Writes the page of `--report`.
+fn save_page(
+    args: &RunArgs,
+    options: &Options,
+    reports: &[RunReport],
+    unreadable: usize,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let Some(file) = &args.report else {
+        return Ok(());
+    };
+    // A page without the unreadable scenario would look complete, and block the next attempt.
+    if unreadable > 0 {
+        writeln!(
+            console.err,
+            "--report is not written, because a scenario cannot be read"
+        )?;
+        return Ok(());
+    }
+    let is_changed = options.release.is_some()
+        || args.schedule.is_some()
+        || options.wire.is_some()
+        || options.quirks != engine::run::Quirks::default();
+    let typed = is_changed.then(|| console.typed.clone());
+    let page = viewed::PageOptions {
+        typed: typed.as_deref(),
+        secrets: json::Secrets::shown_if(args.show_secrets),
+        ..viewed::PageOptions::PLAIN
+    };
+    page.save(file, reports)?.warn(file, console);
+    Ok(())
+}
+
+/// Parses and runs one scenario.
+pub(crate) fn report(
+    source: ScenarioText,
+    options: &Options,
+) -> Result<RunReport, problems::LocatedProblem> {
+    let load = loader::Loader::beside(&source.path);
+    report_with(source, options, load)
+}
+
+/// The same, with the files that this loader provides.
+pub(crate) fn report_with(
+    source: ScenarioText,
+    options: &Options,
+    load: loader::Loader,
+) -> Result<RunReport, problems::LocatedProblem> {
+    report_under(source, options, load, None)
+}
+
+fn report_under(
+    source: ScenarioText,
+    options: &Options,
+    mut load: loader::Loader,
+    schedule: Option<u64>,
+) -> Result<RunReport, problems::LocatedProblem> {
+    let said = |problem| problems::LocatedProblem::new(&source, problem);
+    let mut scenario = parse(&source.text).map_err(said)?;
+    if let Some(seed) = schedule {
+        scenario = scenario.with_schedule(seed);
+    }
+    let shared = load.shared.clone();
+    let mut outcome =
+        simulated::run_with_shared_files(&scenario, options, &mut |path| load.load(path), shared)
+            .map_err(said)?;
+    let cause = match outcome.unexpected_violations().next() {
+        Some(_) => cause(&scenario, options, &load),
+        None => Vec::new(),
+    };
+    if schedule.is_some() {
+        outcome.mismatches.clear();
+    }
+    let unexpected: Vec<_> = outcome.unexpected_violations().cloned().collect();
+    let causes = known_causes(
+        &scenario,
+        options,
+        &load.loaded,
+        (&unexpected, outcome.events),
+    );
+    let ids = causes
+        .iter()
+        .map(|bugs| bugs.iter().map(|bug| bug.id).collect());
+    Ok(RunReport {
+        known_bugs: unexpected.iter().map(|one| one.id).zip(ids).collect(),
+        schedules: None,
+        source,
+        scenario,
+        outcome,
+        options: options.clone(),
+        loaded: load.loaded,
+        cause,
+    })
+}
+
+/// Runs the scenario again, this time with its messages: they connect the events of different nodes.
+fn cause(scenario: &Scenario, options: &Options, loader: &loader::Loader) -> Vec<JournalEntry> {
+    let detail = Detail {
+        messages: true,
+        ..Detail::default()
+    };
+    let options = Options {
+        detail,
+        ..options.clone()
+    };
+    let mut load = |path: &str| loader.loaded.get(path).cloned().ok_or_else(String::new);
+    // A run with too many messages has no answer.
+    let outcome =
+        simulated::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
+    let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);
+    let places = cause_of_violation(&journal);
+    places.into_iter().map(|at| journal[at].clone()).collect()
+}
+
+/// Rewrites the scenarios whose output has changed. They then count as successful.
+fn bless(reports: &mut [RunReport], console: &mut Console) -> Result<(), CommandError> {
+    for report in reports {
+        if report.outcome.mismatches.is_empty() {
+            continue;
+        }
+        let blessed = report.blessed();
+        replace_file(&report.source.path, &blessed).map_err(|error| {
+            Diagnosis::new(format!("the scenario cannot be written: {error}"))
+                .at(&report.source.name)
+                .advice("--bless needs the right to write to this file and to its folder")
+        })?;
+        report.outcome.mismatches.clear();
+        writeln!(console.err, "blessed {}", report.source.name)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,121 @@
+//! The results as JSON.
+
+use engine::observer::{EventData, JournalEntry};
+use engine::playback::ScenarioOutcome;
+use scenario::{Place, Problem};
+use serde::ser::{Serialize, SerializeMap as _, Serializer};
+use serde_json::{Value, json};
+
+use super::report::RunReport;
+use files::json;
+use files::json::Each;
+
+/// All reports as one document. The trace is converted entry by entry during printing.
+pub(crate) struct Document<'a> {
+    pub(crate) reports: &'a [RunReport],
+    pub(crate) unreadable: usize,
+    /// Whether the document contains the trace.
+    pub(crate) trace: bool,
+}
+
+impl Serialize for Document<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Document { reports, trace, .. } = *self;
+        let held = reports.iter().filter(|report| report.held()).count();
+        let mut map = serializer.serialize_map(None)?;
+        map.serialize_entry("version", &files::format_version::CURRENT)?;
+        map.serialize_entry(
+            "scenarios",
+            &Each(reports, |report| Traced { report, trace }),
+        )?;
+        map.serialize_entry("held", &held)?;
+        map.serialize_entry("failed", &(reports.len() - held))?;
+        map.serialize_entry("unreadable", &self.unreadable)?;
+        let hash = format!("{:016x}", super::report::hash(reports));
+        map.serialize_entry("hash", &hash)?;
+        map.end()
+    }
+}
+
+struct Traced<'a> {
+    report: &'a RunReport,
+    trace: bool,
+}
+
+impl Serialize for Traced<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut map = serializer.serialize_map(None)?;
+        for (name, value) in scenario(self.report).as_object().into_iter().flatten() {
+            map.serialize_entry(name, value)?;
+        }
+        if self.trace {
+            map.serialize_entry("trace", &journal(&self.report.outcome))?;
+        }
+        map.end()
+    }
+}
+
+fn scenario(report: &RunReport) -> Value {
+    let (outcome, text) = (&report.outcome, &report.source.shown());
+    let problems = |problems: &[Problem]| -> Vec<Value> {
+        problems
+            .iter()
+            .map(|problem| problem_of(problem, text))
+            .collect()
+    };
+    json!({
+        "file": report.source.name,
+        "scenario": format!("{:016x}", report.scenario.digest()),
+        "title": outcome.title,
+        "verdict": if report.held() { "held" } else { "failed" },
+        "only_output_differs": report.only_output_differs(),
+        "schedules": report.schedules.as_ref().map(|others| json!({
+            "ran": others.ran,
+            "failed": others.failed.iter().map(|(seed, what)| json!({ "seed": seed, "failure": what })).collect::<Vec<_>>(),
+        })),
+        "hash": format!("{:016x}", outcome.hash),
+        "events": outcome.events,
+        "simulated_us": outcome.simulated.as_micros(),
+        "activations": outcome.activations.iter().map(|one| json!({
+            "node": one.node.0,
+            "release": one.release.name(),
+            "epoch": one.epoch,
+            "bootstrap_source": one.source.name(),
+            "bootstrap_records": one.bootstrap_records,
+            "activation": one.text,
+        })).collect::<Vec<_>>(),
+        "cause": report.cause_lines(),
+        "failures": problems(&outcome.failures),
+        "warnings": problems(&outcome.warnings),
+        "violations": outcome.violations.iter().map(|one| {
+            let mut violation = json::violation(one);
+            violation["expected"] = outcome.expected_violations.iter().any(|id| id == one.id).into();
+            violation["known_bugs"] = json!(report.known_bugs.get(one.id));
+            violation
+        }).collect::<Vec<_>>(),
+        "mismatches": outcome.mismatches.iter().map(|one| json!({
+            "line": Place::of(text, one.span.start).line,
+            "command": text[one.span.clone()],
+            "expected": one.expected,
+            "printed": one.printed,
+        })).collect::<Vec<_>>(),
+    })
+}
+
+/// The entries of the journal in order.
+pub(crate) fn journal(outcome: &ScenarioOutcome) -> impl Serialize {
+    Each(&outcome.journal, |entry: &JournalEntry| {
+        json!({
+            "kind": entry.what.kind(),
+            "release": match entry.data { EventData::Start(release) => Some(release.name()), _ => None },
+            "at_us": entry.at.as_micros(),
+            "node": entry.node.map(|node| node.0),
+            "what": entry.to_string(),
+        })
+    })
+}
+
+fn problem_of(problem: &Problem, text: &str) -> Value {
+    let Place { line, column } = problem.place(text);
+    json!({ "line": line, "column": column, "message": problem.message, "suggestion": problem.suggestion })
+}

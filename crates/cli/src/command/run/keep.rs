@@ -1,0 +1,209 @@
+//! Writes the remaining directories of a scenario to the real file system.
+
+use std::collections::BTreeMap;
+use std::path::{Path, absolute};
+
+use config::properties::Properties;
+use disk::Disk as _;
+use engine::playback::Left;
+
+use super::report::RunReport;
+use files::new_folder::{Access, NewFolder, WriteError};
+use files::scenarios::{ScenarioText, access_for};
+use terminal::Diagnosis;
+
+/// Settings whose values are lists of directories.
+const DIRECTORIES: [&str; 2] = ["log.dirs", "log.dir"];
+/// The setting whose value is a single directory, whatever characters its name contains.
+const METADATA_DIRECTORY: &str = "metadata.log.dir";
+/// Why `log.dirs` cannot contain this folder.
+const COMMA: &str = "a comma in its name, which parts two directories in log.dirs";
+/// The name of the configuration next to the directories of a node.
+const CONFIGURATION: &str = "server.properties";
+
+/// Checks before the start that every scenario can have its own new folder below `dir`.
+pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosis> {
+    let dir = target(dir)?;
+    let mut taken: BTreeMap<&str, &str> = BTreeMap::new();
+    for source in sources {
+        let name = name_of(source)?;
+        if let Some(other) = taken.insert(name, &source.name) {
+            return Err(Diagnosis::new("two scenarios would be kept in one folder")
+                .at(format!("{other} and {}", source.name))
+                .advice("keep them one after the other, in different folders"));
+        }
+        let folder = Path::new(&dir).join(name);
+        if folder.symlink_metadata().is_ok() {
+            return Err(exists(&folder));
+        }
+    }
+    Ok(())
+}
+
+/// Writes `dir/SCENARIO/node-N` for every node of every scenario. Existing files are not changed.
+pub(crate) fn keep(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
+    let dir = target(dir)?;
+    for report in reports {
+        let written = scenario(report, &dir);
+        written.map_err(|error| match error {
+            Unkept::Diagnosis(diagnosis) => diagnosis,
+            Unkept::Write(WriteError::Exists { path }) => exists(&path),
+            Unkept::Write(error) => Diagnosis::new("what the nodes left cannot be kept")
+                .at(report.source.name.as_str())
+                .found(error.to_string()),
+        })?;
+    }
+    Ok(())
+}
+
+/// Who may read what the nodes of this run leave. Secrets come only from loaded files and from `set`.
+pub(crate) fn access(report: &RunReport) -> Access {
+    if report.loaded.is_empty() {
+        access_for(&report.source.text)
+    } else {
+        Access::OwnerOnly
+    }
+}
+
+enum Unkept {
+    Diagnosis(Diagnosis),
+    Write(WriteError),
+}
+
+impl From<WriteError> for Unkept {
+    fn from(error: WriteError) -> Self {
+        Unkept::Write(error)
+    }
+}
+
+impl From<Diagnosis> for Unkept {
+    fn from(diagnosis: Diagnosis) -> Self {
+        Unkept::Diagnosis(diagnosis)
+    }
+}
+
+fn exists(path: &Path) -> Diagnosis {
+    Diagnosis::new("a file or folder with this name exists")
+        .at(path.display().to_string())
+        .advice("--keep writes new directories only; name another one")
+}
+
+/// The path of the folder in a form that configurations can contain.
+fn target(dir: &Path) -> Result<String, Diagnosis> {
+    let cannot = |why: String| {
+        Diagnosis::new(format!("nothing can be kept here: {why}")).at(dir.display().to_string())
+    };
+    let absolute = absolute(dir).map_err(|error| cannot(error.to_string()))?;
+    match absolute.to_str() {
+        None => Err(cannot("its name is not UTF-8".to_owned())),
+        Some(path) if path.contains(',') => Err(cannot(format!("it has {COMMA}"))),
+        Some(path) => Ok(path.to_owned()),
+    }
+}
+
+/// The name of a scenario's folder, which is the file name without its suffix.
+fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
+    let cannot = |why: String| {
+        Diagnosis::new(format!("nothing can be kept of this scenario: {why}"))
+            .at(source.name.as_str())
+            .advice("give it another name")
+    };
+    let stem = source.path.file_stem().unwrap_or_default();
+    let name = stem
+        .to_str()
+        .ok_or_else(|| cannot("its name is not UTF-8".to_owned()))?;
+    disk::path::below(name)
+        .map_err(|misplaced| cannot(format!("its folder would have {misplaced}")))?;
+    if name.contains(',') {
+        return Err(cannot(format!("its folder would have {COMMA}")));
+    }
+    Ok(name)
+}
+
+fn scenario(report: &RunReport, dir: &str) -> Result<(), Unkept> {
+    let folder = NewFolder::create_with(Path::new(dir), name_of(&report.source)?, access(report))?;
+    for left in &report.outcome.left {
+        node_left(left, &folder, &format!("node-{}", left.node))?;
+    }
+    Ok(())
+}
+
+/// Writes the directories of a node with new names, and a `server.properties` next to them.
+pub(crate) fn node_left(left: &Left, folder: &NewFolder, node: &str) -> Result<(), WriteError> {
+    let names = names(&left.directories);
+    let mut disk = left.disk.clone();
+    for (directory, name) in &names {
+        let target = format!("{node}/{name}");
+        if disk.list(directory).is_ok() {
+            folder.copy(&mut disk, directory, &target)?;
+        } else {
+            folder.folder(&target)?;
+        }
+    }
+    let moved = |dir: &str| match names.get(dir) {
+        Some(name) => format!("{}/{node}/{name}", folder.path().display()),
+        None => dir.to_owned(),
+    };
+    let mut properties = Properties::default();
+    for (key, value) in &left.properties {
+        let value = if DIRECTORIES.contains(&key.as_str()) {
+            let moved: Vec<String> = value.split(',').map(|dir| moved(dir.trim())).collect();
+            moved.join(",")
+        } else if key == METADATA_DIRECTORY {
+            moved(value.trim())
+        } else {
+            value.clone()
+        };
+        properties.set(key, &value);
+    }
+    folder.file(&format!("{node}/{CONFIGURATION}"), &properties.to_bytes())
+}
+
+/// A name for each directory: its path with `-` instead of `/`, and with a number if the name is already used or
+/// empty.
+fn names(directories: &[String]) -> BTreeMap<String, String> {
+    let mut names: BTreeMap<String, String> = BTreeMap::new();
+    for directory in directories {
+        let plain = disk::path::clean(directory)
+            .trim_matches('/')
+            .replace('/', "-");
+        let usable = |name: &str| {
+            disk::path::below(name).is_ok_and(|path| path == name)
+                && name != CONFIGURATION
+                && !name.contains(',')
+                && !names.values().any(|taken| taken == name)
+        };
+        let numbered = (1..).map(|number| format!("directory-{number}"));
+        let mut candidates = std::iter::once(plain).chain(numbered);
+        let name = candidates.find(|name| usable(name));
+        names.insert(
+            directory.clone(),
+            name.expect("some number is free of all numbers"),
+        );
+    }
+    names
+}
+
+#[cfg(test)]
+mod tests {
+    use super::names;
+
+    #[test]
+    fn every_directory_has_a_name_below_and_of_its_own() {
+        let of = |directories: &[&str]| {
+            let directories: Vec<String> = directories.iter().map(ToString::to_string).collect();
+            let names = names(&directories);
+            directories
+                .iter()
+                .map(|one| names[one].clone())
+                .collect::<Vec<_>>()
+        };
+        assert_eq!(of(&["/data", "/a/b"]), ["data", "a-b"]);
+        assert_eq!(of(&["/a/b", "/a-b"]), ["a-b", "directory-1"]);
+        assert_eq!(
+            of(&["..", "/", ".", "/server.properties"]),
+            ["directory-1", "directory-2", "directory-3", "directory-4"]
+        );
+        assert_eq!(of(&["/a/../.."]), ["a-..-.."]);
+    }
+}

@@ -1,0 +1,82 @@
+//! A scenario with its result.
+
+use std::collections::BTreeMap;
+
+use engine::observer::JournalEntry;
+use engine::playback::{Files, Options, ScenarioOutcome, Verdict};
+use scenario::Scenario;
+
+use campaign::runs_hash::RunsHash;
+use files::scenarios::ScenarioText;
+
+/// A scenario that was run.
+pub(crate) struct RunReport {
+    pub(crate) source: ScenarioText,
+    pub(crate) scenario: Scenario,
+    pub(crate) outcome: ScenarioOutcome,
+    pub(crate) options: Options,
+    /// The files that its `load` commands found, by path.
+    pub(crate) loaded: BTreeMap<String, Files>,
+    /// The events that led to the first violation that the scenario does not expect.
+    pub(crate) cause: Vec<JournalEntry>,
+    /// The known bugs that cause each violation that the scenario does not expect, by invariant.
+    pub(crate) known_bugs: BTreeMap<&'static str, Vec<&'static str>>,
+    /// The result of `--seeds`.
+    pub(crate) schedules: Option<Schedules>,
+}
+
+/// The runs of a scenario under other schedules.
+#[derive(Debug, Default)]
+pub(crate) struct Schedules {
+    pub(crate) ran: u64,
+    /// The seeds that failed, each with its first failure.
+    pub(crate) failed: Vec<(u64, String)>,
+}
+
+impl RunReport {
+    /// The text of the scenario with the printed output.
+    pub(crate) fn blessed(&self) -> String {
+        self.scenario
+            .bless(&self.source.text, &self.outcome.printed)
+    }
+
+    /// The cause as text: one line for each event, with its simulated time.
+    pub(crate) fn cause_lines(&self) -> Vec<String> {
+        let line = |entry: &JournalEntry| format!("{:>12}  {entry}", entry.at.to_string());
+        self.cause.iter().map(line).collect()
+    }
+
+    pub(crate) fn held(&self) -> bool {
+        self.outcome.verdict() == Verdict::Held && self.held_under_schedules()
+    }
+
+    fn held_under_schedules(&self) -> bool {
+        self.schedules
+            .as_ref()
+            .is_none_or(|others| others.failed.is_empty())
+    }
+
+    /// Whether all expectations and invariants hold, and only the printed lines are others than in the file.
+    pub(crate) fn only_output_differs(&self) -> bool {
+        self.outcome.expectations_hold()
+            && self.held_under_schedules()
+            && !self.outcome.mismatches.is_empty()
+    }
+}
+
+/// The hash of one or several scenarios.
+pub(crate) fn hash(reports: &[RunReport]) -> u64 {
+    let mut hash = RunsHash::default();
+    for report in reports {
+        hash.take(report.outcome.hash);
+    }
+    hash.value()
+}
+
+/// The verdict of an attribution in words.
+pub(crate) fn cause_words(bugs: &[&str]) -> String {
+    match bugs {
+        [] => "no known bug".to_owned(),
+        bugs => format!("this is {}", bugs.join(", ")),
+    }
+}

@@ -1,0 +1,155 @@
+//! Writes runs as an interactive page.
+
+use std::io::{self, BufWriter, Write};
+use std::path::Path;
+
+use viewer::{Embedding, Grid, Recording, Report, Verdict};
+
+use super::report::RunReport;
+use files::json::Secrets;
+use files::new_folder::{Access, not_completed};
+use terminal::Diagnosis;
+
+/// The name of the page in a folder of scenarios.
+pub(crate) const PAGE_NAME: &str = "report.html";
+
+/// Makes a file with a page that shows these runs, and tables that lead to them. `typed` is the command line that made the runs; `None` if
+/// their scenario files say everything.
+pub(crate) fn save(
+    path: &Path,
+    reports: &[RunReport],
+    grids: &[Grid],
+    typed: Option<&[String]>,
+) -> Result<(), Diagnosis> {
+    PageOptions {
+        grids,
+        typed,
+        ..PageOptions::PLAIN
+    }
+    .save(path, reports)
+    .map(drop)
+}
+
+/// What a page has besides its runs.
+pub(crate) struct PageOptions<'a> {
+    pub(crate) verdict: Option<&'a Verdict>,
+    pub(crate) grids: &'a [Grid],
+    pub(crate) typed: Option<&'a [String]>,
+    pub(crate) secrets: Secrets,
+}
+
+impl PageOptions<'_> {
+    pub(crate) const PLAIN: PageOptions<'static> = PageOptions {
+        verdict: None,
+        grids: &[],
+        typed: None,
+        secrets: Secrets::Redacted,
+    };
+
+    /// Makes the file of `--report`, and returns who may read it.
+    pub(crate) fn save(&self, path: &Path, reports: &[RunReport]) -> Result<Access, Diagnosis> {
+        let access = match self.secrets {
+            Secrets::Shown => Access::OwnerOnly,
+            Secrets::Redacted => Access::Umask,
+        };
+        let mut out = BufWriter::new(access.new_file(path, "--report")?);
+        let written = write(&mut out, reports, self).and_then(|()| out.flush());
+        written.map_err(|error| not_completed(path, &error))?;
+        Ok(access)
+    }
+
+    pub(crate) fn render(&self, reports: &[RunReport]) -> Vec<u8> {
+        let mut out = Vec::new();
+        write(&mut out, reports, self).expect("memory can be written");
+        out
+    }
+}
+
+/// Options that create files, which exist now, and those that depend on earlier runs.
+const NOT_REPEATED: [(&str, bool); 5] = [
+    ("--report", true),
+    ("--write", true),
+    ("--keep", true),
+    ("--coverage", true),
+    ("--resume", false),
+];
+
+/// The command that makes the same runs again, and no files.
+fn repeated(typed: &[String]) -> String {
+    let mut words = vec!["kraftsim"];
+    let mut arguments = typed.iter().skip(1).map(String::as_str);
+    while let Some(argument) = arguments.next() {
+        let (name, has_value) = match argument.split_once('=') {
+            Some((name, _)) => (name, true),
+            None => (argument, false),
+        };
+        match NOT_REPEATED.iter().find(|(option, _)| *option == name) {
+            None => words.push(argument),
+            Some((_, needs_value)) if *needs_value && !has_value => {
+                arguments.next();
+            }
+            Some(_) => {}
+        }
+    }
+    shlex::try_join(words).expect("an argument has no NUL byte")
+}
+
+/// A page that shows these runs.
+pub(crate) fn page(reports: &[RunReport]) -> Vec<u8> {
+    PageOptions::PLAIN.render(reports)
+}
+
+fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>) -> io::Result<()> {
+    let texts = reports.iter().map(|report| match options.secrets {
+        Secrets::Shown => report.source.text.clone(),
+        Secrets::Redacted => report.source.shown(),
+    });
+    let texts: Vec<String> = texts.collect();
+    let recordings = reports.iter().zip(&texts).map(|(report, text)| Recording {
+        file: &report.source.name,
+        text,
+        scenario: &report.scenario,
+        outcome: &report.outcome,
+        options: &report.options,
+        loaded: &report.loaded,
+    });
+    let recordings: Vec<Recording<'_>> = recordings.collect();
+    let made_by = options.typed.map(repeated);
+    let mut report = Report::default();
+    report.verdict = options.verdict;
+    report.grids = options.grids;
+    report.made_by = made_by.as_deref();
+    if options.secrets == Secrets::Shown {
+        report.embedding = Embedding::Verbatim;
+    }
+    report.write(out, &recordings)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::repeated;
+
+    #[test]
+    fn a_command_is_repeated_without_its_page() {
+        let typed = [
+            "./kraftsim",
+            "rehearse",
+            "my dir",
+            "--report",
+            "a.html",
+            "--to",
+            "4.4.0",
+        ];
+        let repeated_with = |typed: &[&str]| {
+            let typed: Vec<String> = typed.iter().map(ToString::to_string).collect();
+            repeated(&typed)
+        };
+        assert_eq!(
+            repeated_with(&typed),
+            "kraftsim rehearse 'my dir' --to 4.4.0"
+        );
+        let typed = "kraftsim explore --report=a.html --write b --resume --seeds 7";
+        let typed: Vec<&str> = typed.split(' ').collect();
+        assert_eq!(repeated_with(&typed), "kraftsim explore --seeds 7");
+    }
+}

@@ -1,0 +1,296 @@
+//! A scenario that fails in, the shortest one that fails in the same way out.
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use clap::Args;
+use engine::describe::{counted, visible};
+use scenario::{Problem, Scenario, versioned};
+use search::{EFFORT, Given, Shrunk, one_by_one, shrink_violation, triage};
+use serde_json::json;
+
+use super::run::{self, report::RunReport, report::cause_words};
+use crate::output_args::{OutputArgs, OutputForm};
+use campaign::jobs::{Jobs, MOST_JOBS};
+use files::new_folder::check_new_file;
+use files::parsed::with_files;
+use files::problems::LocatedProblem;
+use files::scenarios;
+use files::scenarios::{ScenarioText, moved, write_new};
+use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{progress_bar, until_interrupted};
+
+const AFTER_HELP: &str = "\
+The first violation that no known bug explains stays, or else the first one: the same invariant, broken in the same way. Whatever is not needed \
+for it goes: commands, nodes, settings, the seed. Times become round. The same scenario always becomes the same one, however \
+many jobs there are. Ctrl-C ends the search, and the shortest scenario so far is the result.\n\n\
+Exit status: 0 a shorter scenario was found, or there is none; 1 nothing is violated; 2 the scenario cannot be read, or bad \
+usage; 130 interrupted.";
+
+/// How long shorter scenarios are looked for.
+#[derive(Clone, Copy, Debug, Args)]
+pub struct EffortArgs {
+    /// The search for shorter scenarios ends after this number of simulated events
+    #[arg(long, value_name = "EVENTS", default_value_t = EFFORT, value_parser = events)]
+    pub effort: u64,
+}
+
+fn events(text: &str) -> Result<u64, String> {
+    let expected = "expected a number of events, such as 5000000";
+    text.parse().map_err(|_| expected.to_owned())
+}
+
+/// Arguments of `kraftsim shrink`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub struct ShrinkArgs {
+    /// The scenario in which an invariant is violated; or a folder, of which each such scenario becomes a line of a table
+    #[arg(value_name = "FILE")]
+    pub scenario: PathBuf,
+    /// Write the scenario into a new file instead of printing it
+    #[arg(long, value_name = "FILE")]
+    pub write: Option<PathBuf>,
+    /// How many runs happen at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    pub jobs: Option<u16>,
+    /// The search for shorter scenarios.
+    #[command(flatten)]
+    pub effort: EffortArgs,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// Runs the command.
+pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    if args.scenario.is_dir() && args.write.is_none() {
+        return table(args, console);
+    }
+    if let Some(path) = &args.write {
+        check_new_file(path, "--write")?;
+    }
+    let source = &scenarios::one(&args.scenario)?;
+    let jobs = Jobs::new(args.jobs)?;
+    let shrunk = match shrink(source, &jobs, args.effort.effort) {
+        Ok(shrunk) => shrunk,
+        Err(_) if jobs.interrupted() => return Ok(Exit::Interrupted),
+        Err(said) => {
+            write!(console.err, "{}", said.rendered(console.style))?;
+            return Ok(Exit::BadInput);
+        }
+    };
+    let Some((shrunk, bugs)) = shrunk else {
+        writeln!(console.err, "{}: no invariant is violated", source.name)?;
+        return Ok(Exit::Failed);
+    };
+    let text = if shrunk.is_given {
+        source.text.clone()
+    } else {
+        report_of(&shrunk, source)?.blessed()
+    };
+    let text = if shrunk.is_given {
+        text
+    } else {
+        versioned(&text)
+    };
+    let written = match &args.write {
+        Some(path) => moved(&text, &source.path, path)
+            .and_then(|text| write_new(path, &text, "--write"))
+            .inspect(|()| scenarios::access_for(&text).warn(path, console))
+            .map(|()| true),
+        None => Ok(false),
+    };
+    let interrupted = jobs.interrupted();
+    match args.output.form() {
+        OutputForm::Json => {
+            let document = json!({
+                "file": source.name,
+                "violation": files::json::attributed(&shrunk.violation, &bugs),
+                "commands_before": shrunk.commands_before,
+                "commands": shrunk.commands,
+                "runs": shrunk.runs,
+                "is_given": shrunk.is_given,
+                "interrupted": interrupted,
+                "scenario": text,
+            });
+            files::json::print(console, &document)?;
+        }
+        OutputForm::Text => {
+            // If the file cannot be written, the scenario is printed, so that the search was not in vain.
+            if !matches!(written, Ok(true)) {
+                write!(console.out, "{text}")?;
+            }
+            writeln!(console.err, "{}", summary(&shrunk, interrupted))?;
+            writeln!(
+                console.err,
+                "{}: {}",
+                shrunk.violation.id,
+                cause_words(&bugs)
+            )?;
+        }
+    }
+    written?;
+    Ok(Exit::interrupted_if(interrupted))
+}
+
+fn summary(shrunk: &Shrunk, interrupted: bool) -> String {
+    let before = counted(shrunk.commands_before as u64, "command");
+    let line = if shrunk.is_given {
+        format!("nothing shorter was found, so this is the given scenario with its {before}")
+    } else {
+        format!("{before} became {}", shrunk.commands)
+    };
+    let runs = counted(shrunk.runs, "run");
+    match (interrupted, shrunk.is_given) {
+        (true, _) => format!("{line}; the search was interrupted"),
+        (false, true) => format!("{line}, after {runs}; a larger --effort tries more"),
+        (false, false) => format!("{line}, after {runs}"),
+    }
+}
+
+/// Shrinks all scenarios of a folder that violate an invariant, and prints a line for each.
+fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let sources = scenarios::find(std::slice::from_ref(&args.scenario))?;
+    let jobs = Jobs::new(args.jobs)?;
+    let mut rows = Vec::new();
+    for source in &sources {
+        let began = Instant::now();
+        let shrunk = match shrink(source, &jobs, args.effort.effort) {
+            Ok(shrunk) => shrunk,
+            Err(_) if jobs.interrupted() => return Ok(Exit::Interrupted),
+            Err(said) => {
+                write!(console.err, "{}", said.rendered(console.style))?;
+                return Ok(Exit::BadInput);
+            }
+        };
+        if jobs.interrupted() {
+            return Ok(Exit::Interrupted);
+        }
+        let Some((shrunk, bugs)) = shrunk else {
+            continue;
+        };
+        let seconds = began.elapsed().as_secs_f64();
+        rows.push(json!({
+            "file": source.name,
+            "violation": shrunk.violation.id,
+            "known_bugs": bugs,
+            "commands_before": shrunk.commands_before,
+            "commands": shrunk.commands,
+            "seconds": seconds,
+        }));
+        if args.output.form() == OutputForm::Text {
+            let Shrunk {
+                violation,
+                commands_before,
+                commands,
+                ..
+            } = shrunk;
+            writeln!(
+                console.out,
+                "{commands_before:>3} commands became {commands:>2} in {seconds:>4.1} s  {:<8} {}",
+                violation.id,
+                visible(&source.name)
+            )?;
+        }
+    }
+    if args.output.form() == OutputForm::Json {
+        files::json::print(console, &rows)?;
+    }
+    Ok(Exit::Held)
+}
+
+/// The shortest scenario, and the known bugs that cause its failure.
+fn shrink(
+    source: &ScenarioText,
+    jobs: &Jobs,
+    effort: u64,
+) -> Result<Option<(Shrunk, Vec<&'static str>)>, LocatedProblem> {
+    let (scenario, given) = with_files(source)?;
+    let located = |problem| LocatedProblem::new(source, problem);
+    let failures = until_interrupted(|| triage(&scenario, &given));
+    let Some((failure, bugs)) = failures.iter().min_by_key(|(_, bugs)| !bugs.is_empty()) else {
+        // There is no violation, or the scenario is impossible. Its run says which.
+        let none = until_interrupted(|| shrink_violation(&scenario, None, &given, &one_by_one, 0));
+        return none.map(|_| None).map_err(located);
+    };
+    let bugs: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
+    let what = format!("looking for a shorter {}", visible(&source.name));
+    let search = Shrinking {
+        jobs,
+        effort,
+        until: None,
+        what,
+    };
+    let shrunk = search
+        .run(&scenario, &given, (failure.id, &bugs))
+        .map_err(located)?;
+    Ok(shrunk.map(|shrunk| (shrunk, bugs)))
+}
+
+/// A search for a shorter scenario, which ends with its effort, at Ctrl-C or at a deadline.
+pub(crate) struct Shrinking<'a> {
+    pub(crate) jobs: &'a Jobs,
+    pub(crate) effort: u64,
+    pub(crate) until: Option<Instant>,
+    /// What a line on standard error says meanwhile, if that is a terminal.
+    pub(crate) what: String,
+}
+
+impl Shrinking<'_> {
+    pub(crate) fn is_over(&self) -> bool {
+        self.jobs.interrupted() || self.until.is_some_and(|until| Instant::now() >= until)
+    }
+
+    /// Shrinks the violation of an invariant that these known bugs cause. If the shorter scenario has another cause, the
+    /// result is the given one.
+    pub(crate) fn run(
+        &self,
+        scenario: &Scenario,
+        given: &Given,
+        (id, bugs): (&'static str, &[&str]),
+    ) -> Result<Option<Shrunk>, Problem> {
+        let progress = progress_bar(0, "{msg}, {elapsed}");
+        progress.set_message(self.what.clone());
+        let first_of = |count: usize, fails: &(dyn Fn(usize) -> bool + Sync)| {
+            progress.tick();
+            self.jobs
+                .first_of(count, &|at| !self.is_over() && fails(at))
+        };
+        let shrunk = shrink_violation(scenario, Some(id), given, &first_of, self.effort);
+        progress.finish_and_clear();
+        let has_same_cause = |shrunk: &Shrunk| {
+            let causes = triage(&shrunk.scenario, given)
+                .into_iter()
+                .find(|(failure, _)| failure.id == id);
+            causes.is_some_and(|(_, found)| found.iter().map(|bug| bug.id).eq(bugs.iter().copied()))
+        };
+        match shrunk? {
+            Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
+                shrink_violation(scenario, Some(id), given, &one_by_one, 0)
+            }
+            shrunk => Ok(shrunk),
+        }
+    }
+}
+
+/// Runs the shrunk scenario, with its violation as a comment above it.
+pub(crate) fn report_of(shrunk: &Shrunk, source: &ScenarioText) -> Result<RunReport, Diagnosis> {
+    let Shrunk {
+        violation,
+        scenario,
+        ..
+    } = shrunk;
+    let text = format!(
+        "# {violation}.\n# {}: {}\n{scenario}",
+        violation.id, violation.sentence
+    );
+    let source = ScenarioText {
+        path: source.path.clone(),
+        name: source.name.clone(),
+        text,
+    };
+    run::report(source, &viewer::options()).map_err(|_| {
+        Diagnosis::new("the shrunk scenario cannot be read again")
+            .advice("this is a defect of kraftsim: please report it with the scenario")
+    })
+}

@@ -1,0 +1,280 @@
+//! The same scenario with one fault: once for each disk operation and once for each message.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, ValueEnum};
+use engine::describe::{counted, visible};
+use search::{Sweep, SweepEnding, SweepPoint, SweepRun};
+use serde_json::{Value, json};
+
+use super::run::report::RunReport;
+use super::run::{self, viewed};
+use crate::output_args::{OutputArgs, OutputForm};
+use campaign::jobs::{Jobs, MOST_JOBS};
+use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
+use files::parsed::with_files;
+use files::problems::LocatedProblem;
+use files::scenarios;
+use files::scenarios::{ScenarioText, moved};
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+use terminal::{progress_bar, until_interrupted};
+
+const AFTER_HELP: &str = "\
+Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. \
+Runs that end in the same way share a row: the number of these runs, and how they end. `held` means that every expectation and \
+every invariant held. Below each other row stand the first run that ends so, and the commands that repeat it: add them to the \
+scenario before its first `start`, or let --write do it. The rarest ending comes last.\n\n\
+Exit status: 0 every run held; 1 some did not; 2 the scenario cannot be read, or bad usage; 130 interrupted.";
+
+/// The kinds of faults.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum SweepKind {
+    /// Crashes at disk operations
+    Crashes,
+    /// Messages that never arrive
+    Losses,
+}
+
+/// Arguments of `kraftsim sweep`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+pub struct SweepArgs {
+    /// The scenario that each run begins with
+    #[arg(value_name = "FILE")]
+    pub scenario: PathBuf,
+    /// Only this kind of fault
+    #[arg(long, value_name = "KIND")]
+    pub only: Option<SweepKind>,
+    /// Write the first scenario of each ending that did not hold into this new folder
+    #[arg(long, value_name = "DIR")]
+    pub write: Option<PathBuf>,
+    /// Write an interactive page with the first run of each ending: one HTML file that needs no network
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
+    /// How many runs happen at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    pub jobs: Option<u16>,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// How many runs each job gets at a time.
+const RUNS_A_JOB: usize = 8;
+
+/// The runs with the same ending.
+struct Ended<'a> {
+    count: usize,
+    first: &'a SweepPoint,
+    /// How the first run ended.
+    text: String,
+}
+
+/// Runs the command.
+pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    check_different(&[("--write", &args.write), ("--report", &args.report)])?;
+    if let Some(dir) = &args.write {
+        check_new_folder(dir, "--write")?;
+    }
+    if let Some(file) = &args.report {
+        check_new_file(file, "--report")?;
+    }
+    let source = scenarios::one(&args.scenario)?;
+    let jobs = Jobs::new(args.jobs)?;
+    let (scenario, given) = match with_files(&source) {
+        Ok(read) => read,
+        Err(said) => return refused(console, &said),
+    };
+    let sweep = match until_interrupted(|| Sweep::of(&scenario, &given)) {
+        Ok(sweep) => sweep,
+        Err(_) if jobs.interrupted() => return Ok(Exit::Interrupted),
+        Err(problem) => return refused(console, &LocatedProblem::new(&source, problem)),
+    };
+    let is_wanted = |point: &&SweepPoint| match args.only {
+        None => true,
+        Some(SweepKind::Crashes) => matches!(point, SweepPoint::Crash { .. }),
+        Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
+    };
+    let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
+    let runs = run_each(&sweep, &points, &jobs);
+    let mut rows: BTreeMap<SweepEnding, Ended<'_>> = BTreeMap::new();
+    for (point, run) in points.iter().zip(runs) {
+        let Some(SweepRun { ending, text }) = run else {
+            continue;
+        };
+        let row = rows.entry(ending).or_insert(Ended {
+            count: 0,
+            first: point,
+            text,
+        });
+        row.count += 1;
+    }
+    let mut rows: Vec<(SweepEnding, Ended<'_>)> = rows.into_iter().collect();
+    rows.sort_by_key(|(ending, row)| (*ending != SweepEnding::Held, std::cmp::Reverse(row.count)));
+    // If something cannot be written, the results are printed first.
+    let written = args
+        .write
+        .as_ref()
+        .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
+    let saved = args.report.as_ref().map_or(Ok(()), |file| {
+        let reports = reports(&source, &sweep, &rows)?;
+        viewed::save(file, &reports, &[], Some(&console.typed))
+    });
+    match args.output.form() {
+        OutputForm::Json => files::json::print(console, &document(&source, &sweep, &rows))?,
+        OutputForm::Text => print(console, &source, &sweep, &rows, points.len())?,
+    }
+    written.and(saved)?;
+    let ran: usize = rows.iter().map(|(_, row)| row.count).sum();
+    let held = rows.iter().all(|(ending, _)| *ending == SweepEnding::Held);
+    Ok(match held {
+        false => Exit::Failed,
+        true if ran < points.len() => Exit::Interrupted,
+        true => Exit::Held,
+    })
+}
+
+/// The run with a fault at each point, in their order; nothing for those that Ctrl-C ended.
+fn run_each(sweep: &Sweep<'_>, points: &[&SweepPoint], jobs: &Jobs) -> Vec<Option<SweepRun>> {
+    let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
+    let progress = progress_bar(points.len() as u64, template);
+    let mut runs = Vec::with_capacity(points.len());
+    for portion in points.chunks(RUNS_A_JOB * jobs.count()) {
+        runs.extend(jobs.each(portion.to_vec(), |point| sweep.run(point)));
+        progress.inc(portion.len() as u64);
+    }
+    progress.finish_and_clear();
+    runs
+}
+
+fn refused(console: &mut Console, said: &LocatedProblem) -> Result<Exit, CommandError> {
+    write!(console.err, "{}", said.rendered(console.style))?;
+    Ok(Exit::BadInput)
+}
+
+fn print(
+    console: &mut Console,
+    source: &ScenarioText,
+    sweep: &Sweep<'_>,
+    rows: &[(SweepEnding, Ended<'_>)],
+    points: usize,
+) -> Result<(), CommandError> {
+    let ran: usize = rows.iter().map(|(_, row)| row.count).sum();
+    let runs = match points - ran {
+        0 => counted(ran as u64, "run"),
+        _ => format!(
+            "interrupted after {ran} of {}",
+            counted(points as u64, "run")
+        ),
+    };
+    let heading = format!("{}: {runs} with one fault each", visible(&source.name));
+    writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
+    if sweep.without.ending != SweepEnding::Held {
+        let line = format!("without a fault: {}", visible(&sweep.without.text));
+        writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
+    }
+    for (ending, row) in rows {
+        let tone = match ending {
+            SweepEnding::Held => Tone::Good,
+            _ => Tone::Bad,
+        };
+        let text = visible(&row.text).into_owned();
+        writeln!(
+            console.out,
+            "{:>7}  {}",
+            row.count,
+            console.paint(tone, &text)
+        )?;
+        if *ending == SweepEnding::Held {
+            continue;
+        }
+        let first = row.first.to_string();
+        writeln!(console.out, "         first: {}", visible(&first))?;
+        for command in row.first.commands() {
+            writeln!(console.out, "           {command}")?;
+        }
+    }
+    Ok(())
+}
+
+fn document(source: &ScenarioText, sweep: &Sweep<'_>, rows: &[(SweepEnding, Ended<'_>)]) -> Value {
+    let rows = rows.iter().map(|(ending, row)| {
+        let commands = row.first.commands();
+        json!({
+            "ending": row.text,
+            "held": *ending == SweepEnding::Held,
+            "runs": row.count,
+            "first": row.first.to_string(),
+            "commands": commands.iter().map(ToString::to_string).collect::<Vec<_>>(),
+        })
+    });
+    json!({
+        "file": source.name,
+        "without_fault": sweep.without.text,
+        "endings": rows.collect::<Vec<_>>(),
+    })
+}
+
+/// The first run of each ending, for a page. A scenario that is impossible with its fault has no run.
+fn reports(
+    source: &ScenarioText,
+    sweep: &Sweep<'_>,
+    rows: &[(SweepEnding, Ended<'_>)],
+) -> Result<Vec<RunReport>, Diagnosis> {
+    let is_run = |(ending, _): &&(SweepEnding, Ended<'_>)| !matches!(ending, SweepEnding::Stuck(_));
+    let reports = rows.iter().filter(is_run).map(|(_, row)| {
+        let ending = visible(&row.text).into_owned();
+        let title = ending.replace('"', "'");
+        let scenario = untitled(&sweep.with(row.first).to_string());
+        let text = format!(
+            "# {}. Number of runs that end like this: {}.\ntitle \"{title}\"\n{scenario}",
+            row.first, row.count
+        );
+        let (path, name) = (source.path.clone(), source.name.clone());
+        let report = run::report(ScenarioText { path, name, text }, &viewer::options());
+        report.map_err(|problem| {
+            Diagnosis::new("a run with a fault cannot be repeated")
+                .found(problem.rendered(terminal::Style::Plain))
+                .advice("this is a defect of kraftsim: please report it")
+        })
+    });
+    reports.collect()
+}
+
+/// The scenario without its title and its output, which another run does not print.
+fn untitled(text: &str) -> String {
+    let lines = text.split_inclusive('\n');
+    let stays = |line: &&str| !line.starts_with("title ") && !line.starts_with('|');
+    lines.filter(stays).collect()
+}
+
+/// Writes `1.scenario`, `2.scenario`, and so on, in the order of the table.
+fn write(
+    dir: &Path,
+    source: &ScenarioText,
+    sweep: &Sweep<'_>,
+    rows: &[(SweepEnding, Ended<'_>)],
+    console: &mut Console,
+) -> Result<(), Diagnosis> {
+    let failed = rows
+        .iter()
+        .filter(|(ending, _)| *ending != SweepEnding::Held);
+    let access = scenarios::access_for(&source.text);
+    NewFolder::with_access(dir, "--write", access, |folder| {
+        for (at, (_, row)) in failed.enumerate() {
+            let name = format!("{}.scenario", at + 1);
+            let (scenario, ending) = (sweep.with(row.first), visible(&row.text));
+            let text = format!("# {}.\n# {ending}.\n{scenario}", row.first);
+            let text = scenario::versioned(&text);
+            let text = moved(&text, &source.path, &folder.path().join(&name))?;
+            folder
+                .file(&name, text.as_bytes())
+                .map_err(|error| error.of_option("--write"))?;
+        }
+        Ok(())
+    })?;
+    access.warn(dir, console);
+    Ok(())
+}

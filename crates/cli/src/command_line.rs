@@ -1,0 +1,140 @@
+//! One command line, from its arguments to the exit status.
+
+use std::ffi::OsString;
+
+use clap::Parser as _;
+
+use crate::{cli, command};
+use terminal::guard::{Guard, Stream};
+use terminal::{CommandError, Console, Diagnosis, Exit, Style};
+
+/// Runs one command line like a process; its first word is the name of the program. The output goes to the console.
+///
+/// ```
+/// use terminal::{Console, Exit, Style};
+///
+/// let (mut out, mut err) = (Vec::new(), Vec::new());
+/// let exit = kraftsim::run(["kraftsim", "--version"], &mut Console::new(&mut out, &mut err, Style::Plain));
+/// assert_eq!(exit, Exit::Held);
+/// assert!(String::from_utf8_lossy(&out).starts_with("kraftsim "));
+/// ```
+pub fn run<I, A>(args: I, console: &mut Console) -> Exit
+where
+    I: IntoIterator<Item = A>,
+    A: Into<OsString> + Clone,
+{
+    let mut out = Guard::new(&mut *console.out, Stream::Results, console.style);
+    let mut err = Guard::new(&mut *console.err, Stream::Diagnostics, console.style);
+    let mut guarded = Console::new(&mut out, &mut err, console.style);
+    let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
+    let typed = args.iter().map(|word| word.to_string_lossy().into_owned());
+    guarded.typed = typed.collect();
+    let args = match command::rehearse::path_file::expanded(args) {
+        Ok(args) => args,
+        Err(diagnosis) => return finish(Err(diagnosis.into()), &mut guarded),
+    };
+    let args = match command::format::canonical(args) {
+        Ok(args) => args,
+        Err(usage) => {
+            let told = writeln!(guarded.err, "not formatted: usage: {usage}");
+            let told = told.map(|()| Exit::Failed).map_err(CommandError::from);
+            return finish(told, &mut guarded);
+        }
+    };
+    match cli::Cli::try_parse_from(args) {
+        Ok(cli) => finish(cli.command.run(&mut guarded), &mut guarded),
+        Err(error) => told_by_clap(&error, &mut guarded),
+    }
+}
+
+/// Converts the result of a command to an exit status, after all its output was written.
+fn finish(outcome: Result<Exit, CommandError>, console: &mut Console) -> Exit {
+    let outcome = outcome.and_then(|exit| {
+        console.out.flush()?;
+        Ok(exit)
+    });
+    match outcome {
+        Ok(exit) => exit,
+        Err(CommandError::Output(error)) => complain(
+            console,
+            &Diagnosis::new(format!("cannot write the output: {error}")),
+        ),
+        Err(CommandError::Diagnosis(diagnosis)) => {
+            // If both streams go to the same terminal, the earlier output must come before the error.
+            let _ = console.out.flush();
+            complain(console, &diagnosis)
+        }
+    }
+}
+
+fn complain(console: &mut Console, diagnosis: &Diagnosis) -> Exit {
+    // If standard error is closed, nobody can read the message.
+    let _ = write!(console.err, "{diagnosis}");
+    Exit::BadInput
+}
+
+/// Prints the messages of clap: `--help`, `--version` and mistakes in the arguments.
+fn told_by_clap(error: &clap::Error, console: &mut Console) -> Exit {
+    let rendered = error.render();
+    let text = match console.style {
+        Style::Plain => rendered.to_string(),
+        Style::Colour => rendered.ansi().to_string(),
+    };
+    if error.use_stderr() {
+        let _ = console.err.write_all(text.as_bytes());
+        return Exit::BadInput;
+    }
+    let printed = console
+        .out
+        .write_all(text.as_bytes())
+        .map_err(CommandError::from);
+    finish(printed.map(|()| Exit::Held), console)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{self, Write};
+
+    use super::*;
+
+    /// A writer whose reader has closed the stream, or whose disk is full.
+    struct Broken(io::ErrorKind);
+
+    impl Write for Broken {
+        fn write(&mut self, _: &[u8]) -> io::Result<usize> {
+            Err(self.0.into())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Err(self.0.into())
+        }
+    }
+
+    fn help_into(kind: io::ErrorKind) -> (Exit, String) {
+        let mut err = Vec::new();
+        let mut out = Broken(kind);
+        let exit = run(
+            ["kraftsim", "--help"],
+            &mut Console::new(&mut out, &mut err, Style::Plain),
+        );
+        (exit, String::from_utf8(err).unwrap())
+    }
+
+    #[test]
+    fn a_reader_that_went_away_is_no_failure() {
+        assert_eq!(
+            help_into(io::ErrorKind::BrokenPipe),
+            (Exit::Held, String::new())
+        );
+    }
+
+    #[test]
+    fn output_that_cannot_be_written_is_one() {
+        let (exit, told) = help_into(io::ErrorKind::StorageFull);
+        assert_eq!(exit, Exit::BadInput);
+        assert!(
+            told.starts_with("error: cannot write the output: "),
+            "{told}"
+        );
+    }
+}

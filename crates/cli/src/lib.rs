@@ -1,0 +1,19 @@
+//! The commands of `kraftsim`: converts arguments to calls of the other crates, and their results to text, JSON, tables and an
+//! exit status. It contains no behaviour of Kafka.
+//!
+//! Reading order: [`run`] (from arguments to exit status), [`cli`] (the command line), [`command`] (one module for each
+//! subcommand), and the options that commands share: [`release_args`], [`output_args`], [`trace_args`], [`log_args`].
+#![allow(
+    clippy::float_arithmetic,
+    reason = "rates and progress are printed, and are no part of a run"
+)]
+
+pub mod cli;
+pub mod command;
+mod command_line;
+pub mod log_args;
+pub mod output_args;
+pub mod release_args;
+pub mod trace_args;
+
+pub use command_line::run;

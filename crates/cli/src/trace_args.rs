@@ -1,0 +1,38 @@
+//! The options for printing the events of a run.
+
+use clap::{Args, ValueEnum};
+use world::Detail;
+
+/// What is printed of a run beside its result.
+#[derive(Clone, Debug, Default, Args)]
+pub struct TraceArgs {
+    /// Print everything that happens, with times; with =messages,disk also messages and disk operations
+    #[arg(long, value_name = "DETAIL,…", num_args = 0.., require_equals = true, value_delimiter = ',')]
+    pub trace: Option<Vec<TraceDetail>>,
+}
+
+/// Events that a trace contains only on request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum TraceDetail {
+    /// Messages that leave, arrive or are lost
+    Messages,
+    /// Operations on disks
+    Disk,
+}
+
+impl TraceArgs {
+    /// Whether a trace is printed.
+    pub fn is_on(&self) -> bool {
+        self.trace.is_some()
+    }
+
+    /// The additional events that the journal must contain.
+    pub fn detail(&self) -> Detail {
+        let named = self.trace.as_deref().unwrap_or_default();
+        Detail {
+            messages: named.contains(&TraceDetail::Messages),
+            disk: named.contains(&TraceDetail::Disk),
+            progress: self.is_on(),
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! Schedules for [`drive`] as JSON lines, in the format of the driver of Kafka's own classes.
+//!
+//! Reading order: [`DrivenSchedule`] (takes a line and returns a line), `setup` and `commands` (read the lines, with
+//! `operations`, `requests_as_json`, `client_requests`, `given_records`, `error_names`), `exceptions` (errors),
+//! `answers` and `states` (write the answers), `results` (results of controllers), `calls` (calls between replica and
+//! listener), `bodies` (messages in the format of Kafka's own JSON converters).
+
+mod answers;
+mod bodies;
+mod calls;
+mod client_requests;
+mod commands;
+mod error_names;
+mod exceptions;
+mod fields;
+mod given_records;
+mod known;
+mod limits;
+mod lines;
+mod operations;
+mod requests_as_json;
+mod results;
+mod session;
+mod setup;
+mod states;
+
+pub use limits::LINE_BYTES;
+pub use lines::{ScheduleLine, ScheduleLines};
+pub use session::DrivenSchedule;

@@ -1,0 +1,183 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
+use records::NodeId;
+use releases::{Rules, is_known_key};
+use scenario::nearest_key;
+use serde_json::{Map, Value};
+
+use super::exceptions::Exception;
+use super::fields::{Fields, expected};
+use super::limits;
+
+/// Reads the `init` command.
+pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> {
+    let fields = Fields::of_command(command)?;
+    let nodes = fields.needed("nodes", ids)?;
+    let observers = ids(&fields, "observers")?.unwrap_or_default();
+    let known = distinct(&nodes, &observers)?;
+    let mut defaults = Setup::new(rules.clone(), nodes);
+    defaults.nodes.sort_unstable();
+    let quorums = [
+        ("static", QuorumKind::Static),
+        ("dynamic", QuorumKind::Dynamic),
+    ];
+    let mut properties = match fields.entries("props")? {
+        Some(entries) => self::properties("props", entries)?,
+        None => BTreeMap::new(),
+    };
+    let setup = Setup {
+        observers,
+        quorum: fields
+            .word("quorum", &quorums)?
+            .unwrap_or(QuorumKind::Static),
+        seed: fields.integer("seed")?.unwrap_or(defaults.seed),
+        node_properties: by_node(&fields, "node_props", &known, |value| {
+            match value.as_object() {
+                Some(entries) => self::properties("node_props", entries),
+                None => Err(expected("`node_props` of a node", "an object", value)),
+            }
+        })?,
+        draws: by_node(&fields, "draws", &known, draws)?,
+        release_version: fields.text("release_version")?.map(str::to_owned),
+        features: features(&fields)?,
+        scram: users(&fields)?,
+        cluster_id: fields
+            .text("cluster_id")?
+            .map_or(defaults.cluster_id, str::to_owned),
+        clock_ms: fields.integer("clock")?.unwrap_or(defaults.clock_ms),
+        start: match fields.flag("start")? {
+            Some(false) => StartKind::WhenTold,
+            _ => StartKind::AtOnce,
+        },
+        listener: match fields.flag("controller")? {
+            Some(false) => ListenerKind::Recorder,
+            _ => ListenerKind::Controller,
+        },
+        trace: match fields.flag("trace")? {
+            Some(true) => Trace::Changes,
+            _ => Trace::Off,
+        },
+        properties: {
+            if fields.flag("unstable")? == Some(true) {
+                let key = "unstable.feature.versions.enable".to_owned();
+                properties.insert(key, "true".to_owned());
+            }
+            properties
+        },
+        rules: defaults.rules,
+        nodes: defaults.nodes,
+    };
+    fields.all_are_known()?;
+    Ok(setup)
+}
+
+/// All nodes of a cluster. Returns an error if a node appears twice.
+fn distinct(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<NodeId>, Exception> {
+    if nodes.is_empty() {
+        return Err(Exception::NullPointer("nodes"));
+    }
+    let (count, most) = (nodes.len() + observers.len(), limits::NODES);
+    if count > most {
+        return Err(Exception::malformed(format!(
+            "{count} nodes and observers: `drive` takes at most {most}"
+        )));
+    }
+    let mut known = BTreeSet::new();
+    let mut all = nodes.iter().chain(observers);
+    match all.find(|id| !known.insert(**id)) {
+        Some(twice) => Err(Exception::malformed(format!("node {twice} is named twice"))),
+        None => Ok(known),
+    }
+}
+
+fn draws(value: &Value) -> Result<Vec<i32>, Exception> {
+    let draw = |draw: &Value| i32::try_from(draw.as_i64()?).ok();
+    let draws = value.as_array();
+    let draws = draws.and_then(|draws| draws.iter().map(draw).collect());
+    draws.ok_or_else(|| expected("`draws` of a node", "a list of integers", value))
+}
+
+fn ids(fields: &Fields<'_>, name: &'static str) -> Result<Option<Vec<NodeId>>, Exception> {
+    let range = 0..=limits::HIGHEST_ID;
+    let type_name = format!("ids of nodes from 0 to {}", limits::HIGHEST_ID);
+    fields.list(name, &type_name, |value| {
+        let id = i32::try_from(value.as_i64()?).ok()?;
+        range.contains(&id).then_some(NodeId(id))
+    })
+}
+
+/// The `--feature` options of the formatter.
+fn features(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
+    let entries = fields.entries("features")?.into_iter().flatten();
+    entries
+        .map(|(name, level)| match level.as_i64() {
+            Some(level) => Ok(format!("{name}={level}")),
+            None => Err(Exception::malformed(format!(
+                "feature `{name}` of the command: expected an integer, found {level}"
+            ))),
+        })
+        .collect()
+}
+
+/// The `--add-scram` options of the formatter: `users` names with a number, and `user_bytes` more bytes.
+fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
+    let count = fields.integer("users")?.unwrap_or(0);
+    let bytes = fields.integer("user_bytes")?.unwrap_or(0);
+    let most = limits::RECORDS;
+    if !(0..=most).contains(&count) || !(0..=most).contains(&(count * bytes.clamp(0, most) / 64)) {
+        let what = format!(
+            "`users` and `user_bytes`: expected names of at most {} bytes",
+            most * 64
+        );
+        return Err(Exception::malformed(what));
+    }
+    let name = "u".repeat(bytes.clamp(0, most) as usize);
+    let user = |number: i64| {
+        format!("SCRAM-SHA-256=[name={name}{number},salt=\"c2FsdA==\",saltedpassword=\"c2FsdGVk\"]")
+    };
+    Ok((0..count).map(user).collect())
+}
+
+/// Properties whose values can be text, numbers or booleans.
+fn properties(
+    place: &str,
+    entries: &Map<String, Value>,
+) -> Result<BTreeMap<String, String>, Exception> {
+    let text = |key: &String, value: &Value| match value {
+        _ if !is_known_key(key) => {
+            let hint = nearest_key(key).map(|near| format!("; did you mean `{near}`?"));
+            Err(Exception::malformed(format!(
+                "`{place}`: no release has a property `{key}`{}",
+                hint.unwrap_or_default()
+            )))
+        }
+        Value::String(text) => Ok(text.clone()),
+        Value::Number(_) | Value::Bool(_) => Ok(value.to_string()),
+        _ => Err(Exception::malformed(format!(
+            "property `{key}` of `{place}`: expected a string, found {value}"
+        ))),
+    };
+    entries
+        .iter()
+        .map(|(key, value)| Ok((key.clone(), text(key, value)?)))
+        .collect()
+}
+
+fn by_node<T>(
+    fields: &Fields<'_>,
+    name: &'static str,
+    known: &BTreeSet<NodeId>,
+    read: impl Fn(&Value) -> Result<T, Exception>,
+) -> Result<BTreeMap<NodeId, T>, Exception> {
+    let entries = fields.entries(name)?.into_iter().flatten();
+    entries
+        .map(|(node, value)| match node.parse() {
+            Ok(id) if known.contains(&NodeId(id)) => Ok((NodeId(id), read(value)?)),
+            Ok(id) => Err(Exception::malformed(format!(
+                "`{name}` of the command: there is no node {id}"
+            ))),
+            Err(_) => Err(Exception::number_format(node)),
+        })
+        .collect()
+}

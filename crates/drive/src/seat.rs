@@ -1,0 +1,317 @@
+use std::collections::{BTreeMap, VecDeque};
+
+use node::Node;
+use quorum_controller::{EventKind, FatalFault};
+use raft::message::{Errors, Response};
+use raft::{Draw, Draws, Replica};
+use records::NodeId;
+
+use super::watching::{Told, Watching};
+use super::{
+    Call, ControllerState, NodeState, OperationOutcome, Purpose, ReadBatch, ReplicaStanding,
+};
+use world::{Letter, Machine};
+
+/// The driver's data about a node, in addition to its machine in the world.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Seat {
+    pub fate: ProcessFate,
+    /// Whether the controller's thread is stopped.
+    pub held: bool,
+    /// Whether a fault has ended the process and the clock has advanced since then. The controller's thread would
+    /// wake up by the wall clock, so the driver stops it.
+    frozen: bool,
+    /// Number of starts so far.
+    pub life: i64,
+    /// Number of directories that were replaced by one with another id.
+    pub directories: u64,
+    /// Messages that wait for the replica, with their numbers.
+    pub inbox: VecDeque<(u64, InboxItem)>,
+    /// The first random numbers of the next process.
+    pub prescribed: Vec<i32>,
+    /// Open client requests, by number.
+    pub asked: BTreeMap<u32, Asked>,
+    pub outcomes: Vec<(u64, OperationOutcome)>,
+    draws: Vec<(Purpose, Draw)>,
+    calls: Vec<(u64, Call)>,
+    next_call: u64,
+    /// Events that the controller has not handled yet: the number of the call, and the batches that will have been
+    /// read after it.
+    unread: VecDeque<(u64, Vec<ReadBatch>)>,
+    faults_seen: usize,
+    outlived_seen: usize,
+}
+
+/// The effect of faults on a process.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum ProcessFate {
+    /// No fault has ended the process.
+    #[default]
+    Spared,
+    /// A fault has ended the process, and its last state is kept.
+    Doomed,
+    /// A fault ended the process before its replica had a role. The driver treats it as running, but cannot return
+    /// its state.
+    Stillborn,
+}
+
+/// A message that waits for a replica.
+#[derive(Clone, Debug)]
+pub(super) enum InboxItem {
+    Letter(Letter),
+    /// A request whose connection was lost, with the response for it.
+    Failure {
+        letter: Letter,
+        error: Errors,
+    },
+    /// The process has received the message but not handled it yet.
+    Delivered,
+    /// A client request that is answered without the state of the replica.
+    Answered {
+        operation: u64,
+        outcome: OperationOutcome,
+    },
+}
+
+/// A client request, with the number of its operation.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Asked {
+    /// A request to the replica, with its version.
+    Replica { operation: u64, version: i16 },
+    /// A request to the controller. The response contains the complete result.
+    Controller { operation: u64 },
+    /// A feature update. Its errors are part of the result.
+    FeatureUpdate { operation: u64 },
+}
+
+impl Seat {
+    /// A seat without a process. `prescribed` are the first random numbers of its next process.
+    pub fn new(prescribed: Vec<i32>) -> Self {
+        Seat {
+            prescribed,
+            ..Seat::default()
+        }
+    }
+
+    /// Begins a new process. The next answer still contains the news of the previous ones.
+    pub fn begin_life(&mut self) {
+        *self = Seat {
+            life: self.life + 1,
+            prescribed: std::mem::take(&mut self.prescribed),
+            outcomes: std::mem::take(&mut self.outcomes),
+            draws: std::mem::take(&mut self.draws),
+            calls: std::mem::take(&mut self.calls),
+            next_call: self.next_call,
+            ..Seat::default()
+        };
+    }
+
+    /// A fault ended the process before its replica had a role. Its random numbers are not reported.
+    pub fn end_before_a_role(&mut self) {
+        self.fate = ProcessFate::Stillborn;
+        self.draws.clear();
+    }
+
+    /// The clock has changed.
+    pub fn clock_moved(&mut self) {
+        self.frozen |= self.fate == ProcessFate::Doomed;
+    }
+
+    /// Whether the controller's thread does nothing.
+    pub fn stands_still(&self) -> bool {
+        self.held || self.frozen
+    }
+
+    /// The process has ended.
+    pub fn end_life(&mut self) {
+        self.fate = ProcessFate::Spared;
+        (self.held, self.frozen) = (false, false);
+    }
+
+    /// An exception ended the replica's thread.
+    pub fn doom(&mut self, cause: &impl ToString) {
+        self.note(Call::Fault {
+            fatal: true,
+            message: "Unexpected error in raft IO thread".to_owned(),
+            cause: cause.to_string(),
+        });
+        self.fate = ProcessFate::Doomed;
+    }
+
+    /// Stores a call for the next answer, and returns its number.
+    pub fn note(&mut self, call: Call) -> u64 {
+        let number = self.next_call;
+        self.next_call += 1;
+        self.calls.push((number, call));
+        number
+    }
+
+    /// Stores the new random numbers for the next answer.
+    pub fn draws_made(&mut self, purpose: Purpose, draws: &mut Draws) {
+        let made = draws.take_log();
+        self.draws
+            .extend(made.into_iter().map(|draw| (purpose, draw)));
+    }
+
+    /// Stores the listener events of one iteration of the replica.
+    pub fn heard(&mut self, watched: Watching) {
+        for (mut call, told) in watched.told {
+            match told {
+                Told::Handled(read) => {
+                    call.read(read);
+                    self.note(call);
+                }
+                Told::Queued(read) => {
+                    let number = self.note(call);
+                    self.unread.push_back((number, read));
+                }
+                Told::Discarded => drop(self.note(call)),
+            }
+        }
+    }
+
+    /// Stores the calls and the faults of a controller during one event.
+    pub fn ran(&mut self, watched: Watching, node: &Node) {
+        let Some(controller) = node.controller() else {
+            return;
+        };
+        let mut calls = watched.asked;
+        let faults = &controller.faults()[self.faults_seen..];
+        self.faults_seen += faults.len();
+        let outlived = &controller.outlived_faults()[self.outlived_seen..];
+        self.outlived_seen += outlived.len();
+        // A fault is counted before the controller renounces because of it.
+        let resigns = calls
+            .iter()
+            .position(|call| matches!(call, Call::Resign { .. }))
+            .unwrap_or(calls.len());
+        let counted = faults.iter().map(|fault| Call::Fault {
+            fatal: false,
+            message: fault.event.clone(),
+            cause: fault.text.clone(),
+        });
+        // Raft has already resigned when the renouncing fails.
+        let (first, rest) = match outlived.split_first() {
+            Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
+            _ => (None, outlived),
+        };
+        let fatal = first.into_iter().flat_map(fatal_fault);
+        let noted: Vec<Call> = counted.chain(fatal).collect();
+        calls.splice(resigns..resigns, noted);
+        // If renouncing after another fault failed, the second fault was already caught at its origin.
+        calls.extend(rest.iter().map(|fault| fault_call(fault, true)));
+        if !outlived.is_empty() {
+            self.fate = ProcessFate::Doomed;
+        }
+        self.mark_read(watched.ran, outlived.first());
+        for call in calls {
+            self.note(call);
+        }
+    }
+
+    /// Marks the part of the listener's event that was read: all of it, or the batches up to the one that caused a
+    /// fault.
+    fn mark_read(&mut self, ran: Option<EventKind>, outlived: Option<&FatalFault>) {
+        let Some(
+            EventKind::HandleCommit
+            | EventKind::HandleLoadSnapshot
+            | EventKind::HandleLoadBootstrap
+            | EventKind::HandleLeaderChange,
+        ) = ran
+        else {
+            return;
+        };
+        let up_to = match outlived {
+            None | Some(FatalFault::Checkpoint { .. }) => i64::MAX,
+            Some(
+                FatalFault::CommittedRecord { base_offset, .. }
+                | FatalFault::SnapshotRecord { base_offset, .. },
+            ) => *base_offset,
+            _ => -1,
+        };
+        if let Some((number, mut read)) = self.unread.pop_front()
+            && let Some((_, call)) = self.calls.iter_mut().find(|(of, _)| *of == number)
+        {
+            read.retain(|batch| batch.base <= up_to);
+            call.read(read);
+        }
+    }
+
+    /// A client has received the response of the replica.
+    pub fn answered_by_replica(&mut self, number: u32, response: Response) {
+        if let Some(Asked::Replica { operation, version }) = self.asked.remove(&number) {
+            let outcome = OperationOutcome::Raft { version, response };
+            self.outcomes.push((operation, outcome));
+        }
+    }
+
+    /// The state of the node, with the news since the last answer.
+    pub fn state(&self, node: NodeId, machine: Option<&Machine>) -> NodeState {
+        let process = machine.and_then(Machine::node);
+        NodeState {
+            node,
+            up: process.is_some() && self.fate != ProcessFate::Doomed,
+            standing: process.map(|process| self.standing(process)),
+            calls: self.calls.iter().map(|(_, call)| call.clone()).collect(),
+            operations: self.outcomes.clone(),
+            draws: self.draws.clone(),
+        }
+    }
+
+    /// Removes the news, because they are reported only once.
+    pub fn forget_news(&mut self) {
+        self.calls.clear();
+        self.outcomes.clear();
+        self.draws.clear();
+    }
+
+    fn standing(&self, process: &Node) -> ReplicaStanding {
+        let replica: &Replica = process.replica();
+        let (log, waiting) = (replica.log(), replica.waiting());
+        ReplicaStanding {
+            role: replica.role().name(),
+            epoch: replica.epoch(),
+            leader: replica.leader(),
+            voted: replica.voted_key().map(|key| key.id),
+            high_watermark: replica.high_watermark(),
+            log_end: log.end_offset(),
+            log_start: log.start_offset(),
+            last_epoch: log.last_epoch().ok(),
+            snapshot: log.latest_snapshot_id(),
+            voters: replica.voters().voter_ids().collect(),
+            kraft_version: replica.log_kraft_version(),
+            next_poll_within: waiting.timeout_ms.unwrap_or(-1),
+            woken: waiting.woken,
+            inbox: self.inbox.iter().map(|(id, _)| *id).collect(),
+            controller: process.controller().map(|controller| {
+                let offsets = controller.offsets();
+                ControllerState {
+                    active: controller.is_active(),
+                    claim_epoch: controller.claim_epoch(),
+                    last_stable_offset: offsets.last_stable_offset(),
+                    features: controller.finalized_at(offsets.last_stable_offset()),
+                    held: self.held,
+                }
+            }),
+        }
+    }
+}
+
+/// The fault handler records the faults and marks the process for its end, but the controller's thread continues. A
+/// fault also causes an exception, unless it was caught at its origin.
+fn fatal_fault(fault: &FatalFault) -> Vec<Call> {
+    let was_caught = matches!(fault, FatalFault::Claim(_));
+    let kinds: &[bool] = if was_caught { &[true] } else { &[true, false] };
+    kinds
+        .iter()
+        .map(|fatal| fault_call(fault, *fatal))
+        .collect()
+}
+
+fn fault_call(fault: &FatalFault, fatal: bool) -> Call {
+    Call::Fault {
+        fatal,
+        message: "the controller".to_owned(),
+        cause: fault.to_string(),
+    }
+}

@@ -1,0 +1,99 @@
+use std::collections::BTreeMap;
+
+use records::NodeId;
+use releases::Rules;
+
+use scenario::action::QuorumKind;
+
+/// The configuration of a run.
+#[derive(Clone, Debug)]
+pub struct Setup {
+    /// The rules of the release that all nodes run.
+    pub rules: Rules,
+    /// The initial voters in ascending order.
+    pub nodes: Vec<NodeId>,
+    /// Controllers that are not voters.
+    pub observers: Vec<NodeId>,
+    pub quorum: QuorumKind,
+    /// The seed for all random numbers.
+    pub seed: i64,
+    /// Lines for the configuration of every node.
+    pub properties: BTreeMap<String, String>,
+    /// Additional lines for single nodes.
+    pub node_properties: BTreeMap<NodeId, BTreeMap<String, String>>,
+    /// The first random numbers of single nodes.
+    pub draws: BTreeMap<NodeId, Vec<i32>>,
+    /// The `--release-version` option of the formatter.
+    pub release_version: Option<String>,
+    /// The `--feature` options of the formatter, each as `NAME=LEVEL`.
+    pub features: Vec<String>,
+    /// The `--add-scram` options of the formatter.
+    pub scram: Vec<String>,
+    pub cluster_id: String,
+    /// The initial time of the clock, in ms since 1970.
+    pub clock_ms: i64,
+    pub start: StartKind,
+    pub listener: ListenerKind,
+    /// Whether answers contain the states that changed.
+    pub trace: Trace,
+}
+
+/// When nodes are started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StartKind {
+    /// Together with the setup.
+    AtOnce,
+    /// By a restart command for each node.
+    WhenTold,
+}
+
+/// The listener of a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ListenerKind {
+    /// A quorum controller.
+    Controller,
+    /// A listener that reads its events and never writes.
+    Recorder,
+}
+
+/// Whether every answer contains the nodes whose state changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Trace {
+    Changes,
+    Off,
+}
+
+impl Setup {
+    /// The default cluster id of Kafka's driver.
+    pub const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
+
+    /// A setup with the defaults of the driver.
+    pub fn new(rules: Rules, nodes: Vec<NodeId>) -> Self {
+        Setup {
+            rules,
+            nodes,
+            observers: Vec::new(),
+            quorum: QuorumKind::Static,
+            seed: 1,
+            properties: BTreeMap::new(),
+            node_properties: BTreeMap::new(),
+            draws: BTreeMap::new(),
+            release_version: None,
+            features: Vec::new(),
+            scram: Vec::new(),
+            cluster_id: Self::CLUSTER_ID.to_owned(),
+            clock_ms: 1_700_000_000_000,
+            start: StartKind::AtOnce,
+            listener: ListenerKind::Controller,
+            trace: Trace::Off,
+        }
+    }
+
+    /// Voters and observers in ascending order.
+    pub fn all_nodes(&self) -> Vec<NodeId> {
+        let mut all = [self.nodes.as_slice(), &self.observers].concat();
+        all.sort_unstable();
+        all.dedup();
+        all
+    }
+}

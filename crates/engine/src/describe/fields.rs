@@ -1,0 +1,191 @@
+//! The bytes of a batch, field by field.
+
+use std::cell::RefCell;
+use std::cmp::Reverse;
+use std::ops::Range;
+
+use raft_log::batch::{Batch, BatchField, RecordView};
+use records::control::ControlRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
+use records::visit::{Secrecy, Visitor};
+use records::wire::{FieldTrace, Path};
+
+use super::one_line::OneLine;
+use super::visible::visible;
+use scenario::is_secret;
+
+/// A field of a record, with its position.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RecordField {
+    /// Name, such as `key length` or `voters[0].voterId`.
+    pub name: String,
+    /// The position in the batch.
+    pub bytes: Range<usize>,
+    /// The value on one line. Secrets are hidden.
+    pub value: String,
+    secrecy: Secrecy,
+}
+
+impl RecordField {
+    /// Whether the value is a secret, whose bytes must not be shown either.
+    pub fn is_hidden(&self) -> bool {
+        self.secrecy == Secrecy::Secret
+    }
+}
+
+/// The fields of each record of a batch, in the order of their bytes. A field with inner fields comes before them. If a
+/// record cannot be read, the list ends.
+pub fn record_fields(batch: &Batch) -> Vec<Vec<RecordField>> {
+    let records = batch.records().map_while(Result::ok);
+    records.map(|view| fields_of(batch, &view)).collect()
+}
+
+fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
+    let frame = view.frame_fields(batch).into_iter().map(RecordField::from);
+    let mut fields: Vec<RecordField> = frame.collect();
+    let value = view.value.as_deref().unwrap_or_default();
+    let trace = Trace {
+        start: view.value_position,
+        ..Trace::default()
+    };
+    let mut hides = true;
+    if batch.is_control() {
+        let key = view.key.as_deref().unwrap_or_default();
+        let read = ControlRecord::decode_traced(key, value, &trace);
+        let name = read.map_or("unknown", |record| record.type_name());
+        let end = fields[5].bytes.start;
+        fields.push(RecordField {
+            name: "key".to_owned(),
+            bytes: end - key.len()..end,
+            value: name.to_owned(),
+            secrecy: Secrecy::Public,
+        });
+    } else if let Ok(read) = VersionedRecord::decode_traced(value, &trace) {
+        hides = !matches!(&read.record, MetadataRecord::Config(config) if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
+    }
+    fields.extend(
+        trace
+            .fields
+            .into_inner()
+            .into_iter()
+            .map(|field| match field.secrecy {
+                Secrecy::Secret if hides => RecordField {
+                    value: "(redacted)".to_owned(),
+                    ..field
+                },
+                _ => RecordField {
+                    secrecy: Secrecy::Public,
+                    ..field
+                },
+            }),
+    );
+    fields.sort_by_key(|field| (field.bytes.start, Reverse(field.bytes.end)));
+    fields
+}
+
+impl From<BatchField> for RecordField {
+    fn from(field: BatchField) -> Self {
+        RecordField {
+            name: field.name.to_owned(),
+            bytes: field.bytes,
+            value: field.value.to_string(),
+            secrecy: Secrecy::Public,
+        }
+    }
+}
+
+/// Collects the fields of a value that begins at `start` in its batch.
+#[derive(Debug, Default)]
+struct Trace {
+    start: usize,
+    fields: RefCell<Vec<RecordField>>,
+}
+
+impl FieldTrace for Trace {
+    fn field(
+        &self,
+        at: &Path<'_>,
+        bytes: Range<usize>,
+        secrecy: Secrecy,
+        show: &dyn Fn(&mut dyn Visitor),
+    ) {
+        let mut value = OneLine::default();
+        show(&mut value);
+        let name = match at {
+            Path::Root(name) => (*name).to_owned(),
+            inner => inner.within(),
+        };
+        self.fields.borrow_mut().push(RecordField {
+            name,
+            bytes: self.start + bytes.start..self.start + bytes.end,
+            value: visible(&value.finish()).into_owned(),
+            secrecy,
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+    use raft_log::batch::BatchBuilder;
+    use records::control::{ControlRecord, VotersRecord};
+    use records::metadata::{ConfigRecord, UserScramCredentialRecord};
+
+    use super::*;
+
+    fn of(record: impl Into<MetadataRecord>) -> Vec<RecordField> {
+        let mut value = Vec::new();
+        let written = VersionedRecord::new(0, record).encode(&mut value);
+        written.expect("the record can be written");
+        let mut builder = BatchBuilder::data(0, 1, 0);
+        builder.append_value(&value);
+        record_fields(&builder.finish()).remove(0)
+    }
+
+    fn shown(fields: &[RecordField], name: &str) -> String {
+        let field = fields.iter().find(|field| field.name == name);
+        field.map_or_else(String::new, |field| field.value.clone())
+    }
+
+    #[test]
+    fn every_byte_of_a_record_has_a_name() {
+        let fields = of(UserScramCredentialRecord {
+            name: "alice".to_owned(),
+            salt: Bytes::from_static(b"salt"),
+            ..Default::default()
+        });
+        let mut end = fields[0].bytes.start;
+        for field in &fields {
+            assert!(field.bytes.start <= end, "{} leaves a gap", field.name);
+            end = end.max(field.bytes.end);
+        }
+        assert_eq!(shown(&fields, "api key"), "11");
+        assert_eq!(shown(&fields, "name"), "alice");
+        assert_eq!(shown(&fields, "salt"), "(redacted)");
+    }
+
+    #[test]
+    fn only_secret_configuration_values_are_hidden() {
+        let config = |name: &str| {
+            let record = ConfigRecord {
+                name: name.to_owned(),
+                value: Some("1".to_owned()),
+                ..Default::default()
+            };
+            shown(&of(record), "value")
+        };
+        assert_eq!(config("min.insync.replicas"), "1");
+        assert_eq!(config("ssl.key.password"), "(redacted)");
+    }
+
+    #[test]
+    fn a_control_record_has_its_type_as_key() {
+        let mut builder = BatchBuilder::control(0, 1, 0);
+        let record = ControlRecord::KRaftVoters(VotersRecord::default());
+        let written = builder.append_control(&record);
+        written.expect("the record can be written");
+        let fields = record_fields(&builder.finish()).remove(0);
+        assert_eq!(shown(&fields, "key"), "KRaftVoters");
+        assert_eq!(shown(&fields, "version"), "0");
+    }
+}

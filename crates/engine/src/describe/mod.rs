@@ -1,0 +1,27 @@
+//! Describes records, batches and files, each on one line. Scenarios, rehearsals and reports use these descriptions.
+//!
+//! The text does not change from run to run, because it contains no times and no random ids. It also contains no
+//! secrets, and no control characters from external input.
+//!
+//! Reading order: [`record`] and [`control_record`], [`batch_lines`], [`record_fields`], [`file()`], [`visible`].
+
+mod batch;
+mod counted;
+mod fields;
+mod file;
+mod nodes;
+mod one_line;
+mod record;
+pub mod shell;
+mod visible;
+mod without_numbers;
+
+pub use batch::{RecordLine, batch_lines};
+pub use counted::counted;
+pub use fields::{RecordField, record_fields};
+pub use file::file;
+pub use nodes::nodes;
+pub(crate) use record::{config_of, config_value};
+pub use record::{control_record, feature_level, record};
+pub use visible::{is_hidden, push_escape, visible};
+pub use without_numbers::without_numbers;

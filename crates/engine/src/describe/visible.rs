@@ -1,0 +1,58 @@
+use std::borrow::Cow;
+use std::fmt::Write as _;
+
+/// Makes text from external input (names, configuration values, strings in records) safe for printing on one line.
+/// Some characters are replaced by an escape such as `\n` or `\u001b`: those that end a line, move the cursor, change
+/// the order of letters, or are invisible.
+///
+/// ```
+/// use engine::describe::visible;
+/// assert_eq!(visible("a\u{1b}[2Jb\n"), "a\\u001b[2Jb\\n");
+/// ```
+pub fn visible(text: &str) -> Cow<'_, str> {
+    if !text.contains(is_hidden) {
+        return Cow::Borrowed(text);
+    }
+    let mut shown = String::with_capacity(text.len() + 8);
+    for c in text.chars() {
+        match c {
+            '\n' => shown.push_str("\\n"),
+            '\r' => shown.push_str("\\r"),
+            '\t' => shown.push_str("\\t"),
+            c if is_hidden(c) => push_escape(&mut shown, c),
+            c => shown.push(c),
+        }
+    }
+    Cow::Owned(shown)
+}
+
+/// Appends a character as a JSON escape, such as `\u001b`. A character outside the basic plane becomes two escapes.
+pub fn push_escape(shown: &mut String, c: char) {
+    let mut units = [0; 2];
+    for unit in c.encode_utf16(&mut units) {
+        write!(shown, "\\u{unit:04x}").expect("text takes any writing");
+    }
+}
+
+/// Whether a character must be escaped. This is true for control characters, for characters that change the text
+/// direction or separate lines and paragraphs, and for characters without width.
+pub fn is_hidden(c: char) -> bool {
+    c.is_control()
+        || matches!(c,
+            '\u{00ad}' | '\u{061c}' | '\u{180e}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}'
+            | '\u{2060}'..='\u{206f}' | '\u{feff}' | '\u{fff9}'..='\u{fffb}' | '\u{e0000}'..='\u{e007f}')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::visible;
+
+    #[test]
+    fn what_is_hidden_is_escaped_and_the_rest_stays() {
+        assert_eq!(visible("žluť — \\n 日本"), "žluť — \\n 日本");
+        assert_eq!(visible("a\r\n\tb"), "a\\r\\n\\tb");
+        assert_eq!(visible("\u{7f}\u{9b}31m"), "\\u007f\\u009b31m");
+        assert_eq!(visible("gpj.\u{202e}exe"), "gpj.\\u202eexe");
+        assert_eq!(visible("\u{e0041}"), "\\udb40\\udc41");
+    }
+}

@@ -1,0 +1,118 @@
+//! Describes an activation for the journal, for tables and for the invariants.
+
+use bytes::Bytes;
+use disk::{Disk, path};
+use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
+use raft_log::batch::read_batches;
+use raft_log::checkpoint::{self, Checkpoint};
+use raft_log::legacy::{self, LegacyFile};
+use records::control::{ControlRecord, VotersRecord};
+use records::metadata::VersionedRecord;
+use records::{NodeId, OffsetAndEpoch};
+use releases::Release;
+
+use super::event_data::ActivationDecision;
+use invariants::observation::SnapshotContent;
+use invariants::{SourceKind, sets_metadata_version};
+use world::Machine;
+
+/// An activation as a row of a table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ActivationRow {
+    pub node: NodeId,
+    pub release: Release,
+    pub epoch: i32,
+    /// How this process decides whether its log is empty.
+    pub log_rule: &'static str,
+    /// The source of the bootstrap records.
+    pub source: SourceKind,
+    /// Number of bootstrap records.
+    pub bootstrap_records: usize,
+    /// Description of the activation.
+    pub text: String,
+}
+
+/// The source of the bootstrap records.
+pub fn source(activation: &Activation) -> SourceKind {
+    match &activation.source {
+        None => SourceKind::None,
+        Some(BootstrapSource::LegacyFile(_)) => SourceKind::LegacyFile,
+        Some(BootstrapSource::ZeroCheckpoint) => SourceKind::ZeroCheckpoint,
+        Some(BootstrapSource::Default) => SourceKind::Default,
+        Some(BootstrapSource::Configured(_) | BootstrapSource::Minimum(_)) => {
+            SourceKind::Configured
+        }
+    }
+}
+
+pub(super) fn decision(activation: &Activation) -> ActivationDecision {
+    ActivationDecision {
+        log_is_empty: activation.log == LogContent::Empty,
+        aborted_transaction: activation.aborted_transaction,
+        source: source(activation),
+        bootstrap_records: activation.bootstrap_records,
+        records: activation.records.len(),
+        in_transaction: activation.shape == Shape::MayBeSplit,
+        metadata_version: activation.metadata_version.clone(),
+    }
+}
+
+/// The records of the legacy file; none if it does not exist or cannot be read.
+pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
+    let path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
+    let file = machine.disk().look(&path);
+    let read = file.and_then(|file| LegacyFile::parse(legacy::FILE_NAME, &file).ok());
+    read.map_or_else(Vec::new, |read| read.records().cloned().collect())
+}
+
+/// The voters and the metadata records of a checkpoint on the disk.
+pub fn checkpoint_content(
+    machine: &Machine,
+    id: OffsetAndEpoch,
+) -> (Option<VotersRecord>, Vec<VersionedRecord>) {
+    let records = data_records(&checkpoint_file(machine, id)).collect();
+    (checkpoint_voters(machine, id), records)
+}
+
+pub(super) fn checkpoint_voters(machine: &Machine, id: OffsetAndEpoch) -> Option<VotersRecord> {
+    let file = checkpoint_file(machine, id);
+    let read = || {
+        Checkpoint::new("", id, file.clone())
+            .control_records()
+            .unwrap_or_default()
+    };
+    let control = machine.disk().shared_files().cached(&file, (), read);
+    control.iter().find_map(|record| match record {
+        ControlRecord::KRaftVoters(voters) => Some(voters.clone()),
+        _ => None,
+    })
+}
+
+/// Whether a checkpoint on the disk sets metadata.version, and whether it has any metadata records.
+pub(super) fn loaded_content(machine: &Machine, id: OffsetAndEpoch) -> (SnapshotContent, bool) {
+    let file = checkpoint_file(machine, id);
+    *machine.disk().shared_files().cached(&file, (), || {
+        if data_records(&file).any(|record| sets_metadata_version(&record)) {
+            (SnapshotContent::WithMetadataVersion, true)
+        } else {
+            (
+                SnapshotContent::WithoutMetadataVersion,
+                data_records(&file).next().is_some(),
+            )
+        }
+    })
+}
+
+fn checkpoint_file(machine: &Machine, id: OffsetAndEpoch) -> Bytes {
+    let path = path::join(machine.partition_dir(), &checkpoint::snapshot_file_name(id));
+    machine.disk().look(&path).unwrap_or_default()
+}
+
+/// The metadata records of a checkpoint file, up to the first error.
+fn data_records(file: &Bytes) -> impl Iterator<Item = VersionedRecord> + use<> {
+    let batches = read_batches("", file, 0).map_while(Result::ok);
+    let data = batches.filter(|batch| !batch.is_control());
+    data.flat_map(|batch| batch.records().map_while(Result::ok))
+        .filter_map(|record| record.value)
+        .filter_map(|value| VersionedRecord::decode(&value).ok())
+}

@@ -1,0 +1,305 @@
+//! The detailed observations: durable data, checkpoints, the logs that contain a leader's committed records, and the
+//! metadata that nodes know.
+
+use determinism::Time;
+use image::MetadataImage;
+use listener::BrokenContract;
+use node::{Heard, Hearer, Node};
+use raft_log::checkpoint::{SnapshotState, parse_name};
+use raft_log::quorum_state;
+use records::{NodeId, OffsetAndEpoch};
+use releases::controller::CheckpointState;
+use releases::raft::VoteMemory;
+
+use super::activation;
+use super::observer::Look;
+use super::seen::{Leading, Seen};
+use invariants::Observed;
+use invariants::leader_is_heard::LOOK_MS;
+use invariants::observation::{Beliefs, KnownUpTo, Leadership, LogBegin, Voters};
+
+impl Look<'_> {
+    /// Compares the memory of a running process with its files, if one of them changed.
+    pub(super) fn beliefs(&mut self, seen: &mut Seen, node: &Node, disk_changed: bool) {
+        let Some(stored) = &seen.stored else { return };
+        // A process with a fatal fault may have stopped in the middle of a change.
+        if self.machine.node().is_none() || self.machine.is_halting() {
+            return;
+        }
+        let replica = node.replica();
+        let remembers = match self.machine.started_rules().raft.vote_memory {
+            VoteMemory::KeptForEpoch => true,
+            VoteMemory::ForgottenWithLeader => replica.leader().is_none(),
+        };
+        let memory = Beliefs {
+            epoch: replica.epoch(),
+            leader: replica.leader(),
+            voted: replica.voted_key().filter(|_| remembers),
+            log_end: replica.log_end_offset(),
+        };
+        let before = seen.deep.beliefs.as_ref();
+        if !disk_changed && before.is_some_and(|(known, _)| *known == memory) {
+            return;
+        }
+        let files = Beliefs {
+            epoch: stored.leader_epoch,
+            leader: stored.leader_id,
+            voted: stored.voted_key(),
+            log_end: seen.log.end_offset(),
+        };
+        if seen.deep.beliefs.replace((memory, files)) != Some((memory, files)) {
+            self.check(Observed::Beliefs { memory, files });
+        }
+    }
+
+    /// Reports from time to time how long no majority has fetched from a leader.
+    pub(super) fn leadership(&mut self, seen: &mut Seen, node: &Node) {
+        let replica = node.replica();
+        let machine = self.machine;
+        let works = !machine.is_paused() && !machine.is_halting() && !machine.is_busy(self.now);
+        if replica.role() != raft::Role::Leader || !works || self.machine.node().is_none() {
+            return;
+        }
+        let (now, epoch, voters) = (self.now, replica.epoch(), seen.voters.offset());
+        let before = seen.deep.leading;
+        let same = before.filter(|one| one.epoch == epoch && one.voters == voters);
+        if same.is_some_and(|one| now < one.next_look) {
+            return;
+        }
+        let since = same.map_or(now, |one| one.since);
+        seen.deep.leading = Some(Leading {
+            epoch,
+            voters,
+            since,
+            next_look: now + Time::from_millis(LOOK_MS),
+        });
+        let ids: Vec<NodeId> = seen
+            .voters
+            .current(machine)
+            .iter()
+            .map(|key| key.id)
+            .collect();
+        let is_voter = ids.contains(&node.id());
+        let own = usize::from(is_voter);
+        let others = ids.iter().filter(|id| **id != node.id());
+        let mut heard: Vec<Time> = others
+            .map(|id| self.machine.last_fetch_of(*id).unwrap_or(Time::ZERO))
+            .collect();
+        heard.sort_unstable_by(|a, b| b.cmp(a));
+        // Kafka's leader of one voter never resigns for this reason, even if that voter is another node.
+        let others_needed = if ids.len() > 1 {
+            ids.len() / 2 + 1 - own
+        } else {
+            0
+        };
+        let last = match others_needed.checked_sub(1) {
+            Some(at) => heard.get(at).copied().unwrap_or(since),
+            None => now,
+        };
+        let fetch_timeout_ms = machine
+            .started_config()
+            .server()
+            .quorum
+            .fetch_timeout_ms
+            .unsigned_abs();
+        self.check(Observed::Leading(Leadership {
+            epoch,
+            unheard_for: now.since(last.max(since).max(self.machine.clock_behind_until())),
+            limit: Time::from_millis(3 * u64::from(fetch_timeout_ms)),
+            is_voter,
+        }));
+    }
+
+    /// After a change of the disk: checks whether written data is durable, and looks for new checkpoints.
+    pub(super) fn files(&mut self, seen: &mut Seen, node: &Node) {
+        let folder = self.machine.partition_dir();
+        let disk = self.machine.disk();
+        // A process that halts after a disk error acknowledges nothing any more.
+        let alive = self.machine.node().is_some() && !self.machine.is_halting();
+        let mut ids: Vec<OffsetAndEpoch> = Vec::new();
+        let mut durable: Option<OffsetAndEpoch> = None;
+        let mut first_segment = None;
+        let mut log_is_durable = true;
+        let mut election_is_durable = true;
+        for file in disk.files_in(folder) {
+            if let Some(base) = file.name.strip_suffix(".log") {
+                first_segment = first_segment.or(base.parse().ok());
+                log_is_durable &= file.is_kept();
+            } else if file.name == quorum_state::FILE_NAME {
+                election_is_durable = file.is_kept();
+            } else if let Ok(Some(found)) = parse_name(file.name)
+                && found.state == SnapshotState::Frozen
+            {
+                ids.push(found.id);
+                if file.is_kept() {
+                    durable = durable.max(Some(found.id));
+                }
+            }
+        }
+
+        let found_end = *seen.deep.found_end.get_or_insert(seen.log.end_offset());
+        if alive && !election_is_durable {
+            self.check(Observed::NotDurable("quorum-state"));
+        }
+        if alive && !log_is_durable && seen.log.end_offset() > found_end {
+            self.check(Observed::NotDurable("a batch"));
+        }
+        seen.deep.is_durable = log_is_durable && election_is_durable;
+        seen.deep.durable_checkpoint = durable;
+        seen.deep.first_segment = first_segment.unwrap_or(0);
+        self.checkpoints(seen, ids);
+        self.log_begin(seen, node);
+    }
+
+    fn checkpoints(&mut self, seen: &mut Seen, ids: Vec<OffsetAndEpoch>) {
+        if let Some(before) = &seen.deep.checkpoints {
+            let alignment = self.machine.started_rules().raft.snapshot_alignment;
+            for id in ids.iter().filter(|id| !before.contains(id)) {
+                self.check(Observed::Checkpoint { id: *id, alignment });
+                self.checkpoint_content(*id);
+            }
+        }
+        seen.deep.checkpoints = Some(ids);
+    }
+
+    /// Reports the start of the log and the latest durable checkpoint, if one of them changed.
+    pub(super) fn log_begin(&mut self, seen: &mut Seen, node: &Node) {
+        let begins = LogBegin {
+            start: node
+                .replica()
+                .log()
+                .start_offset()
+                .max(seen.deep.first_segment),
+            latest: seen.deep.durable_checkpoint,
+        };
+        if self.machine.node().is_some() && seen.deep.begins != Some(begins) {
+            self.check(Observed::LogBegins(begins));
+            seen.deep.begins = Some(begins);
+        }
+    }
+
+    /// Follows a listener. When it learns that it leads, the log says whether it has passed the start of the epoch.
+    pub(super) fn listener(
+        &mut self,
+        seen: &mut Seen,
+        hearer: Hearer,
+        heard: Heard,
+    ) -> Option<BrokenContract> {
+        let (position, snapshot_epoch) = &mut seen.deep.listeners[hearer as usize];
+        match heard {
+            Heard::Commit(_, last) => *position = last.saturating_add(1),
+            Heard::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
+            Heard::LeaderChange(news) if news.is_leader(self.machine.id()) => {
+                let log = self.notes.invariants.logs().of(self.machine.id())?;
+                let passed = log
+                    .batch_at(*position - 1)
+                    .map_or(*snapshot_epoch, |held| held.batch.leader_epoch());
+                return (passed < news.epoch).then_some(BrokenContract::LedBeforeCaughtUp {
+                    epoch: news.epoch,
+                    epoch_start_offset: None,
+                    position: *position,
+                });
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// Reports the versions in which requests arrived for the first time.
+    pub(super) fn request_versions(&mut self, seen: &mut Seen, node: &Node) {
+        while let Some(&(api, version)) = node.request_versions().get(seen.deep.request_versions) {
+            seen.deep.request_versions += 1;
+            let receiver = self.machine.started_rules();
+            self.check(Observed::Request {
+                api,
+                version,
+                receiver,
+            });
+        }
+    }
+
+    fn checkpoint_content(&mut self, id: OffsetAndEpoch) {
+        let (voters, records) = if self.notes.invariants.needs_checkpoint_records() {
+            activation::checkpoint_content(self.machine, id)
+        } else {
+            (activation::checkpoint_voters(self.machine, id), Vec::new())
+        };
+        self.check(Observed::CheckpointContent {
+            id,
+            voters: voters.as_ref(),
+            records: &records,
+        });
+    }
+
+    /// Checks whether the high watermark of a leader moved, and which nodes have the committed records.
+    pub(super) fn commits(&mut self, seen: &mut Seen, node: &Node) {
+        let replica = node.replica();
+        let Some(offset) = replica
+            .high_watermark()
+            .filter(|_| replica.role() == raft::Role::Leader)
+        else {
+            return;
+        };
+        if seen.deep.committed == Some(offset) {
+            return;
+        }
+        seen.deep.committed = Some(offset);
+        let voters = seen.voters.current(self.machine);
+        let at_home: Vec<NodeId> = voters
+            .iter()
+            .filter(|key| {
+                let home = self.notes.directories.get(&key.id).copied();
+                key.directory_id.is_none() || home.is_none() || key.directory_id == home
+            })
+            .map(|key| key.id)
+            .collect();
+        self.check(Observed::Commits {
+            offset,
+            voters: Voters {
+                count: voters.len(),
+                at_home: &at_home,
+            },
+        });
+    }
+
+    /// Reports changes of the metadata that the loader and the controller know.
+    pub(super) fn knowledge(&mut self, seen: &mut Seen, node: &Node) {
+        if let Some(loader) = node.loader() {
+            let image = loader.provenance().last_contained_offset;
+            if image != seen.deep.image {
+                seen.deep.image = image;
+                self.know(Observed::Image, image, loader.image(), node);
+            }
+        }
+        let Some(controller) = node.controller() else {
+            return;
+        };
+        let offsets = controller.offsets();
+        let stable = offsets.last_stable_offset();
+        // In Kafka, the exclusive end offset of a snapshot counts as its last offset, so the known metadata ends one
+        // record earlier.
+        let off_by_one = node.rules().controller.checkpoint_state == CheckpointState::AtNextRecord
+            && seen.deep.loaded.is_some_and(|id| id.offset == stable);
+        if stable != seen.deep.stable && !off_by_one {
+            seen.deep.stable = stable;
+            if let Some(state) = offsets.timeline().state_at(stable) {
+                self.know(Observed::Stable, stable, state.image(), node);
+            }
+        }
+    }
+
+    fn know<'b>(
+        &mut self,
+        what: fn(KnownUpTo<'b>) -> Observed<'b>,
+        offset: i64,
+        image: &'b MetadataImage,
+        node: &'b Node,
+    ) {
+        self.check(what(KnownUpTo {
+            offset,
+            hash: image.hash(),
+            image,
+            rules: node.rules(),
+        }));
+    }
+}

@@ -1,0 +1,141 @@
+//! The typed content of journal entries. Programs read this; the texts in [`Happening`](super::Happening) are its rendering.
+
+use std::fmt;
+
+use node::ExitReason;
+use quorum_controller::ErrorCode;
+use raft::message::Errors;
+use releases::Release;
+
+use invariants::{SourceKind, Symptom};
+
+/// What the text of a journal entry says.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum EventData {
+    /// The entry has no text, or only a warning of the controller.
+    #[default]
+    None,
+    Start(Release),
+    /// A process is down; without a reason, it was stopped or killed.
+    Exit(Option<ExitReason>),
+    Role(raft::Role),
+    Activation(Box<ActivationDecision>),
+    Command(CommandKind),
+    Response(CommandKind, ResponseCode),
+    /// The id of the invariant, and the way in which it is violated.
+    Violation(&'static str, Symptom),
+}
+
+/// What a command of a scenario does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CommandKind {
+    /// It cuts or restores links.
+    Connectivity,
+    Wipe,
+    AddVoter,
+    RemoveVoter,
+    Other,
+}
+
+/// The error code of a response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct ResponseCode {
+    pub code: i16,
+    /// Kafka's name of the code.
+    pub name: &'static str,
+}
+
+impl ResponseCode {
+    /// The request was granted.
+    pub const NONE: Self = ResponseCode {
+        code: 0,
+        name: "NONE",
+    };
+    /// The connection was lost before a response came.
+    pub const DISCONNECTED: Self = ResponseCode {
+        code: 13,
+        name: "NETWORK_EXCEPTION",
+    };
+}
+
+impl From<Errors> for ResponseCode {
+    fn from(error: Errors) -> Self {
+        ResponseCode {
+            code: error.0,
+            name: error.name(),
+        }
+    }
+}
+
+impl From<ErrorCode> for ResponseCode {
+    fn from(error: ErrorCode) -> Self {
+        ResponseCode {
+            code: error.code(),
+            name: error.name(),
+        }
+    }
+}
+
+/// What a controller decided when it became active.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ActivationDecision {
+    pub log_is_empty: bool,
+    /// The start offset of the transaction that it aborts.
+    pub aborted_transaction: Option<i64>,
+    pub source: SourceKind,
+    pub bootstrap_records: usize,
+    /// The number of all records that it writes.
+    pub records: usize,
+    pub in_transaction: bool,
+    pub metadata_version: String,
+}
+
+impl ActivationDecision {
+    /// What it writes, such as `6 bootstrap records from the zero checkpoint, in a transaction, …`.
+    pub fn writes(&self) -> String {
+        let aborts = self.aborted_transaction.iter();
+        let mut parts: Vec<String> = aborts
+            .map(|start| format!("aborts the transaction that began at offset {start}"))
+            .collect();
+        let origin = match self.source {
+            SourceKind::LegacyFile => "the legacy file",
+            SourceKind::ZeroCheckpoint => "the zero checkpoint",
+            SourceKind::Default => "the release's default",
+            SourceKind::Configured => "the configuration",
+            SourceKind::None => {
+                parts.extend((self.records == 0).then(|| "nothing to write".to_owned()));
+                return parts.join(", ");
+            }
+        };
+        let count = self.bootstrap_records;
+        let plural = if count == 1 { "record" } else { "records" };
+        let shape = if self.in_transaction {
+            "in a transaction"
+        } else {
+            "in one atomic batch"
+        };
+        let version = &self.metadata_version;
+        parts.push(format!(
+            "{count} bootstrap {plural} from {origin}, {shape}, metadata.version {version}"
+        ));
+        parts.join(", ")
+    }
+}
+
+impl fmt::Display for ActivationDecision {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.log_is_empty {
+            "log empty"
+        } else {
+            "log not empty"
+        })?;
+        match self.writes() {
+            writes if writes.is_empty() => Ok(()),
+            writes => write!(f, ", {writes}"),
+        }
+    }
+}

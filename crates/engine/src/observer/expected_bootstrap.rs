@@ -1,0 +1,165 @@
+//! What an activation must write into an empty log, derived from the disk, the configuration and the release.
+//!
+//! This repeats `4.4:metadata/…/controller/ActivationRecordsGenerator.java` on purpose: it shares no code with the controller.
+
+use disk::path;
+use image::feature_record;
+use image::parts::configs::BROKER;
+use quorum_controller::Activation;
+use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, SnapshotState, parse_name};
+use raft_log::legacy;
+use records::OffsetAndEpoch;
+use records::feature::{
+    Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, METADATA_VERSION, MetadataVersion,
+};
+use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord, ZkMigrationStateRecord};
+use releases::Rules;
+use releases::bootstrap::{DefaultSource, ZeroCheckpointUse};
+use releases::controller::{ElrConfigRecord, ZkStateRecord};
+
+use super::activation::{checkpoint_content, legacy_records, source};
+use invariants::{ExpectedBootstrap, ObservedActivation, SourceKind};
+use world::Machine;
+
+/// The states of `3.9:metadata/…/migration/ZkMigrationState.java` with which a cluster begins.
+const ZK_NONE: i8 = 0;
+const ZK_PRE_MIGRATION: i8 = 2;
+
+/// The latest complete checkpoint on the disk.
+pub(super) fn latest_checkpoint(machine: &Machine) -> Option<OffsetAndEpoch> {
+    let names = machine.disk().files_in(machine.partition_dir());
+    let found = names.filter_map(|file| parse_name(file.name).ok().flatten());
+    found
+        .filter(|one| one.state == SnapshotState::Frozen)
+        .map(|one| one.id)
+        .max()
+}
+
+/// An activation for the invariants.
+pub(super) fn observed(
+    activation: &Activation,
+    machine: &Machine,
+    end_offset: i64,
+) -> ObservedActivation {
+    let source = source(activation);
+    let formatted = match source {
+        SourceKind::LegacyFile => legacy_records(machine),
+        SourceKind::ZeroCheckpoint => checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1,
+        SourceKind::Default | SourceKind::Configured | SourceKind::None => Vec::new(),
+    };
+    ObservedActivation {
+        epoch: activation.epoch,
+        source,
+        expected: if source == SourceKind::None {
+            Vec::new()
+        } else {
+            expected(machine)
+        },
+        formatted,
+        written: activation.records.clone(),
+        end_offset,
+    }
+}
+
+/// The allowed sources with their records, the usual one first.
+fn expected(machine: &Machine) -> Vec<ExpectedBootstrap> {
+    let rules = machine.started_rules();
+    let zero = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
+    let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
+    let has_legacy = machine.disk().look(&legacy_file).is_some();
+    // A proposed rule may prefer the other file, but must not drop the only records that were formatted.
+    let takes_zero = !zero.is_empty()
+        && (reads_zero(rules) || !has_legacy && reads_zero(&rules.release.rules()));
+    let mut sources = Vec::new();
+    if takes_zero {
+        sources.push((SourceKind::ZeroCheckpoint, zero));
+    }
+    // A listener gets only the latest checkpoint, and a later one may be older than this process.
+    if !takes_zero || latest_checkpoint(machine) != Some(BOOTSTRAP_SNAPSHOT_ID) {
+        sources.push(if has_legacy {
+            (SourceKind::LegacyFile, legacy_records(machine))
+        } else {
+            without_file(machine)
+        });
+    }
+    let complete = |(source, mut records): (SourceKind, Vec<VersionedRecord>)| {
+        records.extend(added(machine, &records));
+        ExpectedBootstrap::new(source, records)
+    };
+    sources.into_iter().map(complete).collect()
+}
+
+fn reads_zero(rules: &Rules) -> bool {
+    matches!(
+        rules.bootstrap.zero_checkpoint,
+        ZeroCheckpointUse::ReplacesSource | ZeroCheckpointUse::IsBootstrap
+    )
+}
+
+fn without_file(machine: &Machine) -> (SourceKind, Vec<VersionedRecord>) {
+    let features = machine.started_rules().features;
+    let (source, version) = match machine.started_rules().bootstrap.default_source {
+        DefaultSource::NewestProduction => (SourceKind::Default, features.latest_production),
+        DefaultSource::Configured => {
+            let name = machine
+                .started_config()
+                .server()
+                .lines
+                .get("inter.broker.protocol.version");
+            let configured = name.and_then(|name| features.metadata_version_named(name.trim()));
+            let version = configured.map_or(features.latest_production, |info| info.version);
+            (
+                SourceKind::Configured,
+                version.max(features.minimum_bootstrap),
+            )
+        }
+    };
+    (source, vec![feature_record(METADATA_VERSION, version.0)])
+}
+
+/// The records that the release appends to those of the source.
+fn added(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
+    let level = |name: &str| {
+        let levels = records
+            .iter()
+            .rev()
+            .find_map(|record| match &record.record {
+                MetadataRecord::FeatureLevel(feature) if feature.name == name => {
+                    Some(feature.feature_level)
+                }
+                _ => None,
+            });
+        levels.unwrap_or(0)
+    };
+    let rules = machine.started_rules();
+    let config = machine.started_config().server();
+    let version = MetadataVersion(level(METADATA_VERSION));
+    let mut added = Vec::new();
+    if rules.controller.zk_state_record == ZkStateRecord::InTransaction
+        && rules
+            .features
+            .supports(version, Capability::MetadataTransactions)
+    {
+        let zk_migration_state = match config.zookeeper_migration {
+            config::ZookeeperMigration::Disabled => ZK_NONE,
+            config::ZookeeperMigration::Enabled => ZK_PRE_MIGRATION,
+        };
+        let record = ZkMigrationStateRecord {
+            zk_migration_state,
+            ..Default::default()
+        };
+        added.push(VersionedRecord::new(0, record));
+    }
+    if rules.controller.elr_config_record == ElrConfigRecord::WhenElrEnabled
+        && level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0
+    {
+        let record = ConfigRecord {
+            resource_type: BROKER,
+            name: "min.insync.replicas".to_owned(),
+            value: Some(config.min_insync_replicas.to_string()),
+            ..Default::default()
+        };
+        added.push(VersionedRecord::new(0, record));
+    }
+    added
+}

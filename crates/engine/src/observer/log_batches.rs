@@ -1,0 +1,256 @@
+//! [`LogBatches`]: the batches of a log at one moment.
+
+use std::ops::Range;
+
+use disk::path;
+use raft_log::Corrupt;
+use raft_log::batch::{Batch, BatchRange, read_segment};
+use raft_log::log::{accept_offsets, offset_in_name, segment_file_name};
+
+use invariants::logs::{ReplicaLog, identity};
+use invariants::{SharedBatches, is_no_op};
+use world::FileSight;
+use world::SimDisk;
+
+/// Fewer shared bytes than this are handled batch by batch, so that the journal of a short log is complete.
+const MIN_SHARED_BYTES: u64 = 64 * 1024;
+
+/// Consecutive batches of a log.
+#[derive(Clone, Debug)]
+pub(crate) enum LogPart {
+    Single(Batch),
+    Shared(SharedBatches),
+}
+
+/// Reads the segment with this base offset from byte `from` on, up to the first error. Errors use `name` for the file.
+pub(super) fn read_parts(
+    file: &FileSight<'_>,
+    name: &str,
+    from: u64,
+    base: i64,
+) -> impl Iterator<Item = Result<LogPart, Corrupt>> + use<> {
+    let mut next = base;
+    let accept = |range: &BatchRange| accept_offsets(base, &mut next, range);
+    let (ranges, rest) = read_segment(name, &file.extents_from(from), file.shared_files(), accept);
+    let mut parts = Vec::new();
+    for range in ranges {
+        if range.size() < MIN_SHARED_BYTES {
+            parts.extend(range.scan().map(LogPart::Single));
+        } else {
+            parts.push(LogPart::Shared(SharedBatches::new(range)));
+        }
+    }
+    parts
+        .into_iter()
+        .map(Ok)
+        .chain(rest.map(|batch| batch.map(LogPart::Single)))
+}
+
+impl LogPart {
+    fn single(&self) -> Option<&Batch> {
+        match self {
+            LogPart::Single(batch) => Some(batch),
+            LogPart::Shared(_) => None,
+        }
+    }
+
+    fn shared(&self) -> Option<&SharedBatches> {
+        match self {
+            LogPart::Single(_) => None,
+            LogPart::Shared(batches) => Some(batches),
+        }
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.shared().map_or(1, |batches| batches.count())
+    }
+
+    pub(super) fn batch(&self, index: usize) -> &Batch {
+        match self {
+            LogPart::Single(batch) => batch,
+            LogPart::Shared(batches) => batches.batch(index),
+        }
+    }
+
+    pub(super) fn last(&self) -> &Batch {
+        self.batch(self.count() - 1)
+    }
+}
+
+/// The valid batches of some segments. Reading, cloning and comparing take no time for the batches of given files, once these
+/// files are indexed.
+#[derive(Clone, Debug, Default)]
+pub struct LogBatches {
+    /// Each part with the index of its first batch.
+    parts: Vec<(usize, LogPart)>,
+}
+
+impl LogBatches {
+    /// The batches of all segments in the directory of a partition, each up to its first damage.
+    pub fn read(disk: &SimDisk, partition_dir: &str) -> Self {
+        let mut log = LogBatches::default();
+        for file in disk.files_in(partition_dir) {
+            if offset_in_name(file.name).is_some_and(|base| segment_file_name(base) == file.name) {
+                log.push_segment(&file);
+            }
+        }
+        log
+    }
+
+    /// Adds the batches of a segment up to its first damage, which is returned. Offsets are not checked.
+    pub fn push_segment(&mut self, file: &FileSight<'_>) -> Option<Corrupt> {
+        let base = offset_in_name(path::file_name(file.path())).unwrap_or(0);
+        read_parts(file, file.path(), 0, base)
+            .try_for_each(|part| part.map(|part| self.push(part)))
+            .err()
+    }
+
+    pub(super) fn push(&mut self, part: LogPart) {
+        self.parts.push((self.len(), part));
+    }
+
+    pub fn append(&mut self, later: LogBatches) {
+        for (_, part) in later.parts {
+            self.push(part);
+        }
+    }
+
+    /// The number of batches.
+    pub fn len(&self) -> usize {
+        self.parts
+            .last()
+            .map_or(0, |(first, part)| first + part.count())
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.parts.is_empty()
+    }
+
+    /// Indexes count batches from the start of the first segment.
+    pub fn get(&self, index: usize) -> Option<&Batch> {
+        self.locate(index).map(|(_, batch)| batch)
+    }
+
+    fn locate(&self, index: usize) -> Option<(&LogPart, &Batch)> {
+        let at = self
+            .parts
+            .partition_point(|(first, part)| first + part.count() <= index);
+        self.parts
+            .get(at)
+            .map(|(first, part)| (part, part.batch(index - first)))
+    }
+
+    pub fn first(&self) -> Option<&Batch> {
+        self.get(0)
+    }
+
+    pub fn last(&self) -> Option<&Batch> {
+        self.parts.last().map(|(_, part)| part.last())
+    }
+
+    /// The number of batches that end before `offset`.
+    pub fn index_at(&self, offset: i64) -> usize {
+        let at = self
+            .parts
+            .partition_point(|(_, part)| part.last().last_offset() < offset);
+        self.parts.get(at).map_or(self.len(), |(first, part)| {
+            first + part.shared().map_or(0, |batches| batches.index_at(offset))
+        })
+    }
+
+    /// All batches, one by one.
+    pub fn scan(&self) -> impl Iterator<Item = Batch> {
+        self.parts.iter().flat_map(|(_, part)| {
+            let shared = part.shared().into_iter().flat_map(|batches| batches.scan());
+            shared.chain(part.single().cloned())
+        })
+    }
+
+    /// The batches that have something other than no-op records.
+    pub fn without_no_ops(&self) -> impl DoubleEndedIterator<Item = &Batch> {
+        self.parts.iter().flat_map(|(_, part)| {
+            let shared = part
+                .shared()
+                .into_iter()
+                .flat_map(SharedBatches::without_no_ops);
+            shared.chain(part.single().filter(|batch| !is_no_op(batch)))
+        })
+    }
+
+    /// At least the control batches and the batches that set metadata.version.
+    pub fn quorum_changes(&self) -> impl Iterator<Item = &Batch> {
+        self.parts.iter().flat_map(|(_, part)| {
+            let shared = part
+                .shared()
+                .into_iter()
+                .flat_map(SharedBatches::quorum_changes);
+            shared.chain(part.single())
+        })
+    }
+
+    /// Each row of batches of one epoch, with its offsets.
+    pub fn epochs(&self) -> Vec<(i32, Range<i64>)> {
+        let mut epochs: Vec<(i32, Range<i64>)> = Vec::new();
+        for (_, part) in &self.parts {
+            let mut index = 0;
+            while index < part.count() {
+                let first = part.batch(index);
+                index = part.shared().map_or(1, |batches| batches.epoch_end(index));
+                let end = part.batch(index - 1).next_offset();
+                match epochs.last_mut() {
+                    Some((epoch, offsets)) if *epoch == first.leader_epoch() => offsets.end = end,
+                    _ => epochs.push((first.leader_epoch(), first.base_offset()..end)),
+                }
+            }
+        }
+        epochs
+    }
+
+    /// The number of equal batches from `index` in this log and `other_index` in the other, up to the first difference.
+    pub fn common_len(&self, index: usize, other: &LogBatches, other_index: usize) -> usize {
+        let mut count = 0;
+        while let Some((part, batch)) = self.locate(index + count)
+            && let Some((other_part, other_batch)) = other.locate(other_index + count)
+            && identity(batch) == identity(other_batch)
+        {
+            let offset = batch.base_offset();
+            let shared = part.shared().zip(other_part.shared());
+            let row = shared.and_then(|(own, other)| {
+                Some(own.index_at(own.common_end(other, offset)?) - own.index_at(offset))
+            });
+            count += row.unwrap_or(1);
+        }
+        count
+    }
+
+    /// The offset up to which two logs are equal, from the later of their starts on; `None` if they have no batch in common there.
+    pub fn common_end(&self, other: &LogBatches) -> Option<i64> {
+        let start = self
+            .first()?
+            .base_offset()
+            .max(other.first()?.base_offset());
+        let index = self.index_at(start);
+        let count = self.common_len(index, other, other.index_at(start));
+        Some(self.get(index + count.checked_sub(1)?)?.next_offset())
+    }
+
+    /// The first batch of [`Self::without_no_ops`] that `log` lacks. A checkpoint covers the batches before its start.
+    pub fn first_missing_in(&self, log: &ReplicaLog) -> Option<&Batch> {
+        let is_held = |batch: &Batch| {
+            let held = log.batch_at(batch.base_offset());
+            batch.last_offset() < log.start_offset()
+                || held.is_some_and(|held| identity(&held.batch) == identity(batch))
+        };
+        self.parts.iter().find_map(|(_, part)| match part {
+            LogPart::Single(batch) => (!is_held(batch) && !is_no_op(batch)).then_some(batch),
+            LogPart::Shared(batches) => {
+                let mut batch = batches.next_without_no_ops(log.start_offset())?;
+                while is_held(batch) {
+                    let end = log.common_end(batches, batch.base_offset());
+                    batch = batches.next_without_no_ops(end.unwrap_or(batch.next_offset()))?;
+                }
+                Some(batch)
+            }
+        })
+    }
+}

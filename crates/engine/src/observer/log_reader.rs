@@ -1,0 +1,281 @@
+//! [`LogReader`]: follows the metadata log on a disk, and reads only the new parts.
+
+use raft_log::batch::Batch;
+use raft_log::log::check_offsets;
+
+use super::log_batches::{LogBatches, LogPart, read_parts};
+use invariants::SharedBatches;
+use invariants::logs::identity;
+use world::FileSight;
+use world::{Machine, SimDisk};
+
+/// The state of reading a log.
+#[derive(Clone, Debug, Default)]
+pub struct LogReader {
+    /// The known batches: the offset after each of them, and its end position in the segment.
+    known: Vec<KnownUpTo>,
+    start: i64,
+    /// The base offset of the last segment, which may be empty.
+    last_segment: i64,
+    last_path: String,
+    /// The number of the known batches.
+    batches: usize,
+    /// See [`Self::join_before`].
+    joined_before: i64,
+    /// The sum of the hashes of the known batches.
+    sum: u64,
+}
+
+#[derive(Clone, Debug)]
+struct KnownUpTo {
+    segment: i64,
+    position: u64,
+    next_offset: i64,
+    /// The number of batches since the previous entry, and the sum of their hashes.
+    batches: usize,
+    identity: u64,
+    /// The batches, if they are shared. A truncation can then keep some of them.
+    shared: Option<Box<SharedBatches>>,
+}
+
+/// The content of a log in a form that can be compared: equal logs have equal values. It is updated with every batch,
+/// so that a comparison is cheap even for a long log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct LogContent {
+    batches: usize,
+    sum: u64,
+}
+
+/// A difference between two readings of a log.
+#[derive(Clone, Debug)]
+pub(crate) enum LogChange {
+    /// The log begins at this offset.
+    Start(i64),
+    /// The log was truncated to this offset.
+    Truncated(i64),
+    /// These batches were appended.
+    Appended(LogPart),
+}
+
+impl LogReader {
+    /// Log end offset.
+    ///
+    /// If a process died while it began its log anew at a checkpoint, an empty segment can stand after a gap. The log then ends where
+    /// this segment begins.
+    pub fn end_offset(&self) -> i64 {
+        self.end_of_batches().max(self.last_segment)
+    }
+
+    /// The offset after the last known batch.
+    fn end_of_batches(&self) -> i64 {
+        self.known
+            .last()
+            .map_or(self.start, |known| known.next_offset)
+    }
+
+    pub(crate) fn content(&self) -> LogContent {
+        LogContent {
+            batches: self.batches,
+            sum: self.sum,
+        }
+    }
+
+    /// The changes since the last call, in order.
+    pub(crate) fn read(&mut self, machine: &Machine) -> Vec<LogChange> {
+        let mut changes = Vec::new();
+        let (disk, folder) = (machine.disk(), machine.partition_dir());
+        let segments = segments(disk, folder);
+        let (Some((first, _)), Some((last, _))) = (segments.first(), segments.last()) else {
+            return changes;
+        };
+        (self.last_segment, self.last_path) = (*last, segment_path(folder, *last));
+        let was_cut = self.cut(&segments);
+        let begins_elsewhere = self.known.is_empty() && *first != self.start;
+        if begins_elsewhere {
+            // The log was restarted at a checkpoint, which covers all earlier records.
+            self.start = *first;
+        }
+        if was_cut {
+            changes.push(LogChange::Truncated(self.end_offset()));
+        }
+        if begins_elsewhere {
+            changes.push(LogChange::Start(*first));
+        }
+        let (mut from, mut position) = match self.known.last() {
+            Some(known) => (known.segment, known.position),
+            None => (*first, 0),
+        };
+        for (base, size) in &segments {
+            if *base < from {
+                continue;
+            }
+            if *base > from {
+                (from, position) = (*base, 0);
+            }
+            if position < *size
+                && let Some(file) = disk.file(&segment_path(folder, *base))
+            {
+                self.append(&file, (*base, position), &mut changes);
+            }
+        }
+        changes
+    }
+
+    /// Reads only the end of the last segment, if nothing else has changed `since` the disk had this many operations, and the
+    /// segment is durable. The time for this does not depend on the number of files.
+    pub(super) fn read_appended(&mut self, disk: &SimDisk, since: u64) -> Option<Vec<LogChange>> {
+        let last = self
+            .known
+            .last()
+            .filter(|last| last.segment == self.last_segment)?;
+        let file = disk
+            .only_appended_to(&self.last_path, since)
+            .filter(FileSight::is_kept)?;
+        let mut changes = Vec::new();
+        self.append(&file, (last.segment, last.position), &mut changes);
+        Some(changes)
+    }
+
+    /// Keeps only one entry for each segment before `offset`. If the log is truncated there, the segment is read again.
+    pub(super) fn join_before(&mut self, offset: i64) {
+        if std::mem::replace(&mut self.joined_before, offset) == offset {
+            return;
+        }
+        self.known.dedup_by(|later, earlier| {
+            let joins = later.next_offset <= offset && later.segment == earlier.segment;
+            if joins {
+                *earlier = KnownUpTo {
+                    batches: earlier.batches + later.batches,
+                    identity: earlier.identity.wrapping_add(later.identity),
+                    shared: None,
+                    ..*later
+                };
+            }
+            joins
+        });
+    }
+
+    /// Removes batches that do not exist any more. Returns whether any of them were at the end.
+    fn cut(&mut self, segments: &[(i64, u64)]) -> bool {
+        let mut was_cut = false;
+        let size = |known: &KnownUpTo| {
+            segments
+                .iter()
+                .find(|(base, _)| *base == known.segment)
+                .map(|(_, size)| *size)
+        };
+        while let Some(last) = self.known.pop_if(|last| size(last) < Some(last.position)) {
+            was_cut = true;
+            self.sum = self.sum.wrapping_sub(last.identity);
+            self.batches -= last.batches;
+            if let (Some(shared), Some(size)) = (&last.shared, size(&last)) {
+                let start = last.position - shared.size();
+                if let Some(kept) = shared.slice(0..shared.count_within(size.saturating_sub(start)))
+                {
+                    self.push(last.segment, start, &LogPart::Shared(kept));
+                }
+            }
+        }
+        if let Some((first, _)) = segments.first() {
+            let gone = self
+                .known
+                .iter()
+                .take_while(|known| known.segment < *first)
+                .count();
+            for known in self.known.drain(..gone) {
+                self.batches -= known.batches;
+                self.sum = self.sum.wrapping_sub(known.identity);
+            }
+            if gone > 0 {
+                self.start = *first;
+            }
+        }
+        was_cut
+    }
+
+    fn append(
+        &mut self,
+        file: &FileSight<'_>,
+        (segment, mut position): (i64, u64),
+        changes: &mut Vec<LogChange>,
+    ) {
+        for part in read_parts(file, "", position, segment).map_while(Result::ok) {
+            // A server does not start if a batch does not continue the previous one.
+            if check_offsets(
+                "",
+                position,
+                (segment, self.end_of_batches()),
+                part.batch(0),
+            )
+            .is_err()
+            {
+                return;
+            }
+            position = self.push(segment, position, &part);
+            changes.push(LogChange::Appended(part));
+        }
+    }
+
+    /// Adds the batches at byte `start` of a segment, and returns the position after them.
+    fn push(&mut self, segment: i64, start: u64, part: &LogPart) -> u64 {
+        let (size, identity, shared) = match part {
+            LogPart::Single(batch) => (batch.size() as u64, identity(batch), None),
+            LogPart::Shared(all) => (
+                all.size(),
+                all.sum(all.count()),
+                Some(Box::new(all.clone())),
+            ),
+        };
+        self.sum = self.sum.wrapping_add(identity);
+        self.batches += part.count();
+        self.known.push(KnownUpTo {
+            segment,
+            position: start + size,
+            next_offset: part.last().next_offset(),
+            batches: part.count(),
+            identity,
+            shared,
+        });
+        start + size
+    }
+}
+
+/// The segments of the metadata log in order, with base offset and size.
+fn segments(disk: &SimDisk, folder: &str) -> Vec<(i64, u64)> {
+    let mut segments: Vec<(i64, u64)> = disk
+        .files_in(folder)
+        .filter_map(|file| {
+            let base = file.name.strip_suffix(".log")?.parse().ok()?;
+            Some((base, file.size()))
+        })
+        .collect();
+    segments.sort_unstable();
+    segments
+}
+
+fn segment_path(folder: &str, base: i64) -> String {
+    format!("{folder}/{base:020}.log")
+}
+
+/// The current content of a machine's metadata log.
+pub(crate) fn content(machine: &Machine) -> LogContent {
+    let mut reader = LogReader::default();
+    reader.read(machine);
+    reader.content()
+}
+
+/// All readable batches of the metadata log on a machine's disk.
+pub fn batches(machine: &Machine) -> Vec<Batch> {
+    log(machine).scan().collect()
+}
+
+/// The same batches, without visiting those of given files.
+pub fn log(machine: &Machine) -> LogBatches {
+    let mut log = LogBatches::default();
+    for change in LogReader::default().read(machine) {
+        if let LogChange::Appended(part) = change {
+            log.push(part);
+        }
+    }
+    log
+}

@@ -1,0 +1,36 @@
+//! Observes a world: it records the events on every machine and checks the invariants.
+//!
+//! Every kind of run has an observer. After each event, it looks at the machine that the event changed, reports the
+//! differences to the [invariants](invariants), and writes them to the journal. Its work is proportional to
+//! the changes. It never changes the world.
+//!
+//! Reading order: [`Observer`], [`JournalEntry`] and [`Happening`] (the journal), `deep_look` (durability,
+//! checkpoints, known metadata), `log_reader` (follows a log), [`LogBatches`] (a log at one moment),
+//! [`ActivationRow`] (an activation).
+
+mod activation;
+mod callback_orders;
+mod deep_look;
+mod event_data;
+mod expected_bootstrap;
+mod journal;
+mod log_batches;
+pub mod log_reader;
+mod notes;
+#[expect(
+    clippy::module_inception,
+    reason = "the main type's file bears its name"
+)]
+mod observer;
+mod seen;
+mod stored_voters;
+
+pub use activation::ActivationRow;
+pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};
+pub use journal::{Happening, JournalEntry, Weight};
+pub use log_batches::LogBatches;
+pub use log_reader::batches;
+pub use node::Heard;
+pub use observer::Observer;
+
+pub use activation::{checkpoint_content, legacy_records, source};

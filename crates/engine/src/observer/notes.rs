@@ -1,0 +1,85 @@
+use std::collections::BTreeMap;
+
+use determinism::Time;
+use records::{NodeId, Uuid};
+
+use super::activation::ActivationRow;
+use super::callback_orders::CallbackOrders;
+use super::event_data::EventData;
+use super::journal::{Happening, JournalEntry};
+use invariants::{Breach, Invariants, Observation, Observed, SharedBatches};
+
+/// The journal has only this many batches of a long given segment, the last ones.
+const MAX_JOURNALED_BATCHES: usize = 50;
+
+/// The results of the observations: the journal, the activations and the violations.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Notes {
+    pub(super) invariants: Invariants,
+    pub(super) journal: Vec<JournalEntry>,
+    /// Whether the journal also has the progress of logs and listeners.
+    pub(super) keeps_progress: bool,
+    pub(super) activations: Vec<ActivationRow>,
+    pub(super) leaders: Vec<NodeId>,
+    pub(super) callback_orders: CallbackOrders,
+    /// The directory ids of the disks, as the last process of each node knew them.
+    pub(super) directories: BTreeMap<NodeId, Uuid>,
+}
+
+impl Notes {
+    pub(super) fn note(&mut self, at: Time, node: Option<NodeId>, what: Happening) {
+        self.note_data(at, node, what, EventData::None);
+    }
+
+    pub(super) fn note_data(
+        &mut self,
+        at: Time,
+        node: Option<NodeId>,
+        what: Happening,
+        data: EventData,
+    ) {
+        if self.keeps_progress || !what.is_progress() {
+            self.journal.push(JournalEntry {
+                at,
+                node,
+                what,
+                data,
+            });
+        }
+    }
+
+    /// Reports a change on a node to the invariants, and records any violation.
+    pub(super) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
+        let new = self.invariants.observe(now, &Observation { node, what });
+        self.note_violations(now, new);
+    }
+
+    /// Records and checks shared batches that were appended to a log.
+    pub(super) fn appended_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) {
+        for index in batches.count().saturating_sub(MAX_JOURNALED_BATCHES)..batches.count() {
+            self.note(
+                now,
+                Some(node),
+                Happening::Appended(batches.batch(index).clone()),
+            );
+        }
+        let new = self.invariants.observe_shared(now, node, batches);
+        self.note_violations(now, new);
+    }
+
+    fn note_violations(&mut self, now: Time, new: usize) {
+        let count = self.invariants.violations().len();
+        for at in count - new..count {
+            let violation = &self.invariants.violations()[at];
+            let what = Happening::Violation(format!("of {}: {}", violation.id, violation.breach));
+            let data = EventData::Violation(violation.id, violation.breach.symptom());
+            self.note_data(now, violation.node, what, data);
+        }
+    }
+
+    /// Records the violation of an invariant that is checked by waiting.
+    pub(super) fn judge(&mut self, now: Time, id: &str, breach: Breach) {
+        let is_new = self.invariants.judge_as(now, id, breach);
+        self.note_violations(now, usize::from(is_new));
+    }
+}

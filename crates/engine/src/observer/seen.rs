@@ -1,0 +1,75 @@
+//! What the observer remembers of a machine, to find what the next event changes.
+
+use bytes::Bytes;
+use determinism::Time;
+use raft_log::quorum_state::QuorumStateFile;
+use records::OffsetAndEpoch;
+
+use super::callback_orders::LastCallbacks;
+use super::log_reader::LogReader;
+use super::stored_voters::StoredVoters;
+use invariants::observation::{Beliefs, LogBegin};
+
+/// The last observed state of one machine.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Seen {
+    pub(super) starts: u32,
+    pub(super) up: bool,
+    pub(super) epoch: Option<i32>,
+    pub(super) role: Option<raft::Role>,
+    pub(super) broken: bool,
+    pub(super) claimed: Option<i32>,
+    pub(super) activations: usize,
+    pub(super) warnings: usize,
+    pub(super) high_watermark: Option<i64>,
+    pub(super) election: Bytes,
+    /// What `quorum-state` says.
+    pub(super) stored: Option<QuorumStateFile>,
+    pub(super) log: LogReader,
+    pub(super) deep: SeenDeep,
+    pub(super) voters: StoredVoters,
+    pub(super) last_callbacks: LastCallbacks,
+    /// Number of disk operations when the files were last examined.
+    pub(super) operations: Option<u64>,
+    /// End offset of the last activation's bootstrap records, until they are committed.
+    pub(super) bootstrap_end: Option<i64>,
+}
+
+/// The results of the last detailed observation.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SeenDeep {
+    /// The checkpoints on disk; `None` before the first observation of a process.
+    pub(super) checkpoints: Option<Vec<OffsetAndEpoch>>,
+    /// The latest of them that is durable.
+    pub(super) durable_checkpoint: Option<OffsetAndEpoch>,
+    /// Whether the log and `quorum-state` were durable.
+    pub(super) is_durable: bool,
+    /// Number of reported versions of requests.
+    pub(super) request_versions: usize,
+    /// The base offset of the first segment on disk.
+    pub(super) first_segment: i64,
+    pub(super) begins: Option<LogBegin>,
+    /// The log end offset at the start of the process.
+    pub(super) found_end: Option<i64>,
+    pub(super) committed: Option<i64>,
+    /// What the process believed, and what its files said.
+    pub(super) beliefs: Option<(Beliefs, Beliefs)>,
+    pub(super) leading: Option<Leading>,
+    /// For each listener: its next offset, and the epoch of the last snapshot that it loaded.
+    pub(super) listeners: [(i64, i32); 3],
+    pub(super) image: i64,
+    pub(super) stable: i64,
+    /// The id of the last snapshot that the controller loaded.
+    pub(super) loaded: Option<OffsetAndEpoch>,
+}
+
+/// The last observation of a leader.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Leading {
+    pub(super) epoch: i32,
+    /// The offset of its voter set; `None` for static voters.
+    pub(super) voters: Option<i64>,
+    /// The time since which it leads these voters.
+    pub(super) since: Time,
+    pub(super) next_look: Time,
+}

@@ -1,0 +1,67 @@
+//! The voters according to a node's files and configuration. The memory of the node is what the invariants judge.
+
+use raft_log::batch::Batch;
+use records::control::{ControlRecord, VotersRecord};
+use records::{NodeId, ReplicaKey};
+
+use super::activation::checkpoint_voters;
+use super::expected_bootstrap::latest_checkpoint;
+use world::Machine;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct StoredVoters {
+    /// The voter sets of the log with their offsets.
+    in_log: Vec<(i64, Vec<ReplicaKey>)>,
+    /// The voters without those, once they were needed.
+    before_log: Option<Vec<ReplicaKey>>,
+}
+
+impl StoredVoters {
+    pub(super) fn append(&mut self, batch: &Batch) {
+        if !batch.is_control() {
+            return;
+        }
+        for record in batch.control_records().unwrap_or_default() {
+            if let ControlRecord::KRaftVoters(record) = record {
+                self.in_log.push((batch.last_offset(), keys(&record)));
+            }
+        }
+    }
+
+    pub(super) fn truncate(&mut self, end_offset: i64) {
+        self.in_log.retain(|(offset, _)| *offset < end_offset);
+        self.before_log = None;
+    }
+
+    /// The log begins again at a checkpoint.
+    pub(super) fn restart(&mut self) {
+        *self = StoredVoters::default();
+    }
+
+    /// The offset of the last voter set in the log.
+    pub(super) fn offset(&self) -> Option<i64> {
+        self.in_log.last().map(|(offset, _)| *offset)
+    }
+
+    pub(super) fn current(&mut self, machine: &Machine) -> &[ReplicaKey] {
+        if let Some((_, voters)) = self.in_log.last() {
+            return voters;
+        }
+        self.before_log.get_or_insert_with(|| {
+            let stored = latest_checkpoint(machine).and_then(|id| checkpoint_voters(machine, id));
+            let configured = machine.started_config().server().quorum_voters.iter();
+            let configured = configured.map(|(id, _)| ReplicaKey {
+                id: *id,
+                directory_id: None,
+            });
+            stored.map_or_else(|| configured.collect(), |record| keys(&record))
+        })
+    }
+}
+
+fn keys(record: &VotersRecord) -> Vec<ReplicaKey> {
+    let voters = record.voters.iter();
+    voters
+        .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id))
+        .collect()
+}

@@ -1,0 +1,332 @@
+//! Executes the statements of a scenario one after the other.
+
+use disk::SharedFiles;
+use releases::{Release, Variation};
+
+use super::keeper::{Keeper, Occasion};
+use super::outcome::{Left, Mismatch, ScenarioOutcome};
+use super::recorder::Recorder;
+use super::stage::Stage;
+use crate::run::{Files, Quirks, Run, Setting};
+use scenario::action::{Action, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind};
+use scenario::check::check;
+use scenario::command::Command;
+use scenario::document::{Scenario, ScenarioLine, Statement, statements};
+use scenario::verbs::looking::Looking;
+use scenario::verbs::time::Timing;
+use scenario::{Problem, Span};
+use world::{Detail, Machine, Wire};
+
+/// Loads the files for `load`: a directory or a tar archive. The error is a description for the user.
+pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
+
+/// Options that change a run.
+///
+/// With any option except the wire, the printed output is not compared, because the run is a different one.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Options {
+    /// A release for every process, which overrides the scenario.
+    pub release: Option<Release>,
+    /// Known bugs that are added to or removed from every release, after the declarations of the scenario.
+    pub quirks: Quirks,
+    /// Rules that get another behaviour after that.
+    pub variation: Variation,
+    /// Whether messages are encoded and decoded. This overrides the scenario.
+    pub wire: Option<Wire>,
+    /// Whether the journal contains messages and disk operations.
+    pub detail: Detail,
+    pub states: States,
+}
+
+/// Whether the outcome contains the files and the metadata of all nodes after each event.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum States {
+    #[default]
+    Ignored,
+    Recorded,
+}
+
+impl Options {
+    /// Whether there are no changes to the scenario.
+    fn is_plain(&self) -> bool {
+        self.release.is_none() && self.quirks.is_empty() && self.variation.varied.is_empty()
+    }
+}
+
+/// Runs a scenario. An error means bad input. All other results, including failed expectations, are outcomes.
+pub fn run(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+) -> Result<ScenarioOutcome, Problem> {
+    run_with_shared_files(scenario, options, load, SharedFiles::default())
+}
+
+/// Like [`run`]. Loaded files that are among `shared` are not checked and decoded again.
+pub fn run_with_shared_files(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+    shared: SharedFiles,
+) -> Result<ScenarioOutcome, Problem> {
+    run_with(scenario, options, load, None, shared).map(|(outcome, _)| outcome)
+}
+
+type OptionalKeeper = Option<Box<Keeper<Stage>>>;
+
+/// Runs a scenario with a keeper, and returns the keeper.
+pub(super) fn run_with(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+    keeper: OptionalKeeper,
+    shared: SharedFiles,
+) -> Result<(ScenarioOutcome, OptionalKeeper), Problem> {
+    check(scenario)?;
+    let mut executor = Executor::new(scenario, options, load)?;
+    executor.stage.keeper = keeper;
+    executor.run.shared = shared;
+    let (mut began, mut printed) = (Vec::new(), Vec::new());
+    for (number, statement) in scenario.statements().enumerate() {
+        if let Some(keeper) = &mut executor.stage.keeper {
+            keeper.statement = number;
+        }
+        began.push(executor.run.observer().journal().len());
+        executor.statement(statement)?;
+        printed.push(executor.stage.take_printed());
+    }
+    let keeper = executor.stage.keeper.take();
+    Ok((executor.finish(scenario, options, began, printed), keeper))
+}
+
+/// A scenario that is being executed.
+pub(super) struct Executor<'l, 's> {
+    pub(super) run: Run,
+    pub(super) stage: Stage,
+    pub(super) load: &'l mut LoadFiles<'s>,
+    /// Whether all statements so far were declarations.
+    pub(super) in_preamble: bool,
+}
+
+impl<'l, 's> Executor<'l, 's> {
+    pub(super) fn new(
+        scenario: &Scenario,
+        options: &Options,
+        load: &'l mut LoadFiles<'s>,
+    ) -> Result<Self, Problem> {
+        let mut run = Run::new(setting(scenario, options))?;
+        let looks_back = |statement: &&Statement| {
+            let command = &statement.command.value;
+            matches!(
+                command,
+                Command::Looking(Looking::Callbacks(_) | Looking::Timeline)
+            )
+        };
+        run.keep_sights(Detail {
+            progress: options.detail.progress || scenario.all_statements().iter().any(looks_back),
+            ..options.detail
+        });
+        let mut stage = Stage::default();
+        stage.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
+        Ok(Executor {
+            run,
+            stage,
+            load,
+            in_preamble: true,
+        })
+    }
+
+    pub(super) fn statement(&mut self, statement: &Statement) -> Result<(), Problem> {
+        let span = &statement.command.span;
+        let done = self.top_level(&statement.command.value, span);
+        let occasion = match &statement.command.value {
+            Command::Declaration(_)
+            | Command::Timing(Timing::At(..) | Timing::After(..) | Timing::When(..)) => {
+                Occasion::PartOfAction
+            }
+            Command::Timing(_) => Occasion::Wait,
+            Command::Looking(_) | Command::Judging(_) => Occasion::Look,
+            Command::Action(_) => Occasion::Action,
+        };
+        self.stage.keep(&mut self.run, occasion);
+        done.and_then(|()| self.stage.check_limits())
+            .map_err(|problem| match problem.span.end {
+                0 => Problem {
+                    span: span.clone(),
+                    ..problem
+                },
+                _ => problem,
+            })
+    }
+
+    pub(super) fn body(&mut self, lines: &[ScenarioLine]) -> Result<(), Problem> {
+        statements(lines).try_for_each(|statement| self.statement(statement))
+    }
+
+    fn top_level(&mut self, command: &Command, span: &Span) -> Result<(), Problem> {
+        if let Command::Declaration(declaration) = command {
+            return self.declaration(declaration, span);
+        }
+        self.in_preamble = false;
+        match command {
+            Command::Timing(timing) => {
+                self.timing(timing, span)?;
+                self.stage.tell(&self.run);
+                Ok(())
+            }
+            Command::Action(Action::Process(ProcessAction::Stop(nodes, limit))) => {
+                self.stop(nodes, *limit, span)?;
+                self.stage.tell(&self.run);
+                Ok(())
+            }
+            other => {
+                self.load_what_is_named(other)?;
+                self.stage.command(&mut self.run, other, span)?;
+                self.stage.end_step(&mut self.run)
+            }
+        }
+    }
+
+    fn declaration(&mut self, declaration: &Declaration, span: &Span) -> Result<(), Problem> {
+        if let Declaration::Title(title) = declaration {
+            self.stage.title = Some(title.clone());
+        }
+        // The declarations before the first action were already used when the world was made.
+        if self.in_preamble {
+            return Ok(());
+        }
+        self.run.declare(declaration, span)
+    }
+
+    pub(super) fn load_what_is_named(&mut self, command: &Command) -> Result<(), Problem> {
+        if let Command::Action(Action::Disk(DiskAction::Load { path, .. })) = command {
+            let files = (self.load)(&path.value).map_err(|error| {
+                Problem::new(path.span.clone(), format!("cannot load: {error}"))
+            })?;
+            self.run.give(&path.value, files);
+        }
+        Ok(())
+    }
+
+    fn finish(
+        mut self,
+        scenario: &Scenario,
+        options: &Options,
+        began: Vec<usize>,
+        printed: Vec<Vec<String>>,
+    ) -> ScenarioOutcome {
+        let faults = self.run.world().wire_faults().iter();
+        let faults = faults.map(|fault| {
+            format!("a message was not the same after encoding and decoding: {fault}")
+        });
+        let faults: Vec<String> = faults.collect();
+        for fault in faults {
+            self.stage.fail(&self.run, &(0..0), &fault);
+        }
+        let mismatches = if options.is_plain() {
+            mismatches(scenario, &printed)
+        } else {
+            Vec::new()
+        };
+        let (run, stage) = (self.run, self.stage);
+        let mut warnings = stage.warnings;
+        warnings.extend(
+            stage
+                .waiting
+                .iter()
+                .map(super::stage::WaitingCommand::in_vain),
+        );
+        warnings.extend(run.in_vain());
+        let recorded = stage.recorder.map(|recorder| recorder.finish());
+        let (changes, steps) = recorded.unwrap_or_default();
+        let observer = run.observer();
+        ScenarioOutcome {
+            title: stage.title,
+            mismatches,
+            printed,
+            began,
+            failures: stage.failures,
+            warnings,
+            violations: observer.invariants().violations().to_vec(),
+            expected_violations: stage.expected_violations,
+            activations: observer.activations().to_vec(),
+            hash: run.hash(),
+            events: run.world().events(),
+            simulated: run.now(),
+            left: left(&run),
+            changes,
+            steps,
+            // The journal can be long, so it is moved and comes last.
+            journal: run.into_journal(),
+        }
+    }
+}
+
+fn left(run: &Run) -> Vec<Left> {
+    let of = |machine: &Machine| {
+        let mut disk = machine.disk().clone();
+        disk.disarm();
+        disk.recover();
+        Left {
+            node: machine.id(),
+            properties: run.setting().properties_of(machine.id()),
+            directories: machine.config().server().all_directories(),
+            disk,
+        }
+    };
+    run.world().machines().map(of).collect()
+}
+
+/// The description of the world from the declarations at the top of a scenario.
+fn setting(scenario: &Scenario, options: &Options) -> Setting {
+    let mut setting = Setting::default();
+    setting.quorum = implied_quorum(scenario);
+    for statement in scenario.statements() {
+        let Command::Declaration(declaration) = &statement.command.value else {
+            break;
+        };
+        setting.take(declaration, &statement.command.span);
+    }
+    setting.wire = options.wire.unwrap_or(setting.wire);
+    if let Some(release) = options.release {
+        setting.force_release(release);
+    }
+    setting.force_quirks(&options.quirks);
+    setting.variation = options.variation.clone();
+    setting
+}
+
+/// Without `quorum`, the quorum is dynamic if some directory is formatted for a dynamic quorum.
+fn implied_quorum(scenario: &Scenario) -> QuorumKind {
+    let dynamic = scenario.all_statements().into_iter().any(|statement| {
+        let Command::Action(Action::Disk(DiskAction::Format(format))) = &statement.command.value
+        else {
+            return false;
+        };
+        matches!(
+            format.voters,
+            Some(FormatVoters::Standalone | FormatVoters::InitialControllers)
+        )
+    });
+    if dynamic {
+        QuorumKind::Dynamic
+    } else {
+        QuorumKind::Static
+    }
+}
+
+/// The statements whose printed output differs from the expected output.
+fn mismatches(scenario: &Scenario, printed: &[Vec<String>]) -> Vec<Mismatch> {
+    let differs = |(statement, printed): (&Statement, &Vec<String>)| {
+        let expected = &statement.expected.value;
+        let same = expected.iter().map(|line| line.trim_end());
+        let same = same.eq(printed.iter().map(|line| line.trim_end()));
+        (!same).then(|| Mismatch {
+            span: statement.command.span.clone(),
+            expected: expected.clone(),
+            printed: printed.clone(),
+        })
+    };
+    let statements = scenario.statements().zip(printed);
+    statements.filter_map(differs).collect()
+}

@@ -1,0 +1,151 @@
+//! [`History`]: a run in which one can go back and forward.
+
+use determinism::Time;
+
+use super::executor::{LoadFiles, Options, run_with};
+use super::keeper::{Keeper, Kept, Stop};
+use super::outcome::ScenarioOutcome;
+use super::stage::Stage;
+use crate::run::Run;
+use scenario::document::Scenario;
+use scenario::{Condition, Problem};
+use world::Detail;
+
+/// A finished run of a scenario, and the state of its world after each [`Stop`].
+///
+/// ```
+/// use scenario::parse;
+/// use engine::playback::History;
+///
+/// let scenario = parse("controllers 1\nformat 1\nstart 1\nrun until active within 10s\n")?;
+/// let history = History::of(&scenario, &mut |_| Err("no files".to_owned()))?;
+/// let before = history.state(0);
+/// let after = history.state(history.stops().len() - 1);
+/// assert_eq!((before.active(), after.active().map(|id| id.0)), (None, Some(1)));
+/// # Ok::<(), scenario::Problem>(())
+/// ```
+#[derive(Debug)]
+pub struct History {
+    outcome: ScenarioOutcome,
+    stops: Vec<Stop>,
+    kept: Vec<Kept<Stage>>,
+}
+
+impl History {
+    /// Runs a scenario, with messages and the progress of logs in its journal.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario is bad input, like [`run`](fn@super::run).
+    pub fn of(scenario: &Scenario, load: &mut LoadFiles<'_>) -> Result<Self, Problem> {
+        let options = Options {
+            detail: Detail {
+                messages: true,
+                disk: false,
+                progress: true,
+            },
+            ..Options::default()
+        };
+        let keeper = Some(Box::new(Keeper::new()));
+        let (outcome, keeper) = run_with(
+            scenario,
+            &options,
+            load,
+            keeper,
+            disk::SharedFiles::default(),
+        )?;
+        let keeper = keeper.expect("the stage returns its keeper");
+        Ok(History {
+            outcome,
+            stops: keeper.stops,
+            kept: keeper.kept,
+        })
+    }
+
+    pub fn outcome(&self) -> &ScenarioOutcome {
+        &self.outcome
+    }
+
+    /// All commands and events that changed something, in order.
+    pub fn stops(&self) -> &[Stop] {
+        &self.stops
+    }
+
+    /// The run after a stop. Its journal contains only some of the last entries.
+    ///
+    /// # Panics
+    ///
+    /// If there is no such stop.
+    pub fn state(&self, stop: usize) -> Run {
+        self.nearest(stop).into_run(&self.stops[stop])
+    }
+
+    /// The run after a stop, with its journal. `callbacks` and `timeline` need it.
+    ///
+    /// # Panics
+    ///
+    /// If there is no such stop.
+    pub fn state_with_journal(&self, stop: usize) -> Run {
+        let mut run = self.state(stop);
+        let told = self.stops[stop].entries.end;
+        run.observer_mut()
+            .replace_journal(self.outcome.journal[..told].to_vec());
+        run
+    }
+
+    /// The next stop at which a condition holds and before which it did not hold.
+    pub fn next_where(&self, condition: &Condition, after: usize) -> Option<usize> {
+        let mut held = self.state(after).holds(condition);
+        let mut kept = self.kept.partition_point(|kept| kept.next <= after);
+        let mut replay = self.nearest(after);
+        for (number, stop) in self.stops.iter().enumerate().skip(after + 1) {
+            while self.kept.get(kept).is_some_and(|kept| kept.next <= number) {
+                if !self.kept[kept].is_within_loop() {
+                    replay = Replay::from(&self.kept[kept]);
+                }
+                kept += 1;
+            }
+            replay.go_to(stop);
+            let holds = replay.run.holds(condition);
+            if holds && !held {
+                return Some(number);
+            }
+            held = holds;
+        }
+        None
+    }
+
+    /// The last kept state from which the stop can be reached.
+    fn nearest(&self, stop: usize) -> Replay {
+        let kept = self.kept.partition_point(|kept| kept.next <= stop);
+        Replay::from(&self.kept[kept - 1])
+    }
+}
+
+/// A part of the run that is executed again.
+struct Replay {
+    run: Run,
+    stage: Stage,
+}
+
+impl Replay {
+    fn from(kept: &Kept<Stage>) -> Self {
+        Replay {
+            run: kept.run.clone(),
+            stage: kept.stage.clone(),
+        }
+    }
+
+    fn go_to(&mut self, stop: &Stop) {
+        let turns = stop.turns;
+        let reached = self
+            .run
+            .advance(Time::MAX, &mut self.stage, |run| run.turns() >= turns);
+        assert!(reached.is_ok(), "the first run had no problem here");
+    }
+
+    fn into_run(mut self, stop: &Stop) -> Run {
+        self.go_to(stop);
+        self.run
+    }
+}

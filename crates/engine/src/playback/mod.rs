@@ -1,0 +1,36 @@
+//! Executes a scenario with a world.
+//!
+//! This module does not know files outside the world. The caller provides a function that loads the files for `load`.
+//!
+//! Reading order: [`run`](fn@run) and `executor` (the statements), `stage` (the output, the waiting commands, and the
+//! conditions of `never`), `timing` and `write` (commands that take time), `looking`, `show` and `table` (printed
+//! output), [`ScenarioOutcome`]; `keeper` and [`History`] (going back in a run); `recorder` (files and metadata for pages); [`Session`] (a scenario that is made while it runs).
+
+mod executor;
+mod history;
+mod keeper;
+#[cfg(test)]
+mod limit_tests;
+mod looking;
+mod outcome;
+mod recorder;
+mod session;
+mod show;
+mod stage;
+mod table;
+#[cfg(test)]
+mod tests;
+mod timing;
+pub mod trial;
+mod write;
+
+pub use executor::{LoadFiles, Options, States, run, run_with_shared_files};
+pub use history::History;
+pub use keeper::Stop;
+pub use looking::look;
+pub use outcome::{Left, Mismatch, ScenarioOutcome, Verdict};
+pub use recorder::{Changed, MAX_RECORDED_BYTES, StateChange};
+pub use session::Session;
+pub use trial::{Trial, attempt, trial};
+
+pub use crate::run::Files;

@@ -1,0 +1,101 @@
+//! The result of a scenario.
+
+use std::collections::BTreeMap;
+
+use determinism::Time;
+use records::NodeId;
+
+use super::recorder::StateChange;
+use crate::observer::{ActivationRow, JournalEntry};
+use invariants::Violation;
+use scenario::Problem;
+use scenario::Span;
+use world::SimDisk;
+
+/// The result of a scenario.
+#[derive(Clone, Debug)]
+#[must_use = "failed expectations and violations are in the outcome, and are no error"]
+pub struct ScenarioOutcome {
+    /// The title, if there is one.
+    pub title: Option<String>,
+    /// The output of each statement, in the order of `Scenario::statements`.
+    pub printed: Vec<Vec<String>>,
+    /// Number of journal entries before each statement, in the same order.
+    pub began: Vec<usize>,
+    /// Statements whose output differs from the expected one.
+    pub mismatches: Vec<Mismatch>,
+    /// Expectations that did not hold.
+    pub failures: Vec<Problem>,
+    /// Commands that had no effect.
+    pub warnings: Vec<Problem>,
+    /// All violated invariants, expected or not.
+    pub violations: Vec<Violation>,
+    /// Ids of the expected violations.
+    pub expected_violations: Vec<String>,
+    /// All activations in order.
+    pub activations: Vec<ActivationRow>,
+    /// All events in order.
+    pub journal: Vec<JournalEntry>,
+    /// The hash of the run. It covers the world and the printed output.
+    pub hash: u64,
+    pub events: u64,
+    pub simulated: Time,
+    /// The remaining data of every node, voters first.
+    pub left: Vec<Left>,
+    /// The changes of files and metadata in order, if they were recorded.
+    pub changes: Vec<StateChange>,
+    /// For each entry of the journal: the number of its step, as `after step` counts. Entries after the last step
+    /// have none. Empty unless states were recorded.
+    pub steps: Vec<u64>,
+}
+
+/// The remaining data of a node at the end. A running process is treated as if it were killed.
+#[derive(Clone, Debug)]
+pub struct Left {
+    pub node: NodeId,
+    /// The `server.properties` of the node.
+    pub properties: BTreeMap<String, String>,
+    /// The directories of the node in ascending order.
+    pub directories: Vec<String>,
+    pub disk: SimDisk,
+}
+
+/// A difference between the expected and the printed output.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mismatch {
+    pub span: Span,
+    /// The output in the text.
+    pub expected: Vec<String>,
+    /// The printed output.
+    pub printed: Vec<String>,
+}
+
+/// Whether the result is as the scenario expects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// All expectations and invariants held, and the output is as expected. Expected violations are allowed.
+    Held,
+    /// An expectation or an invariant did not hold, or the output differs.
+    Failed,
+}
+
+impl ScenarioOutcome {
+    /// The violations that the scenario does not expect.
+    pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
+        let expected = &self.expected_violations;
+        self.violations
+            .iter()
+            .filter(|one| !expected.iter().any(|id| id == one.id))
+    }
+
+    /// Whether all expectations and invariants held, whatever was printed.
+    pub fn expectations_hold(&self) -> bool {
+        self.failures.is_empty() && self.unexpected_violations().next().is_none()
+    }
+
+    /// Whether the result is as the scenario expects, including its output.
+    pub fn verdict(&self) -> Verdict {
+        let held = self.expectations_hold() && self.mismatches.is_empty();
+        if held { Verdict::Held } else { Verdict::Failed }
+    }
+}

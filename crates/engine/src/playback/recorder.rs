@@ -1,0 +1,278 @@
+//! [`Recorder`]: records the files and the metadata of all nodes while a run goes on.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use disk::path;
+use listener::RaftClient as _;
+use node::Node;
+use quorum_controller::Controller;
+use raft_log::FileKind;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+
+use super::keeper::Occasion;
+use super::show::abridged_image;
+use crate::describe::visible;
+use crate::observer::{Happening, JournalEntry};
+use crate::run::Run;
+use world::Machine;
+use world::{Direction, LinkState};
+
+/// If more bytes than this appear in a file at once, only their number is recorded. Production segments have a gigabyte.
+pub const MAX_RECORDED_BYTES: u64 = 1 << 20;
+/// The configs, and the SCRAM users, that are recorded of an image.
+const MAX_IMAGE_ENTRIES: usize = 50;
+
+/// A change of a node's files or of the metadata that it knows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StateChange {
+    /// Number of journal entries until the one that belongs to the change, this one included.
+    pub entries: usize,
+    pub node: NodeId,
+    pub what: Changed,
+}
+
+/// What a page shows of a node besides its events.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Changed {
+    /// The file now consists of its first `kept` bytes and of `rest`. The path is relative to the metadata directory.
+    /// `kept` includes bytes that were never recorded: see [`MAX_RECORDED_BYTES`].
+    File {
+        path: String,
+        kept: u64,
+        rest: Bytes,
+    },
+    Removed {
+        path: String,
+    },
+    /// The output of `image`. There are no lines if no process runs.
+    Image(Vec<String>),
+    /// The nodes that the messages of this node cannot reach, because a command cut the links.
+    Unreachable(Vec<NodeId>),
+    /// Whether the process is paused.
+    Paused(bool),
+    /// The events in the controller's queue, and the offsets for which its replies wait.
+    Queue(Vec<&'static str>, Vec<i64>),
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Recorder {
+    seen: BTreeMap<NodeId, Seen>,
+    changes: Vec<StateChange>,
+    steps: Vec<u64>,
+    /// The length of the journal when the recorder last saw the run.
+    told: usize,
+}
+
+/// The last recorded state of a node.
+#[derive(Clone, Debug, Default)]
+struct Seen {
+    operations: u64,
+    files: BTreeMap<String, SeenFile>,
+    image: Option<ImageKey>,
+    unreachable: Vec<NodeId>,
+    paused: bool,
+    queue: (Vec<&'static str>, Vec<i64>),
+}
+
+#[derive(Clone, Debug, Default)]
+struct SeenFile {
+    /// The size of the beginning that was too large to record.
+    skipped: u64,
+    /// The content after that, in the parts in which it was written.
+    parts: Vec<Bytes>,
+}
+
+/// If this is the same, the output of `image` is the same, too.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct ImageKey {
+    hash: u64,
+    kraft_version: i16,
+    voters: Vec<NodeId>,
+}
+
+impl Recorder {
+    pub(super) fn see(&mut self, run: &Run, occasion: Occasion) {
+        let journal = run.observer().journal();
+        let new = &journal[self.told.min(journal.len())..];
+        // Only commands cut links.
+        let acted = new
+            .iter()
+            .any(|entry| matches!(entry.what, Happening::Acted(_)));
+        for machine in run.world().machines() {
+            let node = machine.id();
+            let seen = self.seen.entry(node).or_default();
+            // One event of the world can have many entries. Its files changed before the listeners heard of it.
+            let writes = |entry: &JournalEntry| {
+                let is_write = matches!(
+                    entry.what,
+                    Happening::Appended(_) | Happening::Truncated { .. }
+                );
+                is_write && entry.node == Some(node)
+            };
+            let written = self.told + new.iter().position(writes).unwrap_or(0) + 1;
+            let written = written.min(journal.len());
+            let files = seen.files_of(machine, occasion).into_iter();
+            let files = files.map(|what| (written, what));
+            let others = seen.image_of(machine, run).into_iter();
+            let others = others.chain(seen.paused_of(machine));
+            let others = others.chain(seen.queue_of(machine));
+            let others = others.chain(acted.then(|| seen.unreachable_from(node, run)).flatten());
+            let others = others.map(|what| (journal.len(), what));
+            self.changes
+                .extend(files.chain(others).map(|(entries, what)| StateChange {
+                    entries,
+                    node,
+                    what,
+                }));
+        }
+        self.told = journal.len();
+    }
+
+    /// Assigns the new entries of the journal to this step.
+    pub(super) fn see_step(&mut self, run: &Run, step: u64) {
+        self.steps.resize(run.observer().journal().len(), step);
+    }
+
+    /// All changes in the order of the journal, and the step of each entry.
+    pub(super) fn finish(mut self) -> (Vec<StateChange>, Vec<u64>) {
+        self.changes.sort_by_key(|change| change.entries);
+        (self.changes, self.steps)
+    }
+}
+
+impl Seen {
+    fn files_of(&mut self, machine: &Machine, occasion: Occasion) -> Vec<Changed> {
+        let (disk, folder) = (machine.disk(), machine.metadata_dir());
+        let by_process = occasion == Occasion::Turn;
+        if by_process && disk.operations() == self.operations {
+            return Vec::new();
+        }
+        self.operations = disk.operations();
+        let mut changed = Vec::new();
+        let mut before = std::mem::take(&mut self.files);
+        for file in disk
+            .files_in(folder)
+            .filter(|file| !is_topic_data(file.name))
+        {
+            let (name, size) = (file.name.to_owned(), file.size());
+            let kind = FileKind::of_name(path::file_name(&name));
+            if matches!(kind, FileKind::Index | FileKind::Lock) {
+                continue;
+            }
+            let known = before.remove(&name);
+            let is_new = known.is_none();
+            let SeenFile {
+                mut skipped,
+                mut parts,
+            } = known.unwrap_or_default();
+            let known_size = skipped + size_of(&parts);
+            // A process only appends to a segment, or truncates it.
+            let is_appended = by_process && kind == FileKind::Segment && size >= known_size;
+            let recorded = if kind == FileKind::Segment {
+                known_size
+            } else {
+                0
+            };
+            if size < skipped || size > recorded + MAX_RECORDED_BYTES {
+                skipped = if size > MAX_RECORDED_BYTES { size } else { 0 };
+                parts.clear();
+            }
+            let read_from = |at| {
+                disk.look_at(&path::join(folder, &name), at)
+                    .unwrap_or_default()
+            };
+            let (kept, rest) = if is_appended && skipped <= known_size {
+                (known_size, read_from(known_size))
+            } else {
+                let content = read_from(skipped);
+                let common = keep_common(&mut parts, &content);
+                (skipped + common, content.slice(common as usize..))
+            };
+            if is_new || !rest.is_empty() || size != known_size {
+                changed.push(Changed::File {
+                    path: name.clone(),
+                    kept,
+                    rest: rest.clone(),
+                });
+            }
+            if !rest.is_empty() {
+                parts.push(rest);
+            }
+            self.files.insert(name, SeenFile { skipped, parts });
+        }
+        let removed = before.into_keys().map(|path| Changed::Removed { path });
+        changed.extend(removed);
+        changed
+    }
+
+    fn unreachable_from(&mut self, from: NodeId, run: &Run) -> Option<Changed> {
+        let network = run.world().network();
+        let is_cut = |to: &NodeId| network.state(Direction { from, to: *to }) == LinkState::Cut;
+        let cut = run.world().machines().map(Machine::id).filter(is_cut);
+        let cut: Vec<NodeId> = cut.collect();
+        let changed = cut != self.unreachable;
+        self.unreachable.clone_from(&cut);
+        changed.then_some(Changed::Unreachable(cut))
+    }
+
+    fn paused_of(&mut self, machine: &Machine) -> Option<Changed> {
+        let paused = machine.is_paused();
+        let changed = paused != std::mem::replace(&mut self.paused, paused);
+        changed.then_some(Changed::Paused(paused))
+    }
+
+    fn queue_of(&mut self, machine: &Machine) -> Option<Changed> {
+        let controller = machine.node().and_then(Node::controller);
+        let events = || controller.into_iter().flat_map(Controller::queued_events);
+        let offsets = || controller.into_iter().flat_map(Controller::awaited_offsets);
+        if events().eq(self.queue.0.iter().copied()) && offsets().eq(self.queue.1.iter().copied()) {
+            return None;
+        }
+        self.queue = (events().collect(), offsets().collect());
+        Some(Changed::Queue(self.queue.0.clone(), self.queue.1.clone()))
+    }
+
+    fn image_of(&mut self, machine: &Machine, run: &Run) -> Option<Changed> {
+        let key = machine.node().map(|node| ImageKey {
+            hash: node.image().hash(),
+            kraft_version: node.replica().kraft_version(),
+            voters: node.replica().voter_ids(),
+        });
+        if key == self.image {
+            return None;
+        }
+        let lines = machine
+            .node()
+            .map_or_else(Vec::new, |node| abridged_image(node, MAX_IMAGE_ENTRIES));
+        self.image = key;
+        let lines = lines.iter().map(|line| run.roles().replace(&visible(line)));
+        Some(Changed::Image(lines.collect()))
+    }
+}
+
+/// A combined node has a folder for each of its partitions, which no controller reads.
+fn is_topic_data(name: &str) -> bool {
+    !name.starts_with(METADATA_LOG_DIR_NAME) && name.contains('/')
+}
+
+fn size_of(parts: &[Bytes]) -> u64 {
+    parts.iter().map(|part| part.len() as u64).sum()
+}
+
+/// Removes the parts from the first one on that differs from the new content. Returns the size of the others.
+fn keep_common(parts: &mut Vec<Bytes>, content: &Bytes) -> u64 {
+    let mut kept = 0;
+    let is_same = |part: &Bytes| {
+        // An unchanged file usually shares its memory with the recorded part.
+        let found = content.get(kept..kept + part.len());
+        let same =
+            found.is_some_and(|found| std::ptr::eq(found, &raw const **part) || found == part);
+        kept += if same { part.len() } else { 0 };
+        same
+    };
+    let count = parts.iter().map(is_same).take_while(|same| *same).count();
+    parts.truncate(count);
+    kept as u64
+}

@@ -1,0 +1,217 @@
+use determinism::Time;
+use node::Node;
+use records::NodeId;
+
+use super::executor::{Executor, LoadFiles, Options};
+use crate::observer::JournalEntry;
+use crate::run::Run;
+use invariants::Violation;
+use scenario::action::Declaration;
+use scenario::check::Checker;
+use scenario::command::Command;
+use scenario::document::{Scenario, ScenarioLine, Statement};
+use scenario::parse::parse;
+use scenario::verbs::time::Timing;
+use scenario::{Condition, Problem, Spanned};
+use world::{AdministratorAnswer, Detail, Machine, World};
+
+/// A scenario that is made while it runs: the caller gives a command, looks at the world, and gives the next command.
+///
+/// [`Self::text`] is the scenario so far, with its output. If it is run as a file, the run is the same.
+pub struct Session<'l, 's> {
+    executor: Executor<'l, 's>,
+    checker: Checker,
+    text: String,
+}
+
+impl<'l, 's> Session<'l, 's> {
+    /// Begins with the commands that describe the world, and the comments above them.
+    pub fn begin(header: &str, load: &'l mut LoadFiles<'s>) -> Result<Self, Problem> {
+        let scenario = parse(header)?;
+        let mut checker = Checker::default();
+        checker.part(&scenario)?;
+        let options = Options {
+            detail: Detail {
+                progress: true,
+                ..Detail::default()
+            },
+            ..Options::default()
+        };
+        let mut executor = Executor::new(&scenario, &options, load)?;
+        for statement in scenario.statements() {
+            executor.statement(statement)?;
+        }
+        let text = header.to_owned();
+        Ok(Session {
+            executor,
+            checker,
+            text,
+        })
+    }
+
+    /// Executes commands, and returns their output. Expectations that fail, and `|` lines that differ, are among the
+    /// [failures](Self::failures).
+    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+        let scenario = parse(&format!("{commands}\n"))?;
+        let mut checker = self.checker.clone();
+        checker.part(&scenario)?;
+        let mut all = Vec::new();
+        for statement in scenario.statements() {
+            self.execute(statement)?;
+            let printed = self.executor.stage.take_printed();
+            let expected = &statement.expected.value;
+            if !expected.is_empty()
+                && !expected
+                    .iter()
+                    .map(String::as_str)
+                    .eq(printed.iter().map(|line| line.trim_end()))
+            {
+                let what = format!("the output differs; printed: {}", printed.join(" / "));
+                self.executor
+                    .stage
+                    .failures
+                    .push(Problem::new(statement.command.span.clone(), what));
+            }
+            self.keep(statement.command.value.clone(), &printed);
+            all.extend(printed);
+        }
+        self.checker = checker;
+        Ok(all)
+    }
+
+    fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
+        // The world was made from the header, so it would have neither these nodes nor these settings.
+        if let Command::Declaration(
+            Declaration::Observers(_)
+            | Declaration::Clock(_)
+            | Declaration::SmallAppends(_)
+            | Declaration::Wire(_)
+            | Declaration::ConnectionErrors
+            | Declaration::Seed(_)
+            | Declaration::Quorum(_)
+            | Declaration::RandomDelays,
+        ) = statement.command.value
+        {
+            let problem = Problem::new(
+                statement.command.span.clone(),
+                "this describes the cluster, which exists already",
+            );
+            return Err(problem.suggesting(
+                "say it where the cluster is made, for example in `Cluster::described`",
+            ));
+        }
+        self.executor.in_preamble = false;
+        self.executor.statement(statement)?;
+        // A program may stop here, before any event looks at the conditions.
+        self.executor.stage.check_never(&mut self.executor.run);
+        Ok(())
+    }
+
+    /// Waits like `run until`, but a timeout is no failure: the text has only the time that passed.
+    pub fn poll(&mut self, condition: &Condition, within: Time) -> Result<bool, Problem> {
+        let wait = Timing::RunUntil(condition.clone(), within, None);
+        let wait = Statement::made(wait.into());
+        self.checker.clone().part(&Scenario {
+            lines: vec![ScenarioLine::Statement(wait.clone())],
+        })?;
+        self.executor.check_time(&Timing::RunFor(within), &(0..0))?;
+        let came = self.executor.advance(within, Some(condition))?;
+        self.executor.stage.tell(&self.executor.run);
+        let printed = self.executor.stage.take_printed();
+        self.keep(
+            if came {
+                wait.command.value
+            } else {
+                Timing::RunFor(within).into()
+            },
+            &printed,
+        );
+        Ok(came)
+    }
+
+    fn keep(&mut self, command: Command, printed: &[String]) {
+        let statement = Statement {
+            expected: Spanned::made(printed.to_vec()),
+            ..Statement::made(command)
+        };
+        let lines = vec![ScenarioLine::Statement(statement)];
+        self.text.push_str(&Scenario { lines }.to_string());
+    }
+
+    /// The commands that had no effect.
+    pub fn warnings(&self) -> &[Problem] {
+        &self.executor.stage.warnings
+    }
+
+    /// The violations that no `expect violation` names.
+    pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
+        let expected = &self.executor.stage.expected_violations;
+        self.violations()
+            .iter()
+            .filter(|one| !expected.iter().any(|id| id == one.id))
+    }
+
+    /// Adds a comment to the text, after a blank line.
+    pub fn remark(&mut self, words: &str) {
+        self.text.push('\n');
+        for line in words.lines() {
+            self.text.push_str(format!("# {line}").trim_end());
+            self.text.push('\n');
+        }
+    }
+
+    /// The scenario so far.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// The current run.
+    pub fn run(&self) -> &Run {
+        &self.executor.run
+    }
+
+    /// The run, for what no command says: rules of one's own, invariants of one's own.
+    pub fn run_mut(&mut self) -> &mut Run {
+        &mut self.executor.run
+    }
+
+    /// The current world.
+    pub fn world(&self) -> &World {
+        self.executor.run.world()
+    }
+
+    /// The process of a node, if it is running.
+    pub fn node(&self, id: NodeId) -> Option<&Node> {
+        self.world().machine(id).and_then(Machine::node)
+    }
+
+    /// The leader of the highest epoch that has one.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.executor.run.leader()
+    }
+
+    /// The node with the active controller of the highest epoch.
+    pub fn active(&self) -> Option<NodeId> {
+        self.executor.run.active()
+    }
+
+    /// All events so far, in order.
+    pub fn journal(&self) -> &[JournalEntry] {
+        self.executor.run.observer().journal()
+    }
+
+    /// The responses with their commands, in the order of arrival.
+    pub fn answers(&self) -> &[(String, AdministratorAnswer)] {
+        self.executor.run.answers()
+    }
+
+    /// The failed expectations.
+    pub fn failures(&self) -> &[Problem] {
+        &self.executor.stage.failures
+    }
+
+    /// The violated invariants.
+    pub fn violations(&self) -> &[Violation] {
+        self.executor.run.observer().invariants().violations()
+    }
+}

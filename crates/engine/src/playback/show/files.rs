@@ -1,0 +1,24 @@
+use crate::describe;
+use crate::playback::table::Table;
+use world::Machine;
+
+/// Suffixes of files that every start creates again from the log.
+const INDEXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
+
+/// The files in the metadata log directory, with a description of their content.
+pub fn files(machine: &Machine) -> Vec<String> {
+    let mut table = Table::bare();
+    for file in machine.disk().files_in(machine.metadata_dir()) {
+        if INDEXES.iter().any(|suffix| file.name.ends_with(suffix)) {
+            continue;
+        }
+        let words = describe::file(file.name, &file.content());
+        table.row([file.name.to_owned(), words]);
+    }
+    let lines = table.lines();
+    if lines.is_empty() {
+        vec!["nothing".to_owned()]
+    } else {
+        lines
+    }
+}

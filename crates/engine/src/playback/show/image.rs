@@ -1,0 +1,86 @@
+use listener::RaftClient as _;
+use node::Node;
+
+use crate::describe;
+use crate::playback::table::Table;
+use crate::run::version_name;
+
+/// The committed metadata according to the node's loader.
+pub fn image(node: &Node) -> Vec<String> {
+    abridged_image(node, usize::MAX)
+}
+
+/// The same with at most `max` configs and `max` SCRAM users.
+pub fn abridged_image(node: &Node, max: usize) -> Vec<String> {
+    let image = node.image();
+    let features = image.features();
+    let mut table = Table::bare();
+    let version = features.metadata_version();
+    let version = version.map_or("unknown".to_owned(), |v| {
+        format!("{} ({})", v.0, version_name(v))
+    });
+    table.row(["metadata.version".to_owned(), version]);
+    table.row([
+        "kraft.version".to_owned(),
+        node.replica().kraft_version().to_string(),
+    ]);
+    for (name, level) in features
+        .levels()
+        .filter(|(name, _)| *name != "metadata.version")
+    {
+        table.row([name.to_owned(), level.to_string()]);
+    }
+    let mut voters: Vec<i32> = node.replica().voter_ids().iter().map(|id| id.0).collect();
+    voters.sort_unstable();
+    table.row(["voters".to_owned(), list(&voters)]);
+    let cluster = image.cluster();
+    let controllers: Vec<i32> = cluster.controllers().map(|one| one.controller_id).collect();
+    table.row(["controllers".to_owned(), list(&controllers)]);
+    let brokers: Vec<i32> = cluster.brokers().map(|one| one.broker_id).collect();
+    table.row(["brokers".to_owned(), list(&brokers)]);
+    let (mut configs, mut users) = (image.configs().iter(), image.scram().iter());
+    for (kind, resource, key, value) in configs.by_ref().take(max) {
+        let value = describe::config_value(key, value);
+        table.row([
+            describe::config_of(kind, resource),
+            format!("{key} = {value}"),
+        ]);
+    }
+    for user in users.by_ref().take(max) {
+        table.row(["SCRAM user".to_owned(), user.name.clone()]);
+    }
+    if configs.next().is_some() || users.next().is_some() {
+        table.row([
+            "…".to_owned(),
+            "more configs or users are left out".to_owned(),
+        ]);
+    }
+    table.lines()
+}
+
+/// The listeners of each registered controller, according to the node's loader.
+pub fn registrations(node: &Node) -> Vec<String> {
+    let mut lines = Vec::new();
+    for controller in node.image().cluster().controllers() {
+        for listener in &controller.end_points {
+            let (name, host, port) = (&listener.name, &listener.host, listener.port);
+            lines.push(format!(
+                "controller {}: {name}://{host}:{port}",
+                controller.controller_id
+            ));
+        }
+    }
+    if lines.is_empty() {
+        lines.push("no controller is registered".to_owned());
+    }
+    lines
+}
+
+fn list(ids: &[i32]) -> String {
+    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+    if ids.is_empty() {
+        "none".to_owned()
+    } else {
+        ids.join(", ")
+    }
+}

@@ -1,0 +1,374 @@
+//! [`Stage`]: the output of a scenario, its waiting commands, and the conditions of `never`.
+
+use determinism::Time;
+use records::NodeId;
+
+use super::keeper::{Keeper, Occasion};
+use super::recorder::Recorder;
+use crate::describe::visible;
+use crate::observer::{CommandKind, Weight};
+use crate::run::{Agent, Run, Said};
+use invariants::Invariants;
+use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
+use scenario::command::Command;
+use scenario::limits::{MOST_EVENTS, MOST_PRINTED_BYTES, MOST_SIGHTS, MOST_WAITING};
+use scenario::secrets::without_secrets;
+use scenario::verbs::judging::Judging;
+use scenario::{Condition, Problem, Span};
+
+/// A command that waits for its time or its condition.
+#[derive(Clone, Debug)]
+pub(super) struct WaitingCommand {
+    moment: Moment,
+    command: Command,
+    span: Span,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Moment {
+    At(Time),
+    After(u64),
+    When(Condition),
+}
+
+impl WaitingCommand {
+    /// The error for a command whose time or condition never came.
+    pub(super) fn in_vain(&self) -> Problem {
+        let command = &self.command;
+        Problem::new(
+            self.span.clone(),
+            format!("the run ended before the condition or time for `{command}` was reached"),
+        )
+    }
+}
+
+/// The agent of a scenario.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Stage {
+    pub(super) title: Option<String>,
+    pub(super) waiting: Vec<WaitingCommand>,
+    pub(super) failures: Vec<Problem>,
+    pub(super) warnings: Vec<Problem>,
+    pub(super) expected_violations: Vec<String>,
+    never: Vec<(Condition, Span)>,
+    out: Vec<String>,
+    /// Number of printed bytes, including output that was already taken.
+    printed_bytes: usize,
+    /// Number of journal entries that were already printed.
+    told: usize,
+    /// Number of performed actions.
+    actions: u64,
+    /// Where the run ends before its text does.
+    pub(super) trial: Option<TrialEnd>,
+    /// Keeps states of the run, if somebody wants to look at them later.
+    pub(super) keeper: Option<Box<Keeper<Stage>>>,
+    /// Records the files and the metadata, if the caller asked for them.
+    pub(super) recorder: Option<Box<Recorder>>,
+}
+
+/// A trial ends when an invariant is violated, or after so many events.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct TrialEnd {
+    pub(super) most_events: u64,
+    /// The invariant; `None` for any.
+    pub(super) invariant: Option<&'static str>,
+}
+
+impl TrialEnd {
+    pub(super) fn is_violated(self, run: &Run) -> bool {
+        let mut violations = run.observer().invariants().violations().iter();
+        violations.any(|one| self.invariant.is_none_or(|id| id == one.id))
+    }
+}
+
+impl Agent for Stage {
+    fn next_at(&self) -> Option<Time> {
+        let times = self.waiting.iter().filter_map(|one| match one.moment {
+            Moment::At(at) => Some(at),
+            Moment::After(_) | Moment::When(_) => None,
+        });
+        times.min()
+    }
+
+    fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
+        let next = self.next_at();
+        let is_due =
+            |one: &WaitingCommand| matches!(one.moment, Moment::At(at) if Some(at) == next);
+        if let Some(at) = self.waiting.iter().position(is_due) {
+            let WaitingCommand { command, span, .. } = self.waiting.remove(at);
+            self.tell(run);
+            self.command(run, &command, &span)?;
+            self.end_step(run)?;
+        }
+        self.keep(run, Occasion::Turn);
+        Ok(())
+    }
+
+    /// Executes the commands whose condition holds now, and checks the conditions of `never`.
+    fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
+        if let Some(end) = self.trial
+            && (end.is_violated(run) || run.world().events() > end.most_events)
+        {
+            return Err(Problem::new(0..0, "the trial has ended"));
+        }
+        if run.world().events() > MOST_EVENTS {
+            return Err(beyond(format!(
+                "a scenario has at most {MOST_EVENTS} events"
+            )));
+        }
+        if run.sights() > MOST_SIGHTS {
+            return Err(beyond(format!(
+                "a trace shows at most {MOST_SIGHTS} messages and disk operations"
+            )));
+        }
+        self.end_step(run)?;
+        self.triggers(run)?;
+        self.keep(run, Occasion::Turn);
+        Ok(())
+    }
+}
+
+fn kind_of(action: &Action) -> CommandKind {
+    use NetworkAction::{Cut, CutOneWay, Heal, Isolate, Mend, MendOneWay, Split};
+    match action {
+        Action::Network(
+            Cut(..) | CutOneWay(_) | Heal | Isolate(_) | Mend(..) | MendOneWay(_) | Split(..),
+        ) => CommandKind::Connectivity,
+        Action::Disk(DiskAction::Wipe(_)) => CommandKind::Wipe,
+        _ => CommandKind::Other,
+    }
+}
+
+/// An error of the current command. The executor adds its position.
+fn beyond(what: String) -> Problem {
+    Problem::new(0..0, what).suggesting("docs/limits.md lists the limits")
+}
+
+impl Stage {
+    /// Checks the limits for printed output and for waiting commands.
+    pub(super) fn check_limits(&self) -> Result<(), Problem> {
+        if self.printed_bytes > MOST_PRINTED_BYTES {
+            return Err(beyond(format!(
+                "a scenario prints at most {MOST_PRINTED_BYTES} bytes"
+            )));
+        }
+        if self.waiting.len() + self.never.len() > MOST_WAITING {
+            return Err(beyond(format!(
+                "at most {MOST_WAITING} commands with `at`, `when` and `never` wait at a time"
+            )));
+        }
+        Ok(())
+    }
+
+    /// Gives the state of the run to the recorder and to the keeper, if there are any.
+    pub(super) fn keep(&mut self, run: &mut Run, occasion: Occasion) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.see(run, occasion);
+        }
+        if let Some(mut keeper) = self.keeper.take() {
+            let step = self.steps(run);
+            keeper.see(run, self, step, occasion);
+            self.keeper = Some(keeper);
+        }
+    }
+
+    pub(super) fn wait(&mut self, moment: Moment, command: &Command, span: &Span) {
+        self.waiting.push(WaitingCommand {
+            moment,
+            command: command.clone(),
+            span: span.clone(),
+        });
+    }
+
+    /// Executes a command that takes no time.
+    pub(super) fn command(
+        &mut self,
+        run: &mut Run,
+        command: &Command,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        match command {
+            Command::Action(action) => {
+                self.perform(run, action, span)?;
+                self.hear(run);
+            }
+            Command::Looking(looking) => {
+                let lines = super::looking::lines(run, looking);
+                self.print_all(run, lines);
+            }
+            Command::Judging(judging) => self.judging(run, judging, span),
+            Command::Declaration(_) | Command::Timing(_) => {
+                unreachable!("`check` lets only what takes no time wait for its moment")
+            }
+        }
+        self.tell(run);
+        Ok(())
+    }
+
+    /// Performs an action. The journal of a run for pages names it first.
+    pub(super) fn perform(
+        &mut self,
+        run: &mut Run,
+        action: &Action,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        if self.recorder.is_some() {
+            let now = run.now();
+            let command = without_secrets(&action.to_string());
+            run.observer_mut()
+                .note_action(now, command, kind_of(action));
+        }
+        if let Action::Client(ClientAction::UpdateFeature { feature, .. }) = action
+            && feature.value != RELEASE_VERSION
+            && let Err(unknown) = scenario::known_feature(&feature.value, &feature.span)
+            && self.warnings.iter().all(|known| known.span != unknown.span)
+        {
+            // Warnings are printed without their suggestion.
+            let hint = unknown
+                .suggestion
+                .map(|hint| format!("; {hint}"))
+                .unwrap_or_default();
+            self.warnings
+                .push(Problem::new(unknown.span, unknown.message + &hint));
+        }
+        self.actions += 1;
+        run.perform(action, span)
+    }
+
+    /// Number of events and actions so far.
+    pub(super) fn steps(&self, run: &Run) -> u64 {
+        run.world().events() + self.actions
+    }
+
+    /// Executes the commands that wait for the end of this step.
+    pub(super) fn end_step(&mut self, run: &mut Run) -> Result<(), Problem> {
+        loop {
+            let steps = self.steps(run);
+            if let Some(recorder) = &mut self.recorder {
+                recorder.see_step(run, steps);
+            }
+            let is_due =
+                |one: &WaitingCommand| matches!(one.moment, Moment::After(step) if step <= steps);
+            let Some(at) = self.waiting.iter().position(is_due) else {
+                return Ok(());
+            };
+            let WaitingCommand { command, span, .. } = self.waiting.remove(at);
+            self.tell(run);
+            self.command(run, &command, &span)?;
+        }
+    }
+
+    pub(super) fn triggers(&mut self, run: &mut Run) -> Result<(), Problem> {
+        let mut at = 0;
+        while at < self.waiting.len() {
+            let is_due = match &self.waiting[at].moment {
+                Moment::When(condition) => run.holds(condition),
+                Moment::At(_) | Moment::After(_) => false,
+            };
+            if !is_due {
+                at += 1;
+                continue;
+            }
+            let WaitingCommand { command, span, .. } = self.waiting.remove(at);
+            self.tell(run);
+            self.print(run, &format!("when: {command}"));
+            self.command(run, &command, &span)?;
+            self.end_step(run)?;
+            at = 0;
+        }
+        self.check_never(run);
+        Ok(())
+    }
+
+    pub(super) fn check_never(&mut self, run: &mut Run) {
+        let broken = self.never.iter();
+        let broken = broken
+            .clone()
+            .position(|(condition, _)| run.holds(condition));
+        if let Some(at) = broken {
+            let (condition, span) = self.never.remove(at);
+            let found = run.found(&condition);
+            let what = format!("`{condition}` must never hold, but it held: {found}");
+            self.fail(run, &span, &what);
+        }
+    }
+
+    fn judging(&mut self, run: &mut Run, judging: &Judging, span: &Span) {
+        match judging {
+            Judging::Expect(condition, broken) => {
+                let id = broken.as_ref().map(|id| id.value.as_str());
+                if let Err(what) = run.expect(condition, id)
+                    && id.is_none()
+                {
+                    let what = run.roles().replace(&what);
+                    self.fail(run, span, &what);
+                }
+            }
+            Judging::Never(condition) => self.never.push((condition.clone(), span.clone())),
+            Judging::Violation(id) => self.violation(run, &id.value, span),
+        }
+    }
+
+    /// Expects the violation of an invariant, or of one of the invariants that a bug violates.
+    fn violation(&mut self, run: &Run, id: &str, span: &Span) {
+        let meant = Invariants::named(id);
+        let mut violated = run.observer().invariants().violations().iter();
+        if !violated.any(|violation| meant.contains(&violation.id)) {
+            let what = format!("expected a violation of {id}; there was none");
+            self.fail(run, span, &what);
+        }
+        self.expected_violations
+            .extend(meant.into_iter().map(str::to_owned));
+    }
+
+    // ── Printing ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    pub(super) fn print(&mut self, run: &Run, line: &str) {
+        let line = run.roles().replace(&visible(line));
+        self.printed_bytes += line.len() + 1;
+        self.out.push(line);
+    }
+
+    fn print_all(&mut self, run: &Run, lines: Vec<String>) {
+        for line in lines {
+            self.print(run, &line);
+        }
+    }
+
+    /// Adds a warning that a command has no effect.
+    pub(super) fn warn(&mut self, run: &Run, problem: Problem) {
+        self.print(run, &format!("warning: {}", problem.message));
+        if !self.warnings.contains(&problem) {
+            self.warnings.push(problem);
+        }
+    }
+
+    pub(super) fn fail(&mut self, run: &Run, span: &Span, why: &str) {
+        let what = format!("{why} (after {})", run.now());
+        self.failures.push(Problem::new(span.clone(), what));
+    }
+
+    /// Prints the output of the last action.
+    pub(super) fn hear(&mut self, run: &mut Run) {
+        for said in run.take_said() {
+            match said {
+                Said::Line(line) => self.print(run, &line),
+                Said::Warning(problem) => self.warn(run, problem),
+            }
+        }
+    }
+
+    /// Prints the new entries of the journal.
+    pub(super) fn tell(&mut self, run: &Run) {
+        let journal = run.observer().journal();
+        let new = journal.get(self.told..).unwrap_or_default().iter();
+        let headlines = new.filter(|entry| entry.what.weight() == Weight::Headline);
+        let lines = headlines.map(ToString::to_string).collect();
+        self.told = journal.len();
+        self.print_all(run, lines);
+    }
+
+    pub(super) fn take_printed(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.out)
+    }
+}

@@ -1,0 +1,149 @@
+//! Executes the commands that take time (`run`, `stop`, `restart`, `upgrade`), and `at`, `after`, `when` and `repeat`.
+
+use determinism::Time;
+use records::NodeId;
+use releases::Release;
+
+use super::executor::Executor;
+use super::keeper::Occasion;
+use super::stage::Moment;
+use scenario::action::{Action, Nodes, ProcessAction};
+use scenario::condition::Fact;
+use scenario::limits::MOST_TIME;
+use scenario::verbs::time::{Else, Timing};
+use scenario::{Condition, Problem, Span, duration};
+use world::STOP_LIMIT;
+
+impl Executor<'_, '_> {
+    pub(super) fn timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
+        self.check_time(timing, span)?;
+        match timing {
+            Timing::RunFor(length) => self.advance(*length, None).map(|_| ()),
+            Timing::RunUntil(condition, within, broken) => {
+                let id = broken.as_ref().map(|id| id.value.as_str());
+                let waited = self.run.wait(condition, *within, id, &mut self.stage)?;
+                self.judged(waited, broken, span);
+                Ok(())
+            }
+            Timing::RunWhile(condition, length, broken) => {
+                let id = broken.as_ref().map(|id| id.value.as_str());
+                let stayed = self.run.stay(condition, *length, id, &mut self.stage)?;
+                self.judged(stayed, broken, span);
+                Ok(())
+            }
+            Timing::At(at, command) => {
+                self.load_what_is_named(command)?;
+                let now = self.run.now();
+                if *at < now {
+                    let why = format!("this time has passed: it is already {now}");
+                    self.stage.warn(&self.run, Problem::new(span.clone(), why));
+                } else {
+                    self.stage.wait(Moment::At(*at), command, span);
+                }
+                Ok(())
+            }
+            Timing::After(step, command) => {
+                self.load_what_is_named(command)?;
+                self.stage
+                    .wait(Moment::After((*step).into()), command, span);
+                self.stage.end_step(&mut self.run)
+            }
+            Timing::When(condition, command) => {
+                self.load_what_is_named(command)?;
+                let moment = Moment::When(condition.clone());
+                self.stage.wait(moment, command, span);
+                self.stage.triggers(&mut self.run)
+            }
+            Timing::Repeat(times, body) => (0..*times).try_for_each(|_| self.body(body)),
+            Timing::Restart(nodes, release) => {
+                for id in self.stop(nodes, None, span)? {
+                    let machine = self.run.world().machine(id);
+                    let last = machine.map(|machine| machine.rules().release);
+                    self.start(&Nodes::one(id), release.or(last), span)?;
+                }
+                Ok(())
+            }
+            Timing::Upgrade(nodes, release) => {
+                let chosen = self.run.select_all(nodes);
+                self.stop(nodes, None, span)?;
+                self.start(&Nodes::some(chosen), Some(*release), span)
+            }
+            Timing::Write { path, until } => self.write(path, *until, span),
+        }
+    }
+
+    /// Checks that the command ends within the maximum simulated time.
+    pub(super) fn check_time(&self, timing: &Timing, span: &Span) -> Result<(), Problem> {
+        let until = match timing {
+            Timing::RunFor(length)
+            | Timing::RunUntil(_, length, _)
+            | Timing::RunWhile(_, length, _) => self.run.now() + *length,
+            Timing::At(at, _) => *at,
+            _ => return Ok(()),
+        };
+        if until <= MOST_TIME {
+            return Ok(());
+        }
+        let most = duration::print(MOST_TIME);
+        let what = format!("a scenario has at most {most} of simulated time");
+        Err(Problem::new(span.clone(), what).suggesting("docs/limits.md lists the limits"))
+    }
+
+    /// Prints a condition that did not hold. The scenario fails, unless the command names an invariant.
+    fn judged(&mut self, judged: Result<(), String>, broken: &Else, span: &Span) {
+        let Err(what) = judged else { return };
+        self.stage.tell(&self.run);
+        if broken.is_none() {
+            self.stage.print(&self.run, &what);
+            let what = self.run.roles().replace(&what);
+            self.stage.fail(&self.run, span, &what);
+        }
+    }
+
+    /// Advances time by at most `length`, or until `until` holds. Returns whether it holds.
+    pub(super) fn advance(
+        &mut self,
+        length: Time,
+        until: Option<&Condition>,
+    ) -> Result<bool, Problem> {
+        let deadline = self.run.now() + length;
+        self.run.advance(deadline, &mut self.stage, |run| {
+            until.is_some_and(|condition| run.holds(condition))
+        })
+    }
+
+    /// Stops processes cleanly and waits until they have ended. Returns the nodes that were running.
+    pub(super) fn stop(
+        &mut self,
+        nodes: &Nodes,
+        limit: Option<Time>,
+        span: &Span,
+    ) -> Result<Vec<NodeId>, Problem> {
+        let mut running = self.run.select_all(nodes);
+        running.retain(|id| self.run.is_up(*id));
+        self.act(ProcessAction::Stop(nodes.clone(), limit), span)?;
+        let down = Fact::Down(Nodes::some(running.iter().copied())).into();
+        if !running.is_empty() {
+            self.advance(STOP_LIMIT, Some(&down))?;
+        }
+        Ok(running)
+    }
+
+    fn start(
+        &mut self,
+        nodes: &Nodes,
+        release: Option<Release>,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        self.act(ProcessAction::Start(nodes.clone(), release), span)
+    }
+
+    fn act(&mut self, action: ProcessAction, span: &Span) -> Result<(), Problem> {
+        self.stage
+            .perform(&mut self.run, &Action::Process(action), span)?;
+        self.stage.hear(&mut self.run);
+        self.stage.end_step(&mut self.run)?;
+        self.stage.keep(&mut self.run, Occasion::PartOfAction);
+        Ok(())
+    }
+}

@@ -1,0 +1,69 @@
+//! Runs a scenario up to its first violation.
+
+use determinism::Time;
+
+use super::executor::{Executor, LoadFiles, Options};
+use super::stage::TrialEnd;
+use crate::run::Run;
+use scenario::Problem;
+use scenario::check::check;
+use scenario::document::Scenario;
+
+/// A run that ended with its first violation, or at the end of the scenario.
+#[derive(Debug)]
+pub struct Trial {
+    pub run: Run,
+    /// Commands and expectations that failed before that.
+    pub failures: Vec<Problem>,
+    /// The time at which each command began.
+    pub began: Vec<Time>,
+}
+
+/// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `most_events` events.
+///
+/// # Errors
+///
+/// If the scenario is invalid, or if it holds for more events than that.
+pub fn trial(
+    scenario: &Scenario,
+    options: &Options,
+    (invariant, most_events): (Option<&'static str>, u64),
+    load: &mut LoadFiles<'_>,
+) -> Result<Trial, Problem> {
+    check(scenario)?;
+    let mut executor = Executor::new(scenario, options, load)?;
+    let end = TrialEnd {
+        most_events,
+        invariant,
+    };
+    executor.stage.trial = Some(end);
+    let mut began = Vec::new();
+    for statement in scenario.statements() {
+        began.push(executor.run.now());
+        let done = executor.statement(statement);
+        if end.is_violated(&executor.run) {
+            break;
+        }
+        done?;
+        executor.stage.take_printed();
+    }
+    Ok(Trial {
+        run: executor.run,
+        failures: executor.stage.failures,
+        began,
+    })
+}
+
+/// Runs a scenario as far as its commands are possible. The flag says whether that was to its end.
+pub fn attempt(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+) -> Option<(Run, bool)> {
+    check(scenario).ok()?;
+    let mut executor = Executor::new(scenario, options, load).ok()?;
+    let is_complete = scenario
+        .statements()
+        .all(|statement| executor.statement(statement).is_ok());
+    Some((executor.run, is_complete))
+}

@@ -1,0 +1,90 @@
+use determinism::Time;
+use records::NodeId;
+
+use super::run::Run;
+use super::stopping::check_stopped;
+use scenario::Problem;
+
+/// Decides which action comes next while time advances. Examples are the `at` and `when` commands of a scenario, and
+/// the faults of a seed.
+///
+/// An agent changes the world only with [`Run::perform`]. Each time it is woken, it performs one action. All effects
+/// of this action at the same moment happen before the next action.
+pub trait Agent {
+    /// The time of its next action; `None` if it waits for an event.
+    fn next_at(&self) -> Option<Time>;
+
+    /// Called at this time, after all events up to it.
+    fn woken(&mut self, run: &mut Run) -> Result<(), Problem>;
+
+    /// Called after an event or an action has changed a node. The node is `None` if no single node changed.
+    fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem>;
+}
+
+/// An agent that does nothing.
+impl Agent for () {
+    fn next_at(&self) -> Option<Time> {
+        None
+    }
+
+    fn woken(&mut self, _run: &mut Run) -> Result<(), Problem> {
+        Ok(())
+    }
+
+    fn touched(&mut self, _run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
+        Ok(())
+    }
+}
+
+impl Run {
+    /// Advances time up to `deadline`, or until `until` holds, and returns whether it holds. `until` is checked after
+    /// every event and every action. All kinds of runs use this loop.
+    ///
+    /// At each moment, all events of the world come first. Then the agent performs its actions one by one, and the
+    /// effects of an action at this moment come before the next action.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the agent, or says that the run was interrupted: see [`until_stopped`](super::until_stopped).
+    pub fn advance(
+        &mut self,
+        deadline: Time,
+        agent: &mut (impl Agent + ?Sized),
+        mut until: impl FnMut(&Run) -> bool,
+    ) -> Result<bool, Problem> {
+        loop {
+            if until(self) {
+                return Ok(true);
+            }
+            check_stopped(self.turns)?;
+            let event = self.world.next_at().unwrap_or(Time::MAX);
+            let action = agent.next_at().unwrap_or(Time::MAX).max(self.now());
+            if event <= action && event <= deadline {
+                self.turns += 1;
+                self.world.step();
+                self.note_sights();
+                let touched = self.look_at_touched();
+                agent.touched(self, touched)?;
+            } else if action <= deadline {
+                self.turns += 1;
+                self.world.pass_to(action);
+                agent.woken(self)?;
+            } else {
+                self.world.pass_to(deadline);
+                return Ok(until(self));
+            }
+        }
+    }
+
+    /// Advances time by `length` without an agent.
+    pub fn run_for(&mut self, length: Time) {
+        self.run_until(length, |_| false);
+    }
+
+    /// Advances time without an agent until the condition holds, but at most by `within`. Returns whether it holds.
+    pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
+        let deadline = self.now() + within;
+        // Without an agent, only a signal ends a run early.
+        self.advance(deadline, &mut (), until).unwrap_or(false)
+    }
+}

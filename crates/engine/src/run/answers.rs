@@ -1,0 +1,144 @@
+//! Describes the responses to an administrator.
+
+use node::{ToldFeatures, error_code};
+use quorum_controller::{ApiError, ControllerResponse, RequestError};
+use raft::message::{
+    DescribeQuorumResponse, Errors, ReplicaStateInfo, Request, Response, VoterChangeResponse,
+};
+
+use crate::observer::{CommandKind, ResponseCode};
+use world::{AdministratorAnswer, Question};
+
+pub(super) fn kind(question: &Question) -> CommandKind {
+    match question {
+        Question::Raft(Request::AddRaftVoter(_)) => CommandKind::AddVoter,
+        Question::Raft(Request::RemoveRaftVoter(_)) => CommandKind::RemoveVoter,
+        _ => CommandKind::Other,
+    }
+}
+
+/// The first error code of a response.
+pub(super) fn code(answer: &AdministratorAnswer) -> ResponseCode {
+    match answer {
+        AdministratorAnswer::Disconnected => ResponseCode::DISCONNECTED,
+        AdministratorAnswer::Told(_) => ResponseCode::NONE,
+        AdministratorAnswer::Raft(Response::DescribeQuorum(response)) => {
+            let partition = response.partition.as_ref();
+            partition
+                .map_or(response.error_code, |quorum| quorum.error_code)
+                .into()
+        }
+        AdministratorAnswer::Raft(response) => response.top_level_error().into(),
+        AdministratorAnswer::Features(outcome) | AdministratorAnswer::Controller(outcome) => {
+            match outcome {
+                Ok(ControllerResponse::Features(results)) => {
+                    let refusal = results.values().find_map(|result| result.as_ref().err());
+                    refusal.map_or(Errors::NONE, error_code).into()
+                }
+                Ok(response) => {
+                    failure_in(response).map_or(ResponseCode::NONE, |error| error.error.into())
+                }
+                Err(error) => error_code(error).into(),
+            }
+        }
+    }
+}
+
+/// Kafka's name of the error code, with an explanation.
+pub(super) fn words(answer: &AdministratorAnswer) -> String {
+    match answer {
+        AdministratorAnswer::Disconnected => "no answer, the connection is gone".to_owned(),
+        AdministratorAnswer::Raft(
+            Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
+        ) => voter_change(changed),
+        AdministratorAnswer::Raft(Response::DescribeQuorum(quorum)) => described(quorum),
+        AdministratorAnswer::Raft(other) => other.top_level_error().to_string(),
+        AdministratorAnswer::Told(features) => told(features),
+        AdministratorAnswer::Features(outcome) | AdministratorAnswer::Controller(outcome) => {
+            features(outcome)
+        }
+    }
+}
+
+/// One line of text with the same facts as `kafka-metadata-quorum describe`.
+fn described(response: &DescribeQuorumResponse) -> String {
+    let Some(quorum) = &response.partition else {
+        return response.error_code.to_string();
+    };
+    if quorum.error_code != Errors::NONE {
+        return quorum.error_code.to_string();
+    }
+    let replicas = |some: &[ReplicaStateInfo]| {
+        let each = some.iter().map(|state| {
+            let id = state.replica.id;
+            let end = state.log_end_offset;
+            match state.replica.directory_id {
+                Some(directory) => format!("{id} {directory} at {end}"),
+                None => format!("{id} at {end}"),
+            }
+        });
+        format!("{{{}}}", each.collect::<Vec<_>>().join(", "))
+    };
+    format!(
+        "leader {}, epoch {}, committed {}, voters {}, observers {}",
+        quorum.leader_id,
+        quorum.leader_epoch,
+        quorum.high_watermark,
+        replicas(&quorum.current_voters),
+        replicas(&quorum.observers)
+    )
+}
+
+/// The finalized features as one line of text.
+fn told(features: &ToldFeatures) -> String {
+    let levels = features.levels.iter();
+    let levels: Vec<String> = levels
+        .map(|(name, level)| format!("{name} {level}"))
+        .collect();
+    match features.epoch {
+        Some(epoch) => format!("{}, since offset {epoch}", levels.join(", ")),
+        None if levels.is_empty() => "the features are not known".to_owned(),
+        None => format!("{}, since an unknown offset", levels.join(", ")),
+    }
+}
+
+fn voter_change(response: &VoterChangeResponse) -> String {
+    let code = response.error_code;
+    match &response.error_message {
+        Some(why) => format!("{code}: {why}"),
+        None => code.to_string(),
+    }
+}
+
+fn features(outcome: &Result<ControllerResponse, RequestError>) -> String {
+    let refused = |error: &RequestError| format!("{}: {error}", error_code(error));
+    match outcome {
+        Ok(ControllerResponse::Features(results)) => {
+            let mut refusals = results.values().filter_map(|result| result.as_ref().err());
+            refusals
+                .next()
+                .map_or_else(|| Errors::NONE.to_string(), refused)
+        }
+        Ok(response) => match failure_in(response) {
+            Some(error) => format!("{}: {error}", error.error.name()),
+            None => Errors::NONE.to_string(),
+        },
+        Err(error) => refused(error),
+    }
+}
+
+/// The first error in the response to a request about topics.
+pub(super) fn failure_in(response: &ControllerResponse) -> Option<&ApiError> {
+    match response {
+        ControllerResponse::TopicsCreated(topics) => {
+            let mut topics = topics.iter();
+            topics.find_map(|topic| topic.outcome.as_ref().err())
+        }
+        ControllerResponse::TopicsDeleted(topics) => {
+            let mut topics = topics.iter();
+            topics.find_map(|(_, outcome)| outcome.as_ref().err())
+        }
+        ControllerResponse::Configs { outcome, .. } => outcome.as_ref().err(),
+        _ => None,
+    }
+}

@@ -1,0 +1,136 @@
+//! Waits for conditions, and classifies the state of a cluster that violates a liveness property.
+
+use determinism::Time;
+use node::ExitReason;
+
+use super::{Agent, Run};
+use crate::observer::EventData;
+use invariants::Breach;
+use scenario::condition::{Clause, Condition, Fact};
+use scenario::{Problem, duration};
+use world::Machine;
+
+/// A supervisor restarts a process sooner than this, so a process that keeps exiting has done so within this time.
+const RECENT: Time = Time::from_secs(5);
+
+impl Run {
+    /// Waits until a condition holds, but at most for `within`. If it does not hold in time, the result describes the
+    /// actual state, and the invariant `broken` is violated, if one is given.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the agent.
+    pub fn wait(
+        &mut self,
+        condition: &Condition,
+        within: Time,
+        broken: Option<&str>,
+        agent: &mut (impl Agent + ?Sized),
+    ) -> Result<Result<(), String>, Problem> {
+        let deadline = self.now() + within;
+        if self.advance(deadline, agent, |run| run.holds(condition))? {
+            return Ok(Ok(()));
+        }
+        let found = self.found(condition);
+        Ok(Err(self.broken(
+            broken,
+            condition,
+            format!(
+                "`{condition}` did not hold within {}: {found}",
+                duration::print(within)
+            ),
+        )))
+    }
+
+    /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
+    /// describes the actual state, and the invariant `broken` is violated, if one is given.
+    ///
+    /// # Errors
+    ///
+    /// Returns the error of the agent.
+    pub fn stay(
+        &mut self,
+        condition: &Condition,
+        length: Time,
+        broken: Option<&str>,
+        agent: &mut (impl Agent + ?Sized),
+    ) -> Result<Result<(), String>, Problem> {
+        let (deadline, held) = (self.now() + length, self.holds(condition));
+        if !self.advance(deadline, agent, |run| !run.holds(condition))? {
+            return Ok(Ok(()));
+        }
+        let unmet = format!(
+            "`{condition}` did not go on holding: {}",
+            self.found(condition)
+        );
+        let is_leads = |clause: &Clause| matches!(clause.fact, Fact::Leads(..));
+        match broken {
+            Some(id) if held && condition.clauses.iter().any(is_leads) => {
+                let (now, breach) = (
+                    self.now(),
+                    Breach::LeaderDeposed {
+                        unmet: unmet.clone(),
+                    },
+                );
+                self.observer_mut().judge(now, id, breach);
+                Ok(Err(unmet))
+            }
+            _ => Ok(Err(self.broken(broken, condition, unmet))),
+        }
+    }
+
+    /// Checks whether a condition holds now. If not, the result describes the actual state, and the invariant
+    /// `broken` is violated, if one is given.
+    pub fn expect(&mut self, condition: &Condition, broken: Option<&str>) -> Result<(), String> {
+        if self.holds(condition) {
+            return Ok(());
+        }
+        let found = self.found(condition);
+        Err(self.broken(broken, condition, format!("expected {condition}; {found}")))
+    }
+
+    /// Reports the violation of an invariant that is checked by waiting.
+    fn broken(&mut self, id: Option<&str>, condition: &Condition, what: String) -> String {
+        if let Some(id) = id {
+            let (now, breach) = (self.now(), self.stall(condition, what.clone()));
+            self.observer_mut().judge(now, id, breach);
+        }
+        what
+    }
+
+    fn stall(&self, condition: &Condition, unmet: String) -> Breach {
+        let awaits =
+            |is: fn(&Fact) -> bool| condition.clauses.iter().any(|clause| is(&clause.fact));
+        if let Some(reason) = self.recent_exit() {
+            Breach::ProcessExits { reason, unmet }
+        } else if self
+            .world()
+            .machines()
+            .any(|machine| machine.clock_behind_until() > self.now())
+        {
+            Breach::ClockBehind { unmet }
+        } else if self.active().is_none() {
+            Breach::NoActiveController { unmet }
+        } else if !self.holds(&Fact::Working.into()) {
+            Breach::NoVersionCommitted { unmet }
+        } else if awaits(|fact| matches!(fact, Fact::Voter(_) | Fact::NonVoter(_))) {
+            Breach::VoterChangePending { unmet }
+        } else if awaits(|fact| matches!(fact, Fact::Feature(..) | Fact::MetadataVersion(..))) {
+            Breach::FeatureChangePending { unmet }
+        } else {
+            Breach::NoProgress { unmet }
+        }
+    }
+
+    fn recent_exit(&self) -> Option<ExitReason> {
+        let journal = self.observer().journal().iter().rev();
+        let mut recent = journal.take_while(|entry| self.now().since(entry.at) <= RECENT);
+        let down = self.world().machines().find_map(Machine::exit_reason);
+        down.or_else(|| {
+            recent.find_map(|entry| match entry.data {
+                EventData::Exit(reason) => reason,
+                _ => None,
+            })
+        })
+    }
+}

@@ -1,0 +1,329 @@
+//! Performs `add-voter`, `remove-voter`, `upgrade-feature`, `downgrade-feature`, `unregister-controller`,
+//! `register-brokers`, `describe-quorum`, `describe-features`, `create-topic`, `delete-topic`, `set-topic-config`,
+//! `broker-heartbeat` and `meet-bug`.
+
+use config::meta_properties::{self, MetaProperties};
+use disk::path;
+use quorum_controller::request::{
+    BrokerHeartbeat, BrokerRegistration, BrokerWish, ConfigResource, Endpoint, Execution,
+    FeatureUpdate, NewTopic, ResourceKind, SetConfigs, UpgradeType,
+};
+use quorum_controller::{Controller, ControllerRequest, UpdateFeatures};
+use raft::message::{AddRaftVoterRequest, Errors, RemoveRaftVoterRequest, Request};
+use records::feature::{
+    Capability, FeatureTable, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
+    VersionRange,
+};
+use records::metadata::RegisterBrokerRecord;
+use records::{NodeId, Uuid};
+use releases::{Release, Rules};
+
+use crate::observer::CommandKind;
+use crate::run::Run;
+use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
+use scenario::feature_level;
+use scenario::{Problem, Span, Spanned};
+use world::{Machine, Question};
+
+/// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
+const TIMEOUT_MS: i32 = 30_000;
+
+impl Run {
+    pub(in crate::run) fn client(
+        &mut self,
+        action: &ClientAction,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        if let ClientAction::DescribeFeatures(node) = action {
+            if let Some(id) = self.only(node, span) {
+                self.ask(id, Question::Features, action.to_string());
+            }
+            return Ok(());
+        }
+        let Some(leader) = self.leader() else {
+            self.warn(span, "nobody leads: there is nobody to ask".to_owned());
+            return Ok(());
+        };
+        let question = match action {
+            ClientAction::AddVoter(node) => self.add_voter(node, span),
+            ClientAction::RemoveVoter { node, directory } => {
+                self.remove_voter(leader, node, directory.as_ref(), span)?
+            }
+            ClientAction::UnregisterController(node) => self
+                .only(node, span)
+                .map(|id| Question::Controller(ControllerRequest::UnregisterController(id))),
+            ClientAction::RegisterBrokers(release) | ClientAction::AmendBrokers(release) => {
+                let amends = matches!(action, ClientAction::AmendBrokers(_));
+                self.register_brokers(leader, *release, amends, span);
+                None
+            }
+            ClientAction::DescribeQuorum => self.describe_quorum(leader),
+            ClientAction::BrokerHeartbeat(id) => self.heartbeat(leader, *id),
+            ClientAction::CreateTopic { .. }
+            | ClientAction::DeleteTopic(_)
+            | ClientAction::SetTopicConfig { .. }
+            | ClientAction::DescribeFeatures(_)
+            | ClientAction::MeetBug => plain_request(action).map(Question::Controller),
+            ClientAction::UpdateFeature {
+                feature,
+                level,
+                change,
+                execution,
+            } => {
+                let level = feature_level(&feature.value, level)?;
+                let wanted = wanted_levels(&feature.value, level, *change);
+                Some(update_features(wanted, *change, *execution))
+            }
+        };
+        if let Some(question) = question {
+            self.ask(leader, question, action.to_string());
+        }
+        Ok(())
+    }
+
+    fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<Question> {
+        let id = self.only(node, span)?;
+        let Some(directory) = self.directory_on_disk(id) else {
+            self.warn(
+                span,
+                format!("node {id} is not formatted: it has no directory id"),
+            );
+            return None;
+        };
+        let machine = self.world().machine(id)?;
+        Some(Question::Raft(Request::AddRaftVoter(AddRaftVoterRequest {
+            cluster_id: None,
+            timeout_ms: TIMEOUT_MS,
+            voter_id: id.0,
+            voter_directory_id: directory,
+            listeners: machine.config().endpoints().clone(),
+            ack_when_committed: true,
+        })))
+    }
+
+    fn remove_voter(
+        &mut self,
+        leader: NodeId,
+        node: &Spanned<NodeSelector>,
+        directory: Option<&Spanned<String>>,
+        span: &Span,
+    ) -> Result<Option<Question>, Problem> {
+        let Some(id) = self.only(node, span) else {
+            return Ok(None);
+        };
+        let named = directory.map(|text| self.directory_named(text));
+        let Some(directory) = named.transpose()?.or_else(|| self.directory_of(leader, id)) else {
+            self.warn(span, format!("node {id} has no directory id"));
+            return Ok(None);
+        };
+        let request = RemoveRaftVoterRequest {
+            cluster_id: None,
+            voter_id: id.0,
+            voter_directory_id: directory,
+        };
+        Ok(Some(Question::Raft(Request::RemoveRaftVoter(request))))
+    }
+
+    /// The given id, or the id for a placeholder.
+    fn directory_named(&self, text: &Spanned<String>) -> Result<Uuid, Problem> {
+        let id = self.roles.id_of(&text.value).unwrap_or(&text.value);
+        id.parse().map_err(|_| {
+            let problem = format!("`{}` is not the id of a directory", text.value);
+            Problem::new(text.span.clone(), problem)
+                .suggesting("write an id, or the part it plays, such as \"<dir 3>\"")
+        })
+    }
+
+    /// The directory id of a node in the leader's voter set, or, if the node is not a voter, the one on its disk.
+    fn directory_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
+        let leading = self.world().machine(leader)?.node()?;
+        let voter = leading.replica().voters().voter(id);
+        let known = voter.and_then(|voter| voter.voter_key.directory_id);
+        known.or_else(|| self.directory_on_disk(id))
+    }
+
+    /// Sends one registration for each broker. Only the process id and the supported features differ from the
+    /// existing registration.
+    fn register_brokers(&mut self, leader: NodeId, release: Release, amends: bool, span: &Span) {
+        let features = broker_features(&self.setting().rules(release));
+        let node = self.world().machine(leader).and_then(Machine::node);
+        let known = node.map(|node| node.image().cluster().brokers().cloned().collect());
+        let known: Vec<RegisterBrokerRecord> = known.unwrap_or_default();
+
+        if known.is_empty() {
+            self.warn(span, "the metadata names no broker".to_owned());
+        }
+        for broker in known {
+            let id = NodeId(broker.broker_id);
+            let purpose = format!("broker {id} after epoch {}", broker.broker_epoch);
+            let incarnation = if amends {
+                broker.incarnation_id
+            } else {
+                Uuid::from_bytes(self.world().stream(&purpose).bytes16())
+            };
+            let endpoints = broker.end_points.into_iter().map(|end_point| Endpoint {
+                name: end_point.name,
+                host: end_point.host,
+                port: end_point.port,
+                security_protocol: end_point.security_protocol,
+            });
+            let registration = BrokerRegistration {
+                broker_id: id,
+                incarnation_id: incarnation,
+                endpoints: endpoints.collect(),
+                features: features.clone(),
+                log_dirs: broker.log_dirs,
+                previous_epoch: Some(broker.broker_epoch),
+            };
+            let request = ControllerRequest::RegisterBroker(registration);
+            let command = format!("register broker {id} on {release}");
+            self.ask(leader, Question::Controller(request), command);
+        }
+    }
+
+    /// The registration of a broker, or, if the leader knows the broker, a heartbeat. The broker has read all committed
+    /// metadata.
+    fn heartbeat(&self, leader: NodeId, broker: NodeId) -> Option<Question> {
+        let node = self.world().machine(leader).and_then(Machine::node)?;
+        let image = node.controller().map_or(node.image(), Controller::image);
+        let request = if let Some(known) = image.cluster().broker(broker) {
+            ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
+                broker_id: broker,
+                broker_epoch: known.broker_epoch,
+                metadata_offset: node.replica().high_watermark().unwrap_or(0),
+                wish: BrokerWish::Serve,
+                offline_log_dirs: Vec::new(),
+                cordoned_log_dirs: None,
+            })
+        } else {
+            let mut ids = self.world().stream(&format!("broker {broker}"));
+            ControllerRequest::RegisterBroker(BrokerRegistration {
+                broker_id: broker,
+                incarnation_id: Uuid::from_bytes(ids.bytes16()),
+                endpoints: vec![Endpoint {
+                    name: "PLAINTEXT".to_owned(),
+                    host: format!("broker-{broker}"),
+                    port: 9092,
+                    security_protocol: 0,
+                }],
+                features: broker_features(node.rules()),
+                log_dirs: vec![Uuid::from_bytes(ids.bytes16())],
+                previous_epoch: None,
+            })
+        };
+        Some(Question::Controller(request))
+    }
+
+    /// Kafka's tool first asks the controllers for the list of controllers. They answer this only if the
+    /// metadata.version supports registrations of controllers (`handleDescribeCluster` in
+    /// `4.4:core/…/server/ControllerApis.scala`).
+    fn describe_quorum(&mut self, leader: NodeId) -> Option<Question> {
+        let node = self.world().machine(leader).and_then(Machine::node)?;
+        let version = node.image().features().metadata_version();
+        let features = node.rules().features;
+        let registers = |version| features.supports(version, Capability::ControllerRegistration);
+        if version.is_some_and(registers) {
+            return Some(Question::Raft(Request::DescribeQuorum));
+        }
+        let why = "controllers do not say who they are under the present metadata.version";
+        let request = (ClientAction::DescribeQuorum.to_string(), CommandKind::Other);
+        let error = Errors::UNSUPPORTED_VERSION;
+        let now = self.now();
+        self.observer_mut().note_response(
+            now,
+            leader,
+            request,
+            (format!("{error}: {why}"), error.into()),
+        );
+        None
+    }
+
+    /// The single node that a selector means.
+    fn only(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<NodeId> {
+        match self.select(node.value).as_slice() {
+            [id] => Some(*id),
+            found => {
+                let count = found.len();
+                self.warn(span, format!("`{node}` is not one node now, but {count}"));
+                None
+            }
+        }
+    }
+
+    fn directory_on_disk(&self, id: NodeId) -> Option<Uuid> {
+        let machine = self.world().machine(id)?;
+        let path = path::join(machine.metadata_dir(), meta_properties::FILE_NAME);
+        let file = machine.disk().look(&path)?;
+        let meta = MetaProperties::parse(meta_properties::FILE_NAME, &file).ok()?;
+        meta.directory_id
+    }
+}
+
+/// The features that a broker with these rules supports, for its registration.
+fn broker_features(rules: &Rules) -> Vec<(String, VersionRange)> {
+    let features = rules.features;
+    let features = features.supported_features(UnstableFeatureVersions::Disabled);
+    let owned = |(name, range): (&str, VersionRange)| (name.to_owned(), range);
+    features.into_iter().map(owned).collect()
+}
+
+/// The request for an action that depends on nothing else.
+fn plain_request(action: &ClientAction) -> Option<ControllerRequest> {
+    Some(match action {
+        ClientAction::CreateTopic { name, partitions } => {
+            ControllerRequest::CreateTopics(vec![NewTopic {
+                name: name.value.clone(),
+                partitions: i32::try_from(*partitions).unwrap_or(i32::MAX),
+                replication_factor: -1,
+            }])
+        }
+        ClientAction::DeleteTopic(name) => {
+            ControllerRequest::DeleteTopics(vec![name.value.clone()])
+        }
+        ClientAction::SetTopicConfig { topic, key, value } => {
+            ControllerRequest::SetConfigs(SetConfigs {
+                resource: ConfigResource {
+                    kind: ResourceKind::Topic,
+                    name: topic.value.clone(),
+                },
+                values: vec![(key.value.clone(), value.value.clone())],
+            })
+        }
+        ClientAction::MeetBug => ControllerRequest::MeetBug,
+        _ => return None,
+    })
+}
+
+/// The levels that `kafka-features` of the newest release requests. For a release, it requests the default level of
+/// every feature, except upgrades to 0 (`4.4:tools/…/FeatureCommand.java`, `handleUpgradeOrDowngrade`).
+fn wanted_levels(feature: &str, level: i16, change: Change) -> Vec<(String, i16)> {
+    if feature != RELEASE_VERSION {
+        return vec![(feature.to_owned(), level)];
+    }
+    let newest = Line::ALL.last().copied().map(FeatureTable::of);
+    let others = newest.map(|table| table.default_levels(MetadataVersion(level)));
+    let others = others.into_iter().flatten();
+    let asked = others.filter(|(_, level)| change != Change::Upgrade || *level > 0);
+    [(METADATA_VERSION, level)]
+        .into_iter()
+        .chain(asked)
+        .map(|(name, level)| (name.to_owned(), level))
+        .collect()
+}
+
+fn update_features(wanted: Vec<(String, i16)>, change: Change, execution: Execution) -> Question {
+    let upgrade_type = match change {
+        Change::Upgrade => UpgradeType::Upgrade,
+        Change::Downgrade => UpgradeType::SafeDowngrade,
+        Change::UnsafeDowngrade => UpgradeType::UnsafeDowngrade,
+    };
+    let updates = wanted.into_iter().map(|(feature, level)| FeatureUpdate {
+        feature,
+        level,
+        upgrade_type,
+    });
+    Question::UpdateFeatures(UpdateFeatures {
+        updates: updates.collect(),
+        execution,
+    })
+}

@@ -1,0 +1,61 @@
+//! Reports the content of formatted disks to the invariants.
+
+use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
+use releases::Rules;
+
+use crate::observer::{checkpoint_content, legacy_records};
+use crate::run::Run;
+use invariants::Observed;
+use invariants::observation::FormattedDisk;
+use scenario::action::{Format, FormatVoters};
+
+impl Run {
+    /// Reports the content of a formatted disk to the invariants.
+    pub(super) fn report_format(
+        &mut self,
+        id: NodeId,
+        format: &Format,
+        version: MetadataVersion,
+        rules: &Rules,
+    ) {
+        let given_voters = match format.voters {
+            Some(FormatVoters::InitialControllers) => self.setting().controllers.clone(),
+            Some(FormatVoters::Standalone) => vec![id],
+            Some(FormatVoters::NoInitialControllers) | None => Vec::new(),
+        };
+        // `version` is what the tool says that it wrote, so it counts only if the options do not decide it.
+        let mut features = format.features.iter();
+        let given = features
+            .find(|(name, _)| name == METADATA_VERSION)
+            .map(|(_, level)| MetadataVersion(*level));
+        let version = match (&format.metadata_version, given) {
+            (Some(name), _) => rules
+                .features
+                .metadata_version_named(name)
+                .map_or(version, |info| info.version),
+            (None, Some(given)) if rules.safeguards.features_are_written.is_present() => given,
+            (None, _) => version,
+        };
+        let is_default = |name: &str| format.features.iter().all(|(given, _)| given != name);
+        let levels = rules.features.default_levels(version);
+        let levels =
+            levels.filter(|(name, level)| *level > 0 && *name != KRAFT_VERSION && is_default(name));
+        let levels: Vec<(&str, i16)> = levels.chain([(METADATA_VERSION, version.0)]).collect();
+        let Some(machine) = self.world().machine(id) else {
+            return;
+        };
+        let (voters, zero) = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID);
+        let records = [legacy_records(machine), zero].concat();
+        let disk = FormattedDisk {
+            given_voters: &given_voters,
+            voters: voters.as_ref(),
+            levels: &levels,
+            records: &records,
+        };
+        let now = self.now();
+        self.observer_mut()
+            .check(now, id, Observed::Formatted(disk));
+    }
+}

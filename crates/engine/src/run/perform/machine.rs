@@ -1,0 +1,39 @@
+//! Performs `clock` and `disk`.
+
+use crate::run::Run;
+use scenario::Span;
+use scenario::action::{ClockChange, MachineAction};
+
+impl Run {
+    pub(in crate::run) fn machine(&mut self, action: &MachineAction, span: &Span) {
+        match action {
+            MachineAction::Clock(nodes, change) => {
+                if let ClockChange::Forward(by) | ClockChange::Back(by) = change
+                    && by.as_millis() == 0
+                {
+                    let what = "a clock jumps by at least 1ms: nothing changes";
+                    self.warn(span, what.to_owned());
+                }
+                for id in self.chosen(nodes, span) {
+                    let world = self.world_mut();
+                    match change {
+                        ClockChange::Forward(by) => world.move_clock(id, by.as_millis() as i64),
+                        ClockChange::Back(by) => world.move_clock(id, -(by.as_millis() as i64)),
+                        ClockChange::Gains(by) => world.set_clock_gain(id, by.as_micros() as i32),
+                        ClockChange::Loses(by) => {
+                            world.set_clock_gain(id, -(by.as_micros() as i32));
+                        }
+                        ClockChange::Steady => world.set_clock_gain(id, 0),
+                    }
+                }
+            }
+            MachineAction::Disk(nodes, state) => {
+                for id in self.chosen(nodes, span) {
+                    if let Some(disk) = self.world_mut().disk_mut(id) {
+                        disk.set_disk_state(*state);
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! Performs `cut`, `break`, `isolate`, `split`, `mend`, `heal`, `delay`, `limit`, `drop`, `strand` and
+//! `resolve`.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use records::NodeId;
+
+use crate::run::Run;
+use scenario::action::{
+    LinkEnds, MessageFate, MessageKind, NetworkAction, NodeSelector, Nodes, Which,
+};
+use scenario::{Span, Spanned};
+use world::Machine;
+use world::{Direction, LinkState, MessageRule, Resolved};
+
+impl Run {
+    pub(in crate::run) fn network(&mut self, network: &NetworkAction, span: &Span) {
+        match network {
+            NetworkAction::Cut(a, b) => {
+                let (a, b) = (self.one_side(a, span), self.one_side(b, span));
+                self.cut_between(&a, &b, span);
+            }
+            NetworkAction::CutOneWay(link) => {
+                let directions = self.directions(link, span);
+                self.cut(directions, span);
+            }
+            NetworkAction::Break(a, b) => {
+                let (a, b) = (self.one_side(a, span), self.one_side(b, span));
+                let pairs = a.iter().flat_map(|a| b.iter().map(move |b| (*a, *b)));
+                let pairs: Vec<_> = pairs.filter(|(one, other)| one != other).collect();
+                self.warn_without_link(&a, &b, pairs.is_empty(), span);
+                for (one, other) in pairs {
+                    self.world_mut().break_connections(one, other);
+                }
+            }
+            NetworkAction::Isolate(nodes) => {
+                let chosen = self.chosen(nodes, span);
+                let others: Vec<NodeId> = self
+                    .everybody()
+                    .into_iter()
+                    .filter(|id| !chosen.contains(id))
+                    .collect();
+                if others.is_empty() {
+                    self.warn(span, "there is no other node: nothing is cut".to_owned());
+                }
+                self.cut_between(&chosen, &others, span);
+            }
+            NetworkAction::Split(sides) => self.split(sides, span),
+            NetworkAction::Mend(a, b) => {
+                let link = |from: &Spanned<NodeSelector>, to: &Spanned<NodeSelector>| LinkEnds {
+                    from: from.clone(),
+                    to: to.clone(),
+                };
+                self.mend(&link(a, b), span);
+                self.mend(&link(b, a), span);
+            }
+            NetworkAction::MendOneWay(link) => self.mend(link, span),
+            NetworkAction::Heal => self.world_mut().network_mut().heal(),
+            NetworkAction::Delay(link, by) => {
+                for direction in self.directions(link, span) {
+                    let delay = self.world().network().default_delay() + *by;
+                    self.world_mut().network_mut().set_delay(direction, delay);
+                }
+            }
+            NetworkAction::Resolve { name, to, on } => {
+                let to = to.as_ref().map(|to| self.one_side(to, span));
+                let asking = match on {
+                    Some(nodes) => self.chosen(nodes, span),
+                    None => self.everybody(),
+                };
+                for name in self.one_side(name, span) {
+                    self.resolve(name, to.as_deref(), &asking);
+                }
+            }
+            NetworkAction::Limit(link, bytes_per_second) => {
+                if *bytes_per_second == 0 {
+                    let what = "0 bytes per second count as 1; `cut` stops all messages";
+                    self.warn(span, what.to_owned());
+                }
+                for direction in self.directions(link, span) {
+                    let network = self.world_mut().network_mut();
+                    network.limit(direction, *bytes_per_second);
+                }
+            }
+            NetworkAction::Single {
+                fate,
+                kind,
+                link,
+                which,
+            } => {
+                self.add_rule(*fate, *kind, link.as_ref(), *which, span);
+            }
+        }
+    }
+
+    fn split(&mut self, sides: &[Nodes], span: &Span) {
+        let sides: Vec<Vec<NodeId>> = sides.iter().map(|side| self.chosen(side, span)).collect();
+        let mut seen = BTreeSet::new();
+        for id in sides.iter().flatten().filter(|id| !seen.insert(**id)) {
+            self.warn(span, format!("node {id} stands on both sides of a split"));
+        }
+        for (i, one) in sides.iter().enumerate() {
+            for other in &sides[i + 1..] {
+                self.cut_between(one, other, span);
+            }
+        }
+    }
+
+    /// Kafka asks for an address when it opens a connection, so the open ones end here.
+    fn resolve(&mut self, name: NodeId, to: Option<&[NodeId]>, asking: &[NodeId]) {
+        let resolved = match to {
+            None => Some(Resolved::Nothing),
+            Some([to]) if *to == name => None,
+            Some([to, ..]) => Some(Resolved::Machine(*to)),
+            // There was a warning.
+            Some([]) => return,
+        };
+        for from in asking.iter().copied().filter(|from| *from != name) {
+            let direction = Direction { from, to: name };
+            self.world_mut().break_connections(from, name);
+            self.world_mut().network_mut().resolve(direction, resolved);
+        }
+    }
+
+    fn everybody(&self) -> Vec<NodeId> {
+        self.world().machines().map(Machine::id).collect()
+    }
+
+    fn one_side(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Vec<NodeId> {
+        self.chosen(&Nodes(vec![node.clone()]), span)
+    }
+
+    /// The directions of a link between two nodes, which can be given by their roles.
+    fn directions(&mut self, link: &LinkEnds, span: &Span) -> Vec<Direction> {
+        let (from, to) = (
+            self.one_side(&link.from, span),
+            self.one_side(&link.to, span),
+        );
+        let pairs = from.iter().flat_map(|from| {
+            to.iter().map(|to| Direction {
+                from: *from,
+                to: *to,
+            })
+        });
+        let directions: Vec<Direction> = pairs.filter(|pair| pair.from != pair.to).collect();
+        if directions.is_empty() {
+            self.warn(
+                span,
+                format!("there is no link from {} to {}", link.from, link.to),
+            );
+        }
+        for id in from.into_iter().chain(to) {
+            self.warn_if_down(id, span);
+        }
+        directions
+    }
+
+    fn warn_if_down(&mut self, id: NodeId, span: &Span) {
+        let machine = self.world().machine(id);
+        // A node that never ran may be started later, so there is no warning.
+        let ran = machine.is_some_and(|machine| machine.starts() > 0);
+        if ran && !self.is_up(id) {
+            self.warn(
+                span,
+                format!("node {id} is down, so this has no effect now"),
+            );
+        }
+    }
+
+    /// Resets a link to its initial state.
+    fn mend(&mut self, link: &LinkEnds, span: &Span) {
+        for direction in self.directions(link, span) {
+            self.world_mut().network_mut().mend(direction);
+        }
+    }
+
+    fn cut_between(&mut self, one: &[NodeId], other: &[NodeId], span: &Span) {
+        let mut directions = Vec::new();
+        for a in one {
+            for b in other.iter().filter(|b| *b != a) {
+                directions.push(Direction { from: *a, to: *b });
+                directions.push(Direction { from: *b, to: *a });
+            }
+        }
+        self.warn_without_link(one, other, directions.is_empty(), span);
+        self.cut(directions, span);
+    }
+
+    /// Warns if two sides have no link between them. If a side is empty, there was already a warning.
+    fn warn_without_link(&mut self, one: &[NodeId], other: &[NodeId], no_link: bool, span: &Span) {
+        if no_link && !one.is_empty() && !other.is_empty() {
+            self.warn(span, "there is no link between these nodes".to_owned());
+        }
+    }
+
+    fn cut(&mut self, directions: Vec<Direction>, span: &Span) {
+        let network = self.world().network();
+        let cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
+        if !directions.is_empty() && directions.iter().all(cut) {
+            self.warn(span, "nothing passes there already".to_owned());
+        }
+        for direction in directions {
+            self.world_mut()
+                .network_mut()
+                .set_state(direction, LinkState::Cut);
+        }
+    }
+
+    fn add_rule(
+        &mut self,
+        fate: MessageFate,
+        kind: MessageKind,
+        link: Option<&LinkEnds>,
+        which: Which,
+        span: &Span,
+    ) {
+        let registers = kind == MessageKind::ControllerRegistrationRequest;
+        let kind = match kind {
+            MessageKind::Any => None,
+            named => Some(named.name()),
+        };
+        let (after, count) = match which {
+            Which::All => (0, u64::MAX),
+            Which::Next { count, after } => (u64::from(after), u64::from(count)),
+        };
+        if count == 0 || fate == MessageFate::Delayed(Time::ZERO) {
+            let nothing = match fate {
+                MessageFate::Dropped => "nothing is dropped",
+                MessageFate::Delayed(_) => "nothing is delayed",
+                MessageFate::Stranded(_) => "nothing is stranded",
+            };
+            self.warn(span, nothing.to_owned());
+        }
+        let directions = match link {
+            None => vec![None],
+            // The leader sends its registration to itself.
+            Some(LinkEnds { from, to }) if from.value == to.value && registers => {
+                let itself = self.one_side(from, span).into_iter();
+                itself
+                    .map(|id| Some(Direction { from: id, to: id }))
+                    .collect()
+            }
+            Some(link) => self.directions(link, span).into_iter().map(Some).collect(),
+        };
+        for direction in directions {
+            self.world_mut().network_mut().add_rule(MessageRule {
+                direction,
+                kind,
+                after,
+                count,
+                fate,
+            });
+        }
+    }
+}

@@ -1,0 +1,62 @@
+use releases::{QUIRKS, Release, Rules, UnknownQuirk};
+
+use scenario::Spanned;
+use scenario::action::Declaration;
+
+/// Known bugs that are added to every release, and known bugs that are removed from every release.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Quirks {
+    /// The ids of the added bugs.
+    pub with: Vec<String>,
+    /// The ids of the removed bugs. They are removed after the others are added.
+    pub without: Vec<String>,
+}
+
+impl Quirks {
+    /// Whether no bugs are added or removed.
+    pub fn is_empty(&self) -> bool {
+        self.with.is_empty() && self.without.is_empty()
+    }
+
+    /// Also removes every known bug of these releases that was not added, so that only new failures remain. Bugs that need
+    /// faults outside of the contract of random runs stay.
+    #[must_use]
+    pub fn without_known_bugs(mut self, releases: &[Release]) -> Self {
+        for bug in QUIRKS.iter().filter(|bug| !bug.is_outside_the_contract()) {
+            let is_named = self
+                .with
+                .iter()
+                .chain(&self.without)
+                .any(|id| Rules::known_bug(id) == Ok(bug.id));
+            if !is_named && releases.iter().any(|release| bug.is_in(*release)) {
+                self.without.push(bug.id.to_owned());
+            }
+        }
+        self
+    }
+
+    /// The rules of a release with these changes.
+    ///
+    /// # Errors
+    ///
+    /// Fails if there is no quirk with this id.
+    pub fn rules(&self, release: Release) -> Result<Rules, UnknownQuirk> {
+        self.applied(release.rules())
+    }
+
+    /// Applies these changes to rules that may already have other changes.
+    pub(super) fn applied(&self, rules: Rules) -> Result<Rules, UnknownQuirk> {
+        let with = |rules: Rules, quirk: &String| rules.with(quirk);
+        let without = |rules: Rules, quirk: &String| rules.without(quirk);
+        let planted = self.with.iter().try_fold(rules, with)?;
+        self.without.iter().try_fold(planted, without)
+    }
+
+    /// The same changes as declarations of a scenario.
+    pub fn declarations(&self) -> impl Iterator<Item = Declaration> {
+        let made = |id: &String| Spanned::made(id.clone());
+        let with = self.with.iter().map(made).map(Declaration::With);
+        let without = self.without.iter().map(made).map(Declaration::Without);
+        with.chain(without)
+    }
+}

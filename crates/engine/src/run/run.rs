@@ -1,0 +1,344 @@
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use determinism::{Digest, Time};
+use records::NodeId;
+use releases::Rules;
+
+use super::answers::{code, words};
+use super::roles::Roles;
+use super::said::Said;
+use super::setting::{Delays, Setting};
+use crate::observer::{CommandKind, Happening, JournalEntry, Observer, ResponseCode};
+use invariants::OwnInvariant;
+use scenario::Problem;
+use scenario::Span;
+use scenario::action::{Action, Declaration};
+use world::{AdministratorAnswer, Detail, Machine, Question, World};
+use world::{DiskFault, SimDisk};
+
+/// The files of a directory, with their relative paths.
+pub type Files = Vec<(String, Bytes)>;
+
+/// Maximum additional delay of a message with `random delays`.
+const SPREAD: Time = Time::from_millis(5);
+
+/// A world with its observer, and the methods that change it.
+///
+/// A run is a plain value, like its world. A clone behaves exactly like the original.
+///
+/// There are three groups of methods: *actions* ([`Self::perform`], [`Self::declare`], [`Self::ask`]), *time*
+/// ([`Self::advance`]) and *inspection* ([`Self::holds`], [`Self::select`], [`Self::world`], [`Self::observer`], …).
+#[derive(Clone, Debug)]
+pub struct Run {
+    pub(super) world: World,
+    observer: Observer,
+    setting: Setting,
+    pub(super) roles: Roles,
+    /// The file contents that `copy` kept.
+    pub(super) copies: BTreeMap<String, Bytes>,
+    /// The disks that `back-up` kept.
+    pub(super) backups: BTreeMap<String, SimDisk>,
+    /// The files for the paths in actions.
+    pub(super) given: BTreeMap<String, Files>,
+    /// The shared files of all disks. A node can receive those of any other.
+    pub(crate) shared: disk::SharedFiles,
+    /// Number of formatting tools that have run. Each of them draws its own ids.
+    pub(super) formats: u32,
+    /// Planned crashes at disk operations: the node, the operation, and the position in the text.
+    pub(super) armed: Vec<(NodeId, DiskFault, Span)>,
+    /// Open requests by number.
+    pub(super) asked: BTreeMap<u32, (NodeId, String, CommandKind)>,
+    answers: Vec<(String, AdministratorAnswer)>,
+    quiet_answers: Vec<AdministratorAnswer>,
+    said: Vec<Said>,
+    sights: u64,
+    pub(super) turns: u64,
+}
+
+impl Run {
+    /// Makes a run from a setting. All machines are configured, and no process is started.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the configuration of a node is not valid.
+    pub fn new(setting: Setting) -> Result<Self, Problem> {
+        let mut run = Run::over(World::new(setting.seed), setting);
+        run.configure_all()?;
+        Ok(run)
+    }
+
+    /// Makes a run from a world with existing machines.
+    pub fn over(mut world: World, setting: Setting) -> Self {
+        world.set_wire(setting.wire);
+        if setting.connection_errors {
+            world.fail_all_lost_requests();
+        }
+        if setting.delays == Delays::Random {
+            let rng = world.stream("delays");
+            world.network_mut().spread_delays(rng, SPREAD);
+        }
+        let mut roles = Roles::default();
+        roles.cluster(super::setting::CLUSTER_ID);
+        Run {
+            shared: super::sharing::pool(&mut world),
+            world,
+            observer: Observer::new(),
+            setting,
+            roles,
+            copies: BTreeMap::new(),
+            backups: BTreeMap::new(),
+            given: BTreeMap::new(),
+            formats: 0,
+            armed: Vec::new(),
+            asked: BTreeMap::new(),
+            answers: Vec::new(),
+            quiet_answers: Vec::new(),
+            said: Vec::new(),
+            sights: 0,
+            turns: 0,
+        }
+    }
+
+    // ── Doing ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Performs an action now. `span` is its position in the text; it is 0..0 for an action without text.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the action is impossible in the current state, such as a change of the disk of a running process.
+    pub fn perform(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
+        match action {
+            Action::Disk(disk) => self.disk(disk, span),
+            Action::Process(process) => {
+                self.process(process, span);
+                Ok(())
+            }
+            Action::Network(network) => {
+                self.network(network, span);
+                Ok(())
+            }
+            Action::Machine(machine) => {
+                self.machine(machine, span);
+                Ok(())
+            }
+            Action::Client(client) => self.client(client, span),
+        }
+    }
+
+    /// Changes the description of the world. Running processes keep the configuration of their start.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the configuration of a node is not valid.
+    pub fn declare(&mut self, declaration: &Declaration, span: &Span) -> Result<(), Problem> {
+        self.setting.take(declaration, span);
+        match declaration {
+            Declaration::Set { .. } | Declaration::Unset { .. } => self.configure_all(),
+            _ => Ok(()),
+        }
+    }
+
+    /// Changes the rules of every release for processes that start from now on. No scenario can say this: what comes of it
+    /// cannot be written down as one.
+    pub fn change_rules(&mut self, change: fn(&mut Rules)) {
+        self.setting.change_rules(change);
+    }
+
+    /// From now on this must hold, too.
+    pub fn add_invariant(&mut self, invariant: impl OwnInvariant + 'static) {
+        self.observer.add_invariant(invariant);
+    }
+
+    /// Sends a request to a node without a journal entry for the response: see [`Self::take_quiet_answers`].
+    pub fn ask_quietly(&mut self, node: NodeId, question: Question) {
+        self.world.ask(node, question);
+        self.look(node);
+    }
+
+    /// The new responses to requests from `ask_quietly`.
+    pub fn take_quiet_answers(&mut self) -> Vec<AdministratorAnswer> {
+        std::mem::take(&mut self.quiet_answers)
+    }
+
+    /// Provides the files for a path that `load` and `write` use.
+    pub fn give(&mut self, path: &str, files: Files) {
+        self.given.insert(path.to_owned(), files);
+    }
+
+    /// Configures all machines. Running processes keep the configuration of their start.
+    fn configure_all(&mut self) -> Result<(), Problem> {
+        for id in self.setting.nodes() {
+            let release = match self.world.machine(id) {
+                Some(machine) => machine.rules().release,
+                None => self.setting.process_release(None),
+            };
+            let config = self.setting.config(id, release)?;
+            self.world.add(config, self.setting.rules(release));
+            self.world.set_wall_clock(id, self.setting.clock_ms);
+        }
+        Ok(())
+    }
+
+    // ── Letting time pass ───────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Updates the observer after an action has changed a machine.
+    pub(crate) fn look(&mut self, id: NodeId) {
+        self.note_sights();
+        if let Some(machine) = self.world.machine(id) {
+            self.observer.look(self.world.now(), machine);
+        }
+    }
+
+    /// Records messages and disk operations in the journal from now on. Disk operations are recorded from the next
+    /// start of a process.
+    pub fn keep_sights(&mut self, detail: Detail) {
+        if detail.progress {
+            self.observer.keep_progress();
+        }
+        self.world.keep_sights(detail);
+    }
+
+    pub(super) fn note_sights(&mut self) {
+        if !self.world.has_sights() {
+            return;
+        }
+        for (at, node, sight) in self.world.take_sights() {
+            self.sights += 1;
+            self.observer.note(at, node, Happening::Saw(sight));
+        }
+    }
+
+    pub(super) fn look_at_touched(&mut self) -> Option<NodeId> {
+        let touched = self.world.touched().map(Machine::id);
+        if let Some(machine) = self.world.touched() {
+            self.observer.look(self.world.now(), machine);
+        } else {
+            self.hear_answers();
+        }
+        touched
+    }
+
+    /// Records the new responses.
+    fn hear_answers(&mut self) {
+        for (number, answer) in self.world.take_answers() {
+            if let Some((node, command, kind)) = self.asked.remove(&number) {
+                self.report_answer(number, node, &answer);
+                let response = (words(&answer), code(&answer));
+                self.observer.note_response(
+                    self.world.now(),
+                    node,
+                    (command.clone(), kind),
+                    response,
+                );
+                self.answers.push((command, answer));
+            } else {
+                self.quiet_answers.push(answer);
+            }
+        }
+    }
+
+    // ── Looking ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// The current state of the world.
+    pub fn world(&self) -> &World {
+        &self.world
+    }
+
+    /// The world, for changes that no action can make. The observer notices them at the next event of that machine.
+    pub fn world_mut(&mut self) -> &mut World {
+        &mut self.world
+    }
+
+    /// The observer with its journal and invariants.
+    pub fn observer(&self) -> &Observer {
+        &self.observer
+    }
+
+    /// The journal at the end of the run.
+    pub fn into_journal(self) -> Vec<JournalEntry> {
+        self.observer.into_journal()
+    }
+
+    /// The description of the world.
+    pub fn setting(&self) -> &Setting {
+        &self.setting
+    }
+
+    /// Simulated time since the run began.
+    pub fn now(&self) -> Time {
+        self.world.now()
+    }
+
+    /// The placeholders for ids.
+    pub fn roles(&self) -> &Roles {
+        &self.roles
+    }
+
+    /// The responses with their commands, in the order of arrival.
+    pub fn answers(&self) -> &[(String, AdministratorAnswer)] {
+        &self.answers
+    }
+
+    /// Number of messages and disk operations in the journal.
+    pub fn sights(&self) -> u64 {
+        self.sights
+    }
+
+    /// Number of events and of actions of the agent while time advanced.
+    pub(crate) fn turns(&self) -> u64 {
+        self.turns
+    }
+
+    /// A clone with an empty journal. Its cost does not depend on the length of the run.
+    pub(crate) fn clone_without_journal(&mut self) -> Run {
+        let journal = self.observer.replace_journal(Vec::new());
+        let clone = self.clone();
+        self.observer.replace_journal(journal);
+        clone
+    }
+
+    /// Whether the last response was a success.
+    pub fn is_granted(&self) -> bool {
+        let last = self.answers.last();
+        last.is_some_and(|(_, answer)| code(answer) == ResponseCode::NONE)
+    }
+
+    /// The hash of the run. It covers every event, the resulting states, and the violations.
+    pub fn hash(&self) -> u64 {
+        let mut digest = Digest::new();
+        digest.write_u64(self.world.hash());
+        for violation in self.observer.invariants().violations() {
+            digest.write_bytes(violation.id.as_bytes());
+            digest.write_u64(violation.at.as_micros());
+            digest.write_bytes(violation.what.as_bytes());
+        }
+        digest.value()
+    }
+
+    /// The output of the actions since the last call.
+    pub fn take_said(&mut self) -> Vec<Said> {
+        std::mem::take(&mut self.said)
+    }
+
+    // ── What the actions of other files use ─────────────────────────────────────────────────────────────────────────
+
+    /// Records a declaration. The caller makes the corresponding change.
+    pub fn take_in(&mut self, declaration: &Declaration) {
+        self.setting.take(declaration, &(0..0));
+    }
+
+    pub(crate) fn observer_mut(&mut self) -> &mut Observer {
+        &mut self.observer
+    }
+
+    pub(super) fn say(&mut self, line: impl Into<String>) {
+        self.said.push(Said::Line(line.into()));
+    }
+
+    /// Adds a warning that an action has no effect.
+    pub(super) fn warn(&mut self, span: &Span, why: String) {
+        self.said
+            .push(Said::Warning(Problem::new(span.clone(), why)));
+    }
+}

@@ -1,0 +1,303 @@
+//! [`Setting`]: collects declarations, and makes configurations and rules from them.
+
+use std::collections::BTreeMap;
+
+use config::{ProcessRole, ServerConfig};
+use node::NodeConfig;
+use records::NodeId;
+use releases::{Release, Rules, Variation};
+
+use super::quirks::Quirks;
+use scenario::Problem;
+use scenario::action::{Declaration, QuorumKind};
+use scenario::{Span, Spanned};
+use world::{EPOCH_MS, Wire};
+
+/// The cluster id in all scenarios.
+pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";
+/// The port of every controller listener.
+const PORT: u16 = 9093;
+/// The directory of the metadata log on every node.
+pub const DIRECTORY: &str = "/data";
+
+/// The nodes, their releases and their configurations.
+#[derive(Clone, Debug)]
+pub struct Setting {
+    pub seed: u64,
+    pub controllers: Vec<NodeId>,
+    /// Controllers that are not voters.
+    pub observers: Vec<NodeId>,
+    pub quorum: QuorumKind,
+    /// The initial time of every node's clock, in ms since 1970.
+    pub clock_ms: i64,
+    /// Whether each message has its own random delay.
+    pub delays: Delays,
+    /// Number of records in a batch of a transaction, if transactions have several batches.
+    pub small_appends: Option<u32>,
+    /// Whether messages are encoded and decoded.
+    pub wire: Wire,
+    /// Rules that are changed to find out whether they decide something.
+    pub variation: Variation,
+    pub(super) connection_errors: bool,
+    /// The default release for running and formatting.
+    release: Release,
+    /// A release for all processes, which overrides the scenario.
+    forced: Option<Release>,
+    /// Declared quirks in order.
+    quirks: Vec<(Plant, String)>,
+    forced_quirks: Quirks,
+    /// What is proposed for every release, in order.
+    changes: Vec<fn(&mut Rules)>,
+    /// Position of the last line that configures the nodes.
+    span: Span,
+    properties: Vec<SetProperty>,
+}
+
+/// A line of `server.properties` from a declaration.
+#[derive(Clone, Debug)]
+struct SetProperty {
+    /// The node; `None` for all nodes.
+    node: Option<NodeId>,
+    key: String,
+    /// The value; `None` removes the line.
+    value: Option<String>,
+    span: Span,
+}
+
+/// The delays of messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Delays {
+    /// All messages have the same delay.
+    Fixed,
+    /// The seed draws a delay for each message.
+    Random,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Plant {
+    With,
+    Without,
+}
+
+impl Default for Setting {
+    /// Seed 1, no nodes, fixed delays, and release 4.4.0.
+    fn default() -> Self {
+        Setting {
+            seed: 1,
+            controllers: Vec::new(),
+            observers: Vec::new(),
+            quorum: QuorumKind::Static,
+            clock_ms: EPOCH_MS,
+            delays: Delays::Fixed,
+            small_appends: None,
+            wire: Wire::Off,
+            variation: Variation::default(),
+            connection_errors: false,
+            release: Release::V4_4_0,
+            forced: None,
+            quirks: Vec::new(),
+            forced_quirks: Quirks::default(),
+            changes: Vec::new(),
+            span: 0..0,
+            properties: Vec::new(),
+        }
+    }
+}
+
+impl Setting {
+    /// Uses this release for every process, even if an action names another one.
+    pub fn force_release(&mut self, release: Release) {
+        self.forced = Some(release);
+    }
+
+    /// Adds and removes known bugs in every release, after the declarations.
+    pub fn force_quirks(&mut self, quirks: &Quirks) {
+        self.forced_quirks = quirks.clone();
+    }
+
+    /// Changes the rules of every release, after known bugs are planted and mended: a proposal for Kafka.
+    pub fn change_rules(&mut self, change: fn(&mut Rules)) {
+        self.changes.push(change);
+    }
+
+    /// Adds a declaration. `span` is its position, for errors in the configuration.
+    pub fn take(&mut self, declaration: &Declaration, span: &Span) {
+        let ids = |nodes: &[Spanned<NodeId>]| nodes.iter().map(|node| node.value).collect();
+        if matches!(
+            declaration,
+            Declaration::Controllers(_)
+                | Declaration::Observers(_)
+                | Declaration::Set { .. }
+                | Declaration::Unset { .. }
+        ) {
+            self.span = span.clone();
+        }
+        match declaration {
+            Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_) => {}
+            Declaration::ConnectionErrors => self.connection_errors = true,
+            Declaration::Seed(seed) => self.seed = *seed,
+            Declaration::Controllers(nodes) => self.controllers = ids(nodes),
+            Declaration::Observers(nodes) => self.observers = ids(nodes),
+            Declaration::Release(release) => self.release = *release,
+            Declaration::Quorum(kind) => self.quorum = *kind,
+            Declaration::Clock(ms) => self.clock_ms = *ms,
+            Declaration::RandomDelays => self.delays = Delays::Random,
+            Declaration::SmallAppends(records) => self.small_appends = Some(*records),
+            Declaration::Wire(wire) => self.wire = *wire,
+            Declaration::With(quirk) => self.quirks.push((Plant::With, quirk.value.clone())),
+            Declaration::Without(quirk) => self.quirks.push((Plant::Without, quirk.value.clone())),
+            Declaration::Set { node, key, value } => {
+                self.property(node.as_ref(), key, Some(value.clone()), span);
+            }
+            Declaration::Unset { node, key } => self.property(node.as_ref(), key, None, span),
+        }
+    }
+
+    fn property(
+        &mut self,
+        node: Option<&Spanned<NodeId>>,
+        key: &Spanned<String>,
+        value: Option<String>,
+        span: &Span,
+    ) {
+        self.properties.push(SetProperty {
+            node: node.map(|node| node.value),
+            key: key.value.clone(),
+            value,
+            span: span.clone(),
+        });
+    }
+
+    /// All nodes, voters first.
+    pub fn nodes(&self) -> Vec<NodeId> {
+        self.controllers
+            .iter()
+            .chain(&self.observers)
+            .copied()
+            .collect()
+    }
+
+    /// The release of a tool. `named` is the release in the command, if there is one.
+    pub fn tool_release(&self, named: Option<Release>) -> Release {
+        named.unwrap_or(self.release)
+    }
+
+    /// The release of a process: the one for all processes, or else the one in the command, or else the default.
+    pub fn process_release(&self, named: Option<Release>) -> Release {
+        self.forced.or(named).unwrap_or(self.release)
+    }
+
+    /// The rules of a release with the quirks of the scenario.
+    pub fn rules(&self, release: Release) -> Rules {
+        let declared = self.quirks.iter();
+        let rules = declared.fold(release.rules(), |rules, (plant, quirk)| {
+            let planted = match plant {
+                Plant::With => rules.with(quirk),
+                Plant::Without => rules.without(quirk),
+            };
+            planted.unwrap_or(rules)
+        });
+        let mut rules = self.forced_quirks.applied(rules.clone()).unwrap_or(rules);
+        rules.vary(&self.variation);
+        for change in &self.changes {
+            change(&mut rules);
+        }
+        rules
+    }
+
+    /// The `server.properties` of a node.
+    pub fn properties_of(&self, node: NodeId) -> BTreeMap<String, String> {
+        // A controller that is not a static voter must not have the list of voters.
+        let quorum = if self.observers.contains(&node) {
+            QuorumKind::Dynamic
+        } else {
+            self.quorum
+        };
+        let mut entries = properties(node, &self.controllers, quorum);
+        for property in self.properties_set(node) {
+            match &property.value {
+                Some(value) => entries.insert(property.key.clone(), value.clone()),
+                None => entries.remove(&property.key),
+            };
+        }
+        entries
+    }
+
+    fn properties_set(&self, node: NodeId) -> impl Iterator<Item = &SetProperty> {
+        let all = self.properties.iter();
+        all.filter(move |property| property.node.is_none_or(|whose| whose == node))
+    }
+
+    /// Whether a controller can ask for changes of the voters.
+    pub(super) fn some_join_by_themselves(&self) -> bool {
+        let joins = |property: &SetProperty| {
+            property.key == "controller.quorum.auto.join.enable"
+                && property.value.as_deref() == Some("true")
+        };
+        self.properties.iter().any(joins)
+    }
+
+    /// The declaration that caused an error in a configuration. It is the one with the longest key in the error
+    /// message, or else the last one.
+    fn blamed(&self, node: NodeId, error: &str) -> Span {
+        let named = self.properties_set(node);
+        let named = named.filter(|property| error.contains(&property.key));
+        // If several keys have the same length, the last one is used.
+        let blamed = named.max_by_key(|property| property.key.len());
+        blamed.map_or(self.span.clone(), |property| property.span.clone())
+    }
+
+    /// A node's `server.properties`, as a release reads them.
+    ///
+    /// # Errors
+    ///
+    /// Fails if Kafka would refuse them.
+    pub fn config(&self, node: NodeId, release: Release) -> Result<NodeConfig, Problem> {
+        let lines = self.properties_of(node);
+        let server = ServerConfig::parse(&self.rules(release), lines).map_err(|error| {
+            let error = error.to_string();
+            let what = format!("node {node} cannot be configured: {error}");
+            Problem::new(self.blamed(node, &error), what)
+        })?;
+        if !server.has_role(ProcessRole::Controller) {
+            let what = format!("node {node} is no controller, and brokers are not modelled");
+            let problem = Problem::new(self.blamed(node, "process.roles"), what);
+            return Err(problem.suggesting("process.roles names controller"));
+        }
+        Ok(NodeConfig::new(server).with_small_appends(self.small_appends))
+    }
+}
+
+/// The address of a node's controller listener.
+pub fn address(node: NodeId) -> String {
+    format!("node-{node}:{PORT}")
+}
+
+/// A minimal `server.properties` for a controller.
+pub fn properties(
+    node: NodeId,
+    controllers: &[NodeId],
+    quorum: QuorumKind,
+) -> BTreeMap<String, String> {
+    let each = |form: fn(NodeId) -> String| {
+        let voters: Vec<String> = controllers.iter().map(|id| form(*id)).collect();
+        voters.join(",")
+    };
+    let (voters_key, voters) = match quorum {
+        QuorumKind::Static => (
+            "controller.quorum.voters",
+            each(|id| format!("{id}@{}", address(id))),
+        ),
+        QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", each(address)),
+    };
+    [
+        ("process.roles", "controller".to_owned()),
+        ("node.id", node.to_string()),
+        ("listeners", format!("CONTROLLER://{}", address(node))),
+        ("controller.listener.names", "CONTROLLER".to_owned()),
+        ("log.dirs", DIRECTORY.to_owned()),
+        (voters_key, voters),
+    ]
+    .map(|(key, value)| (key.to_owned(), value))
+    .into()
+}

@@ -1,0 +1,163 @@
+//! What an administrator asks for and is told, in the terms of the invariants.
+
+use quorum_controller::request::{Execution, ResourceKind};
+use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, UpdateFeatures};
+use raft::message::{Errors, Request, Response};
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::{NodeId, ReplicaKey};
+
+use super::Run;
+use super::answers::{failure_in, kind};
+use invariants::Observed;
+use invariants::observation::{Answer, Wish};
+use world::{AdministratorAnswer, Question};
+
+/// Errors after which a change of the voters may still come about.
+const SAY_NOTHING: [Errors; 5] = [
+    Errors::REQUEST_TIMED_OUT,
+    Errors::NOT_LEADER_OR_FOLLOWER,
+    Errors::FENCED_LEADER_EPOCH,
+    Errors::UNKNOWN_SERVER_ERROR,
+    Errors::BROKER_NOT_AVAILABLE,
+];
+
+/// Whether a request is carried out, or only checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Change,
+    CheckOnly,
+}
+
+/// The single change for which a request asks; `None` if there are several, or if no invariant knows such a change.
+pub(super) fn wish(question: &Question) -> Option<(Wish, Purpose)> {
+    match question {
+        Question::Raft(Request::AddRaftVoter(add)) if add.ack_when_committed => {
+            let key = ReplicaKey::new(NodeId(add.voter_id), add.voter_directory_id);
+            Some((Wish::AddVoter(key), Purpose::Change))
+        }
+        Question::Raft(Request::RemoveRaftVoter(remove)) => {
+            let key = ReplicaKey::new(NodeId(remove.voter_id), remove.voter_directory_id);
+            Some((Wish::RemoveVoter(key), Purpose::Change))
+        }
+        Question::UpdateFeatures(UpdateFeatures { updates, execution }) => {
+            let [update] = updates.as_slice() else {
+                return None;
+            };
+            let name = update.feature.clone();
+            let purpose = match execution {
+                Execution::Apply => Purpose::Change,
+                Execution::ValidateOnly => Purpose::CheckOnly,
+            };
+            let is_known = ![KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
+            is_known.then_some((Wish::SetFeature(name, update.level), purpose))
+        }
+        Question::Controller(request) => {
+            let wish = match request {
+                ControllerRequest::CreateTopics(topics) => match topics.as_slice() {
+                    [topic] => Wish::CreateTopic(topic.name.clone()),
+                    _ => return None,
+                },
+                ControllerRequest::DeleteTopics(names) => match names.as_slice() {
+                    [name] => Wish::DeleteTopic(name.clone()),
+                    _ => return None,
+                },
+                ControllerRequest::SetConfigs(change) => match change.values.as_slice() {
+                    [(key, value)] if change.resource.kind == ResourceKind::Topic => {
+                        let topic = change.resource.name.clone();
+                        Wish::SetTopicConfig(topic, key.clone(), value.clone())
+                    }
+                    _ => return None,
+                },
+                _ => return None,
+            };
+            Some((wish, Purpose::Change))
+        }
+        _ => None,
+    }
+}
+
+impl Run {
+    /// Sends a request to a node. The journal will contain the response, together with `command`.
+    pub fn ask(&mut self, node: NodeId, question: Question, command: String) {
+        let (wish, kind) = (wish(&question), kind(&question));
+        let number = self.world.ask(node, question);
+        self.asked.insert(number, (node, command, kind));
+        self.report_request(number, node, wish.as_ref());
+        self.look(node);
+    }
+
+    /// Reports a request to the invariants. What is only checked must never happen, so it counts as refused.
+    pub(super) fn report_request(
+        &mut self,
+        number: u32,
+        node: NodeId,
+        wish: Option<&(Wish, Purpose)>,
+    ) {
+        let Some((wish, purpose)) = wish else { return };
+        let now = self.now();
+        let asked = Observed::Asked { number, wish };
+        self.observer_mut().check(now, node, asked);
+        if *purpose == Purpose::CheckOnly {
+            let answer = Answer::Refused;
+            let told = Observed::Answered { number, answer };
+            self.observer_mut().check(now, node, told);
+        }
+    }
+
+    /// Reports an answer to the invariants.
+    pub(super) fn report_answer(&mut self, number: u32, node: NodeId, told: &AdministratorAnswer) {
+        if let AdministratorAnswer::Told(features) = told {
+            let (epoch, levels) = (features.epoch, &features.levels);
+            let told = Observed::ToldFeatures { epoch, levels };
+            let now = self.now();
+            self.observer_mut().check(now, node, told);
+            return;
+        }
+        let mut answer = meaning(told);
+        if answer == Answer::Refused && self.setting().some_join_by_themselves() {
+            // A controller may have asked for the same change.
+            answer = Answer::SaysNothing;
+        }
+        let now = self.now();
+        let told = Observed::Answered { number, answer };
+        self.observer_mut().check(now, node, told);
+    }
+}
+
+/// The meaning of an answer for the requested change.
+fn meaning(answer: &AdministratorAnswer) -> Answer {
+    match answer {
+        AdministratorAnswer::Raft(
+            Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
+        ) => match changed.error_code {
+            Errors::NONE => Answer::Confirmed,
+            error if SAY_NOTHING.contains(&error) => Answer::SaysNothing,
+            _ => Answer::Refused,
+        },
+        AdministratorAnswer::Features(outcome) | AdministratorAnswer::Controller(outcome) => {
+            match outcome {
+                Ok(ControllerResponse::Features(results)) => {
+                    let refused = results.values().any(Result::is_err);
+                    if refused {
+                        Answer::Refused
+                    } else {
+                        Answer::Confirmed
+                    }
+                }
+                Ok(response) => match failure_in(response) {
+                    Some(_) => Answer::Refused,
+                    None => Answer::Confirmed,
+                },
+                Err(
+                    RequestError::NotController { .. }
+                    | RequestError::TimedOut
+                    | RequestError::Unknown(_),
+                ) => Answer::SaysNothing,
+                Err(_) => Answer::Refused,
+            }
+        }
+        AdministratorAnswer::Raft(_)
+        | AdministratorAnswer::Told(_)
+        | AdministratorAnswer::Disconnected => Answer::SaysNothing,
+    }
+}

@@ -1,0 +1,117 @@
+//! Reads a `server.properties` from the real disk.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use config::properties::Properties;
+use config::providers::{Sources, resolve};
+use config::{ConfigError, ServerConfig};
+use disk::regular;
+
+use releases::Rules;
+
+use crate::limits::MOST_CONFIG_BYTES;
+use crate::text_file;
+use terminal::Diagnosis;
+
+/// The lines of a properties file.
+pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
+    let shown = path.display().to_string();
+    let bytes = regular::read(path, MOST_CONFIG_BYTES).map_err(|error| {
+        Diagnosis::new(format!("cannot read the configuration: {error}")).at(shown.clone())
+    })?;
+    if text_file::is_utf_16(&bytes) {
+        return Err(
+            Diagnosis::new("the configuration is UTF-16 text, which Kafka cannot read")
+                .at(shown)
+                .advice("save it as UTF-8 without a byte order mark"),
+        );
+    }
+    Properties::parse(&shown, &bytes).map_err(|corrupt| {
+        Diagnosis::new("the configuration is no Java properties file")
+            .at(shown.clone())
+            .found(corrupt.to_string())
+    })
+}
+
+/// Java reads a byte order mark as three letters of the first key. That is harmless only before a comment or a blank line.
+pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String> {
+    let bytes = properties.to_bytes();
+    let unmarked = bytes.slice_ref(bytes.strip_prefix(text_file::MARK.as_bytes())?);
+    let meant = Properties::parse("", &unmarked).ok()?;
+    let (key, _) = meant
+        .iter()
+        .next()
+        .filter(|(key, _)| properties.get(key).is_none())?;
+    Some(format!(
+        "Kafka ignores {key} in line 1, because a byte order mark precedes it; save the file without the mark"
+    ))
+}
+
+/// Reads the configuration in a properties file. A file that is not a configuration is bad input. A refusal by the
+/// release is a result.
+pub fn read_config(
+    rules: &Rules,
+    path: &Path,
+) -> Result<Result<ServerConfig, ConfigError>, Diagnosis> {
+    let properties = read_properties(path)?;
+    let lines = resolve(properties.iter(), &mut RealSources);
+    match lines.and_then(|lines| ServerConfig::parse(rules, lines)) {
+        Err(error @ ConfigError::TooMuch { .. }) => {
+            Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
+        }
+        answer => Ok(
+            answer.map_err(|error| match byte_order_mark_problem(&properties) {
+                Some(remedy) => ConfigError::Inconsistent {
+                    problem: error.to_string(),
+                    remedy,
+                },
+                None => error,
+            }),
+        ),
+    }
+}
+
+/// Like `read_config`, for a configuration with which several releases will start. The first release that accepts the
+/// configuration reads it; the others refuse at their start. If all refuse, the error is that of the first release.
+pub fn config_for_any(
+    releases: &[Rules],
+    properties: &Properties,
+) -> Result<ServerConfig, ConfigError> {
+    parse_for_any(releases, &resolve(properties.iter(), &mut RealSources)?)
+}
+
+/// Like [`config_for_any`], after config providers have been applied.
+pub(crate) fn parse_for_any(
+    releases: &[Rules],
+    lines: &BTreeMap<String, String>,
+) -> Result<ServerConfig, ConfigError> {
+    let mut first_error = None;
+    for rules in releases {
+        match ServerConfig::parse(rules, lines.clone()) {
+            Ok(config) => return Ok(config),
+            Err(error) => first_error = first_error.or(Some(error)),
+        }
+    }
+    Err(first_error.expect("at least one release is named"))
+}
+
+/// The content of a regular file that a configuration or an argument names. `None` if it is not a regular file, is
+/// too large, or cannot be read.
+pub fn read_named(path: &str) -> Option<Vec<u8>> {
+    let content = regular::read(Path::new(path), MOST_CONFIG_BYTES).ok()?;
+    Some(content.into())
+}
+
+/// The sources of config providers: files of the real disk, and the environment.
+pub struct RealSources;
+
+impl Sources for RealSources {
+    fn file(&mut self, path: &str) -> Option<Vec<u8>> {
+        read_named(path)
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        std::env::var(name).ok()
+    }
+}

@@ -1,0 +1,68 @@
+//! The version of the stored formats other than scenarios: path, profile, coverage and resume files, failure folders, and
+//! recordings. A file without a version has version 1.
+
+use std::path::Path;
+
+use serde_json::Value;
+
+use terminal::Diagnosis;
+
+pub const CURRENT: u64 = 1;
+
+/// The version of a file that this build cannot read.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "this file has version {0}, and this kraftsim reads version {CURRENT}; use a newer kraftsim"
+)]
+pub struct Unsupported(String);
+
+impl Unsupported {
+    pub fn at(&self, file: &Path) -> Diagnosis {
+        Diagnosis::new(self.to_string()).at(file.display().to_string())
+    }
+}
+
+pub fn check(version: u64) -> Result<(), Unsupported> {
+    if version == CURRENT {
+        Ok(())
+    } else {
+        Err(Unsupported(version.to_string()))
+    }
+}
+
+/// Checks the key `version` of a document.
+pub fn of_json(document: &Value) -> Result<(), Unsupported> {
+    match &document["version"] {
+        Value::Null => Ok(()),
+        found => found
+            .as_u64()
+            .map_or_else(|| Err(Unsupported(found.to_string())), check),
+    }
+}
+
+/// The lines of a text with their indexes, without a line `version N`, which is checked first.
+pub fn lines_of(text: &str) -> Result<impl Iterator<Item = (usize, &str)>, Unsupported> {
+    for found in text.lines().filter_map(version_in) {
+        check(
+            found
+                .parse()
+                .map_err(|_| Unsupported(format!("{found:?}")))?,
+        )?;
+    }
+    Ok(text
+        .lines()
+        .enumerate()
+        .filter(|(_, line)| version_in(line).is_none()))
+}
+
+fn version_in(line: &str) -> Option<&str> {
+    let (first, rest) = line.trim().split_once(char::is_whitespace)?;
+    (first == "version").then(|| rest.trim())
+}
+
+/// The text of a file with these lines.
+pub fn with_header(lines: impl Iterator<Item = String>) -> String {
+    std::iter::once(format!("version {CURRENT}\n"))
+        .chain(lines)
+        .collect()
+}

@@ -1,0 +1,362 @@
+//! Files of environment variables: for a shell, for Compose, for `docker run --env-file`, or printed by `env`.
+//!
+//! The dotenv crates refuse unquoted values with spaces, which Docker and `env` write, and give no line numbers.
+
+use super::interpolation::Interpolation;
+use super::variables::{Environment, Lookup};
+use terminal::Diagnosis;
+
+const BLANKS: [char; 2] = [' ', '\t'];
+
+/// Who reads the file in production.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reader {
+    Unknown,
+    Compose,
+    /// Docker, or Compose with `format: raw`: a value is the rest of its line.
+    Raw,
+}
+
+/// Whether a line assigns one of Kafka's variables.
+pub(crate) fn sets_kafka_variable(line: &str) -> bool {
+    let line = line.trim_start();
+    exported(line).unwrap_or(line).starts_with("KAFKA_")
+}
+
+fn exported(line: &str) -> Option<&str> {
+    let mut keywords = ["export", "declare -x", "typeset -x"].into_iter();
+    let rest = keywords.find_map(|keyword| line.strip_prefix(keyword)?.strip_prefix(BLANKS))?;
+    Some(rest.trim_start_matches(BLANKS))
+}
+
+/// Adds the variables of a file. A line that is not understood is an error.
+pub(crate) fn read(
+    file: &str,
+    text: &str,
+    reader: Reader,
+    outer: &Lookup,
+    into: &mut Environment,
+) -> Result<(), Diagnosis> {
+    let text = text.replace("\r\n", "\n").replace('\r', "\n");
+    let mut parser = Parser {
+        file,
+        reader,
+        outer,
+        into,
+        line: 1,
+        is_script: false,
+        pending: Vec::new(),
+        differs_in_docker: None,
+    };
+    let mut rest = text.as_str();
+    while !rest.is_empty() {
+        let after = parser.statement(rest.trim_start_matches(BLANKS))?;
+        for (name, value) in std::mem::take(&mut parser.pending) {
+            parser.into.set(&name, value, file, parser.line)?;
+        }
+        parser.line += rest[..rest.len() - after.len()].matches('\n').count();
+        rest = after;
+    }
+    if let (Reader::Unknown, false, Some(line)) =
+        (reader, parser.is_script, parser.differs_in_docker)
+    {
+        parser.into.notes.push(format!(
+            "{file}:{line} is read as a shell or Compose reads it; `docker run --env-file` would keep quotes, comments and $ in the value"
+        ));
+    }
+    Ok(())
+}
+
+struct Parser<'a> {
+    file: &'a str,
+    reader: Reader,
+    outer: &'a Lookup<'a>,
+    into: &'a mut Environment,
+    line: usize,
+    is_script: bool,
+    /// A shell expands all words of an `export` before it assigns the first.
+    pending: Vec<(String, String)>,
+    differs_in_docker: Option<usize>,
+}
+
+/// Where a value ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    Word,
+    Line,
+}
+
+impl Parser<'_> {
+    /// The line is not quoted, because it may hold a secret.
+    fn error(&self, why: &str) -> Diagnosis {
+        Diagnosis::new(format!("the environment file cannot be read: {why}"))
+            .at(format!("{}:{}", self.file, self.line))
+            .expected("NAME=value, export NAME=value, or a comment")
+            .advice("kraftsim runs no commands; for a script, give the output of `env` after it has run")
+    }
+
+    fn statement<'t>(&mut self, text: &'t str) -> Result<&'t str, Diagnosis> {
+        let (line, next) = text.split_once('\n').unwrap_or((text, ""));
+        let is_option =
+            (line.starts_with("set -") || line.starts_with("set +")) && !line.contains([';', '&']);
+        if line.trim().is_empty() || line.starts_with('#') || is_option {
+            return Ok(next);
+        }
+        if let Some(names) = line
+            .strip_prefix("unset ")
+            .filter(|names| !names.contains([';', '&']))
+        {
+            for name in names
+                .split_whitespace()
+                .take_while(|word| !word.starts_with('#'))
+            {
+                self.into.variables.remove(name);
+            }
+            return Ok(next);
+        }
+        let mut rest = match exported(text) {
+            Some(list) => {
+                self.is_script = true;
+                list
+            }
+            None => self.assignment(text, Extent::Line)?,
+        };
+        loop {
+            rest = rest.trim_start_matches(BLANKS);
+            rest = match rest.chars().next() {
+                None | Some('\n' | '#') => return Ok(rest),
+                Some(';') => return Ok(&rest[1..]),
+                _ if rest.starts_with("\\\n") => &rest[2..],
+                _ => self.assignment(rest, Extent::Word)?,
+            };
+        }
+    }
+
+    fn assignment<'t>(&mut self, text: &'t str, extent: Extent) -> Result<&'t str, Diagnosis> {
+        let in_name = |letter: char| letter.is_ascii_alphanumeric() || "_.-".contains(letter);
+        let (name, rest) =
+            text.split_at(text.find(|letter| !in_name(letter)).unwrap_or(text.len()));
+        if !name.starts_with(|letter: char| letter == '_' || letter.is_ascii_alphabetic()) {
+            return Err(self.error("this is not an assignment"));
+        }
+        let rest = rest.trim_start_matches(BLANKS);
+        let Some(raw) = rest.strip_prefix(['=', ':']) else {
+            let is_alone = extent == Extent::Word || rest.is_empty() || rest.starts_with('\n');
+            if !is_alone || name.contains(char::is_lowercase) && extent == Extent::Word {
+                return Err(self.error("this is not an assignment"));
+            }
+            self.inherit(name)?;
+            return Ok(rest);
+        };
+        let (value, rest) = self.value(raw, extent).map_err(|why| self.error(&why))?;
+        if name.starts_with("KAFKA_") {
+            if !raw
+                .trim_start_matches(BLANKS)
+                .strip_prefix(&value)
+                .is_some_and(ends_line)
+            {
+                self.differs_in_docker.get_or_insert(self.line);
+            }
+            let (file, line) = (self.file, self.line);
+            if let Some(earlier) = self
+                .into
+                .variables
+                .get(name)
+                .filter(|one| one.file == file && one.value != value)
+            {
+                self.into.notes.push(format!(
+                    "{file}:{line} replaces the {name} of line {}",
+                    earlier.line
+                ));
+            }
+        }
+        if extent == Extent::Line {
+            self.into.set(name, value, self.file, self.line)?;
+        } else {
+            self.into.count(value.len(), self.file, self.line)?;
+            self.pending.push((name.to_owned(), value));
+        }
+        Ok(rest)
+    }
+
+    /// A name without a value passes the caller's variable on.
+    fn inherit(&mut self, name: &str) -> Result<(), Diagnosis> {
+        if self.into.variables.contains_key(name) {
+            return Ok(());
+        }
+        if let Some(value) = (self.outer)(name) {
+            return self.into.set(name, value, self.file, self.line);
+        }
+        // `env` prints a key in PEM format over several lines, which look like names.
+        let shown = if name.contains('_') {
+            name.to_owned()
+        } else {
+            format!("{}:{}", self.file, self.line)
+        };
+        self.into.unset.insert(shown);
+        Ok(())
+    }
+
+    fn value<'t>(&mut self, raw: &'t str, extent: Extent) -> Result<(String, &'t str), String> {
+        let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
+        let mut end = line_end(0);
+        if self.reader == Reader::Raw {
+            return Ok((raw[..end].to_owned(), &raw[end..]));
+        }
+        let own = |name: &str| self.into.variables.get(name).map(|one| one.value.clone());
+        let lookup = &|name: &str| match self.reader {
+            Reader::Compose => (self.outer)(name).or_else(|| own(name)),
+            Reader::Unknown | Reader::Raw => own(name).or_else(|| (self.outer)(name)),
+        };
+        let mut interpolation = Interpolation {
+            lookup,
+            unset: &mut self.into.unset,
+        };
+        let trimmed = raw.trim_start_matches(BLANKS);
+        if trimmed.starts_with(['"', '\'']) {
+            return word(trimmed, &mut interpolation);
+        }
+        if extent == Extent::Word && self.reader == Reader::Unknown {
+            return word(raw, &mut interpolation);
+        }
+        let comment = |line: &str| {
+            [" #", "\t#"]
+                .into_iter()
+                .filter_map(|mark| line.find(mark))
+                .min()
+        };
+        let mut start = 0;
+        while end < raw.len() && raw[..end].ends_with('\\') && comment(&raw[start..end]).is_none() {
+            (start, end) = (end, line_end(end + 1));
+        }
+        let line = &raw[..comment(&raw[..end]).unwrap_or(end)];
+        let joined: String = line.split("\\\n").map(str::trim_start).collect();
+        Ok((interpolation.expand(joined.trim_end())?, &raw[end..]))
+    }
+}
+
+fn ends_line(text: &str) -> bool {
+    matches!(
+        text.trim_start_matches(BLANKS).chars().next(),
+        None | Some('\n')
+    )
+}
+
+/// Reads one word of a shell, and returns the text behind it.
+fn word<'t>(text: &'t str, interpolation: &mut Interpolation) -> Result<(String, &'t str), String> {
+    let (mut value, mut rest, mut quote) = (String::new(), text, None);
+    while let Some(letter) = rest.chars().next() {
+        if quote.is_none() && matches!(letter, ' ' | '\t' | '\n' | ';') {
+            break;
+        }
+        rest = &rest[letter.len_utf8()..];
+        match (quote, letter) {
+            (Some(open), _) if open == letter => quote = None,
+            (None, '"' | '\'') => quote = Some(letter),
+            (None | Some('"'), '$') => rest = interpolation.reference(rest, &mut value)?,
+            (None | Some('"'), '`') => {
+                return Err("the value is the output of a command".to_owned());
+            }
+            (None | Some('"'), '\\') => match rest.chars().next() {
+                Some(next) if quote.is_none() || "\"\\$`\n".contains(next) => {
+                    value.extend((next != '\n').then_some(next));
+                    rest = &rest[next.len_utf8()..];
+                }
+                _ => value.push(letter),
+            },
+            _ => value.push(letter),
+        }
+    }
+    match quote {
+        Some(open) => Err(format!("the quote {open} is not closed")),
+        None => Ok((value, rest)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Command;
+
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn parsed(text: &str, reader: Reader) -> Result<Environment, Diagnosis> {
+        let mut environment = Environment::default();
+        let outer = |name: &str| (name == "OUTER").then(|| "o".to_owned());
+        read("f", text, reader, &outer, &mut environment).map(|()| environment)
+    }
+
+    #[test]
+    fn values_are_those_of_a_real_shell() {
+        for text in [
+            "export X=1 # c",
+            "A=0\nexport\tA=1 \\\n  X=$A$OUTER",
+            "A=1\nX=\"a $A \\$A \\\" \\n\"'$A\nb'c # d",
+            "set -a\nexport A=1; export X=${A}#2;",
+            "X=a,\\\nb\nexport X",
+            "A=1\nunset A\nX=${A:-none}",
+            "A=1 # c\\\nX=2",
+            "export X=a\\ b",
+        ] {
+            let script = format!("{text}\nprintf %s \"$X\"");
+            let shell = Command::new("sh")
+                .env("OUTER", "o")
+                .args(["-c", &script])
+                .output()
+                .unwrap();
+            let ours = parsed(text, Reader::Unknown).unwrap();
+            assert_eq!(
+                ours.get("X"),
+                std::str::from_utf8(&shell.stdout).ok(),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn docker_needs_no_quotes() {
+        let text = "A=M required user=\"a\";\r\n\r\nOUTER\r\nKAFKA_B='1'\r\nNOT_SET";
+        let read = parsed(text, Reader::Unknown).unwrap();
+        assert_eq!(read.get("A"), Some("M required user=\"a\";"));
+        assert_eq!(read.get("OUTER"), Some("o"));
+        assert!(read.unset.contains("NOT_SET"));
+        assert!(read.notes[0].starts_with("f:4 is read as a shell"));
+        assert_eq!(
+            parsed(text, Reader::Raw).unwrap().get("KAFKA_B"),
+            Some("'1'")
+        );
+    }
+
+    #[test]
+    fn other_lines_are_errors() {
+        for line in [
+            "source more.env",
+            ". ./more",
+            "if true; then",
+            "X=\"open",
+            "export X=a b",
+            "=1",
+            "export X=`id`",
+        ] {
+            let error = parsed(&format!("A='1\n'\n{line}\n"), Reader::Unknown).unwrap_err();
+            assert!(error.to_string().contains("f:3"), "{line}: {error}");
+        }
+        let doubling = format!("A=1\n{}", "A=$A$A\n".repeat(64));
+        assert!(
+            parsed(&doubling, Reader::Unknown)
+                .unwrap_err()
+                .to_string()
+                .contains("the limit")
+        );
+    }
+
+    proptest! {
+        #[test]
+        fn any_text_is_read_or_refused_with_its_line(text in "(export |A|=|[ \n\"'$#;:{}()\\\\\u{e4}-]){0,24}") {
+            if let Err(error) = parsed(&text, Reader::Unknown) {
+                prop_assert!(error.to_string().contains("f:"));
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! The `server.properties` that an image writes for a container.
+//!
+//! Apache: `4.4:core/…/kafka/docker/KafkaDockerWrapper.scala`, `4.4:docker/resources/common-scripts/configure`.
+//! Confluent: `confluentinc/kafka-images`, `{kafka,local}/include/etc/confluent/docker`.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use config::environment;
+use config::properties::Properties;
+use disk::path;
+
+use super::bitnami;
+use super::image::Image;
+use super::interpolation::Interpolation;
+use super::service::Service;
+use crate::given::lines::Lines;
+use crate::given::setting::Setting;
+use terminal::Diagnosis;
+
+/// What the single-node defaults of Apache's image (`4.4:docker/server.properties`) and of `confluent-local` share.
+const SINGLE_NODE: [(&str, &str); 5] = [
+    ("process.roles", "broker,controller"),
+    ("node.id", "1"),
+    ("controller.listener.names", "CONTROLLER"),
+    ("inter.broker.listener.name", "PLAINTEXT"),
+    ("log.dirs", "/tmp/kraft-combined-logs"),
+];
+const APACHE: [(&str, &str); 3] = [
+    ("controller.quorum.voters", "1@localhost:9093"),
+    ("listeners", "PLAINTEXT://:9092,CONTROLLER://:9093"),
+    ("advertised.listeners", "PLAINTEXT://localhost:9092"),
+];
+const CONFLUENT_LOCAL: [(&str, &str); 4] = [
+    ("controller.quorum.voters", "1@localhost:29093"),
+    (
+        "listeners",
+        "PLAINTEXT://localhost:29092,CONTROLLER://localhost:29093,PLAINTEXT_HOST://0.0.0.0:9092",
+    ),
+    (
+        "advertised.listeners",
+        "PLAINTEXT://localhost:29092,PLAINTEXT_HOST://localhost:9092",
+    ),
+    (
+        "listener.security.protocol.map",
+        "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT",
+    ),
+];
+
+/// The properties with which Kafka starts.
+pub(crate) fn of_service(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
+    let mut lines = match started_with(service) {
+        Some(file) => Lines::read(&file)?,
+        None => of_image(service, image)?,
+    };
+    for pair in service
+        .command
+        .windows(2)
+        .filter(|pair| pair[0] == "--override")
+    {
+        if let Some((key, value)) = pair[1].split_once('=') {
+            let lookup = &|name: &str| service.environment.get(name).map(str::to_owned);
+            let mut shell = Interpolation {
+                lookup,
+                unset: &mut BTreeSet::new(),
+            };
+            let value = shell
+                .expand(value.trim_matches(['"', '\'']))
+                .map_err(|why| Diagnosis::new(why).at(&service.file))?;
+            lines.set(
+                key,
+                &value,
+                Some(service.setting(&format!("--override {key}"))),
+            );
+        }
+    }
+    Ok(lines)
+}
+
+/// The mounted file that a custom command passes to Kafka.
+fn started_with(service: &Service) -> Option<String> {
+    let start = service
+        .command
+        .windows(2)
+        .find(|pair| pair[0].contains("kafka-server-start"))?;
+    service.mounts.on_host(&start[1])
+}
+
+fn of_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
+    let mut lines = Lines::default();
+    match image {
+        Image::Apache => {
+            lines = mounted(service, "/mnt/shared/config/server.properties")?.unwrap_or_default();
+            add_variables(service, image, &mut lines);
+            add_listeners(service, &mut lines);
+            // One property is enough to switch all defaults of the image off.
+            if lines.iter().next().is_none() && !service.has_custom_command() {
+                match mounted(service, "/etc/kafka/docker/server.properties")? {
+                    Some(defaults) => lines = defaults,
+                    None => add_single_node(&APACHE, &mut lines),
+                }
+            }
+        }
+        Image::Confluent | Image::ConfluentLocal => {
+            add_variables(service, image, &mut lines);
+            if image == Image::Confluent {
+                add_listeners(service, &mut lines);
+                lines.default_to("log.dirs", "/var/lib/kafka/data");
+            } else if lines.iter().next().is_some() || !service.has_custom_command() {
+                add_single_node(&CONFLUENT_LOCAL, &mut lines);
+            }
+        }
+        Image::Bitnami => {
+            if let Some(file) = mounted(service, "/bitnami/kafka/config/server.properties")? {
+                return Ok(file);
+            }
+            add_variables(service, image, &mut lines);
+            bitnami::add_defaults(&service.environment, &mut lines);
+        }
+        Image::Other => add_variables(service, image, &mut lines),
+    }
+    Ok(lines)
+}
+
+/// An optional file of the image. If it, or its folder, is mounted from a place that is missing here, that is an error.
+fn mounted(service: &Service, inner: &str) -> Result<Option<Lines>, Diagnosis> {
+    let is_needed = |file: &String| {
+        let mounts = &service.mounts.0;
+        let lacks_folder =
+            mounts.contains_key(path::parent(inner)) && !Path::new(path::parent(file)).exists();
+        Path::new(file).exists() || mounts.contains_key(inner) || lacks_folder
+    };
+    service
+        .mounts
+        .on_host(inner)
+        .filter(is_needed)
+        .map(|file| Lines::read(&file))
+        .transpose()
+}
+
+fn add_single_node(own: &[(&str, &str)], lines: &mut Lines) {
+    for (key, value) in SINGLE_NODE.iter().chain(own) {
+        lines.default_to(key, value);
+    }
+}
+
+fn add_variables(service: &Service, image: Image, lines: &mut Lines) {
+    let environment = &service.environment;
+    let mut variables: Vec<_> = environment.variables.iter().collect();
+    variables.sort_by_key(|(name, _)| !name.starts_with(bitnami::PREFIX));
+    let unsets_advertised = image == Image::Apache
+        && environment.get("KAFKA_PROCESS_ROLES") == Some("controller")
+        && environment.get("KAFKA_ADVERTISED_LISTENERS").is_none();
+    for (name, variable) in variables {
+        let key = match image {
+            Image::Bitnami => bitnami::property_name(name),
+            Image::Other => environment::property_name_in_any_image(name),
+            _ => environment::property_name(name),
+        };
+        if let Some(key) = key.filter(|key| !(unsets_advertised && key == "advertised.listeners")) {
+            add_variable(&key, &variable.value, service.setting(name), lines);
+        }
+    }
+}
+
+/// The images write a value without escaping it, so Kafka interprets its backslashes and line breaks.
+fn add_variable(key: &str, value: &str, setting: Setting, lines: &mut Lines) {
+    let written = value
+        .contains(['\\', '\n'])
+        .then(|| Properties::parse("", &format!("key={value}").into()).ok());
+    let written = written.flatten().unwrap_or_default();
+    if written.iter().count() > 1 {
+        lines.notes.push(format!(
+            "{setting} has several lines, and Kafka takes only the first as its value"
+        ));
+    }
+    lines.set(
+        key,
+        written.get("key").unwrap_or(value.trim_start()),
+        Some(setting),
+    );
+}
+
+/// Without `KAFKA_LISTENERS`, a broker listens on all interfaces at its advertised ports.
+fn add_listeners(service: &Service, lines: &mut Lines) {
+    let environment = &service.environment;
+    if environment.get("KAFKA_LISTENERS").is_none()
+        && environment.get("KAFKA_PROCESS_ROLES") != Some("controller")
+        && let Some(advertised) = environment.get("KAFKA_ADVERTISED_LISTENERS")
+    {
+        let anywhere = |listener: &str| {
+            let (name, address) = listener.split_once("://")?;
+            Some(format!("{name}://0.0.0.0:{}", address.split_once(':')?.1))
+        };
+        let listeners = advertised
+            .split(',')
+            .map(|one| anywhere(one).unwrap_or_else(|| one.to_owned()));
+        lines.set("listeners", &listeners.collect::<Vec<_>>().join(","), None);
+    }
+}

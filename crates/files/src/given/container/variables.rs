@@ -1,0 +1,61 @@
+//! The environment of a container.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::limits::MOST_CONFIG_BYTES;
+use terminal::Diagnosis;
+
+/// Looks a variable up outside the file that is being read.
+pub(crate) type Lookup<'a> = dyn Fn(&str) -> Option<String> + 'a;
+
+/// A value with the line that sets it.
+#[derive(Clone, Debug)]
+pub(crate) struct Variable {
+    pub(crate) value: String,
+    pub(crate) file: String,
+    pub(crate) line: usize,
+}
+
+/// Variables by name, and what was noticed while they were read.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Environment {
+    pub(crate) variables: BTreeMap<String, Variable>,
+    /// References that stay in the values, because they have no value here.
+    pub(crate) unset: BTreeSet<String>,
+    pub(crate) notes: Vec<String>,
+    assigned_bytes: u64,
+}
+
+impl Environment {
+    /// The value, unless it is empty: entry points treat an empty variable as unset.
+    pub(crate) fn get(&self, name: &str) -> Option<&str> {
+        let value = self.variables.get(name)?.value.as_str();
+        (!value.is_empty()).then_some(value)
+    }
+
+    /// Limits the total size, because references can double it with each line.
+    pub(crate) fn count(&mut self, bytes: usize, file: &str, line: usize) -> Result<(), Diagnosis> {
+        self.assigned_bytes += bytes as u64;
+        if self.assigned_bytes > MOST_CONFIG_BYTES {
+            let what = format!(
+                "the variables have more than {MOST_CONFIG_BYTES} bytes, which is the limit"
+            );
+            return Err(Diagnosis::new(what).at(format!("{file}:{line}")));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn set(
+        &mut self,
+        name: &str,
+        value: String,
+        file: &str,
+        line: usize,
+    ) -> Result<(), Diagnosis> {
+        self.count(name.len() + value.len(), file, line)?;
+        let file = file.to_owned();
+        self.variables
+            .insert(name.to_owned(), Variable { value, file, line });
+        Ok(())
+    }
+}

@@ -1,0 +1,279 @@
+//! A YAML document with line numbers, and with aliases and merge keys resolved.
+//!
+//! The tree is built from the parser's events, so that scalars keep their text and aliases share their nodes.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::rc::Rc;
+
+use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
+
+use crate::limits::{MAX_CONFIG_DEPTH, MOST_CONFIG_BYTES};
+use terminal::Diagnosis;
+
+/// A value with the line of its key, or its own line in a list.
+#[derive(Clone, Debug)]
+pub(super) struct Node {
+    pub(super) line: usize,
+    pub(super) value: Value,
+    /// Levels below this node. Aliases nest without nesting in the text.
+    height: usize,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Value {
+    Null,
+    Text(Rc<str>),
+    List(Rc<[Node]>),
+    Map(Rc<BTreeMap<Rc<str>, Node>>),
+}
+
+impl Node {
+    pub(super) fn get(&self, key: &str) -> Option<&Node> {
+        match &self.value {
+            Value::Map(map) => map
+                .get(key)
+                .filter(|node| !matches!(node.value, Value::Null)),
+            _ => None,
+        }
+    }
+
+    pub(super) fn text(&self) -> Option<&str> {
+        match &self.value {
+            Value::Text(text) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// The items of a list. Any other value counts as a list of one.
+    pub(super) fn items(&self) -> &[Node] {
+        match &self.value {
+            Value::List(items) => items,
+            _ => std::slice::from_ref(self),
+        }
+    }
+
+    pub(super) fn items_of(&self, key: &str) -> &[Node] {
+        self.get(key).map_or(&[], Node::items)
+    }
+
+    /// The entries of a map in the order of their lines.
+    pub(super) fn entries(&self) -> Vec<(&str, &Node)> {
+        let Value::Map(map) = &self.value else {
+            return Vec::new();
+        };
+        let mut entries: Vec<_> = map.iter().map(|(key, node)| (&**key, node)).collect();
+        entries.sort_by_key(|(_, node)| node.line);
+        entries
+    }
+}
+
+/// Parses a file with one document.
+pub(super) fn parse(file: &str, text: &str) -> Result<Node, Diagnosis> {
+    // The parser needs a line end behind a block scalar.
+    let text = format!("{text}\n");
+    let mut events = Parser::new();
+    events.set_input(text.as_bytes());
+    let mut loader = Loader {
+        file,
+        events,
+        line: 1,
+        anchors: BTreeMap::new(),
+        merged: 0,
+    };
+    let root = loader
+        .node(0)?
+        .ok_or_else(|| loader.error(1, "it is empty"))?;
+    while let Some(next) = loader.node(0)? {
+        if !matches!(next.value, Value::Null) {
+            let error = loader.error(next.line, "it has a second document");
+            return Err(error.advice("give the output of `docker compose config`"));
+        }
+    }
+    Ok(root)
+}
+
+struct Loader<'a> {
+    file: &'a str,
+    events: Parser<&'a [u8]>,
+    /// The line of the last event.
+    line: usize,
+    anchors: BTreeMap<String, Node>,
+    /// Entries that merge keys have copied.
+    merged: u64,
+}
+
+impl Loader<'_> {
+    fn error(&self, line: usize, why: &str) -> Diagnosis {
+        Diagnosis::new(format!("the Compose file cannot be read: {why}"))
+            .at(format!("{}:{line}", self.file))
+    }
+
+    fn check_depth(&self, line: usize, depth: usize) -> Result<(), Diagnosis> {
+        if depth > MAX_CONFIG_DEPTH {
+            let why = format!("it is nested more than {MAX_CONFIG_DEPTH} deep, which is the limit");
+            return Err(self.error(line, &why));
+        }
+        Ok(())
+    }
+
+    fn event(&mut self) -> Result<Option<Event>, Diagnosis> {
+        // The parser panics if a comma follows a tag, as in `[!a, b]`.
+        let next = catch_unwind(AssertUnwindSafe(|| self.events.next()));
+        let next = next
+            .map_err(|_| self.error(self.line, "invalid YAML; quote values that begin with `!`"))?;
+        next.transpose().map_err(|error| {
+            let line = error
+                .problem_mark()
+                .map_or(self.line, |mark| mark.line as usize + 1);
+            self.error(line, error.problem())
+                .expected("YAML, indented with spaces")
+        })
+    }
+
+    /// The next node; `None` at the end of a collection or of the file.
+    fn node(&mut self, depth: usize) -> Result<Option<Node>, Diagnosis> {
+        while let Some(event) = self.event()? {
+            let line = event.start_mark.line as usize + 1;
+            self.line = line;
+            self.check_depth(line, depth)?;
+            let (value, anchor) = match event.data {
+                EventData::Scalar { tag: Some(tag), .. }
+                | EventData::SequenceStart { tag: Some(tag), .. }
+                | EventData::MappingStart { tag: Some(tag), .. }
+                    if tag.starts_with('!') =>
+                {
+                    let error = self.error(line, "tags such as !reset are not supported");
+                    return Err(error.advice("give the output of `docker compose config`"));
+                }
+                EventData::Scalar {
+                    value,
+                    style,
+                    anchor,
+                    ..
+                } => match (style, value.as_str()) {
+                    (ScalarStyle::Plain, "" | "~" | "null" | "Null" | "NULL") => {
+                        (Value::Null, anchor)
+                    }
+                    _ => (Value::Text(value.into()), anchor),
+                },
+                EventData::SequenceStart { anchor, .. } => {
+                    let items = std::iter::from_fn(|| self.node(depth + 1).transpose());
+                    (Value::List(items.collect::<Result<_, _>>()?), anchor)
+                }
+                EventData::MappingStart { anchor, .. } => (self.map(depth + 1)?, anchor),
+                EventData::Alias { anchor } => {
+                    let unknown =
+                        || self.error(line, "an alias refers to itself, or to no earlier anchor");
+                    return self
+                        .anchors
+                        .get(&anchor)
+                        .cloned()
+                        .map(Some)
+                        .ok_or_else(unknown);
+                }
+                EventData::SequenceEnd | EventData::MappingEnd | EventData::StreamEnd => break,
+                _ => continue,
+            };
+            let below = match &value {
+                Value::List(items) => items.iter().map(|node| node.height).max(),
+                Value::Map(map) => map.values().map(|node| node.height).max(),
+                Value::Null | Value::Text(_) => None,
+            };
+            let height = below.map_or(0, |below| below + 1);
+            self.check_depth(line, height)?;
+            let node = Node {
+                line,
+                value,
+                height,
+            };
+            self.anchors.extend(anchor.map(|name| (name, node.clone())));
+            return Ok(Some(node));
+        }
+        Ok(None)
+    }
+
+    fn map(&mut self, depth: usize) -> Result<Value, Diagnosis> {
+        let (mut map, mut merges) = (BTreeMap::new(), Vec::new());
+        while let Some(Node {
+            line, value: key, ..
+        }) = self.node(depth)?
+        {
+            let (Value::Text(key), Some(node)) = (key, self.node(depth)?) else {
+                return Err(self.error(line, "a key is not text; is this an unfilled template?"));
+            };
+            if &*key == "<<" {
+                merges.push(node);
+            } else if let Some(first) = map.insert(key.clone(), Node { line, ..node }) {
+                return Err(self.error(
+                    line,
+                    &format!("`{key}` is already set in line {}", first.line),
+                ));
+            }
+        }
+        // A map's own keys win over merged ones, and earlier merges over later ones.
+        for merge in merges.iter().flat_map(Node::items) {
+            let Value::Map(entries) = &merge.value else {
+                return Err(self.error(merge.line, "`<<` can merge only maps"));
+            };
+            self.merged += entries.len() as u64 + 1;
+            if self.merged > MOST_CONFIG_BYTES {
+                let why =
+                    format!("it merges more than {MOST_CONFIG_BYTES} entries, which is the limit");
+                return Err(self.error(merge.line, &why));
+            }
+            for (key, node) in entries.iter() {
+                map.entry(key.clone()).or_insert_with(|| node.clone());
+            }
+        }
+        Ok(Value::Map(Rc::new(map)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn own_keys_and_earlier_merges_win() {
+        let root = parse(
+            "f",
+            "a: &a {x: 1, y: 1}\nb: &b {y: 2, z: 02}\nc:\n  x: 3\n  <<: [*a, *b]\n",
+        )
+        .unwrap();
+        let entries = root.get("c").unwrap().entries();
+        let entries = entries
+            .iter()
+            .map(|(key, node)| (*key, node.text().unwrap(), node.line));
+        assert_eq!(
+            entries.collect::<Vec<_>>(),
+            [("y", "1", 1), ("z", "02", 2), ("x", "3", 4)]
+        );
+    }
+
+    #[test]
+    fn brackets_and_quotes_may_close_in_the_column_of_their_key() {
+        let root = parse(
+            "f",
+            "s:\n  a: [\n    '1',\n  ]\n  b: \"x\n  \"\n  c: |\n    y",
+        )
+        .unwrap();
+        assert_eq!(root.get("s").unwrap().entries().len(), 3);
+    }
+
+    #[test]
+    fn ambiguous_and_endless_documents_are_refused() {
+        for (text, why) in [
+            ("a: 1\na: 2", "already set in line 1"),
+            ("a: &a [*a]", "refers to itself"),
+            ("a: 1\n---\nb: 2", "second document"),
+            ("a: !reset []", "!reset"),
+            ("a: [!b, c]", "f:1"),
+            ("<<: 1", "only maps"),
+            (&"- ".repeat(100), "the limit"),
+        ] {
+            let error = parse("f", text).unwrap_err().to_string();
+            assert!(error.contains(why), "{error}");
+        }
+    }
+}

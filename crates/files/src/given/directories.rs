@@ -1,0 +1,163 @@
+//! Where the directories of a node are on this machine.
+
+use std::path::{Path, PathBuf};
+
+use config::ServerConfig;
+use disk::tree::{Budget, NotRead, read_tree};
+use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
+use rehearse::{FoundDirectory, WantIn};
+
+use super::container::mounts::Mount;
+use super::host_copy::{HostCopy, Placed};
+use super::metadata_logs;
+use super::node_source::NodeSource;
+use terminal::Diagnosis;
+
+/// The directories of a configuration, followed by other directories of the node that hold a metadata log.
+pub(super) enum Directories {
+    /// Each path of the node, with the place where it is stored.
+    InPlace(Vec<(String, Mount)>),
+    Copied(HostCopy, Vec<Placed>),
+}
+
+impl Directories {
+    /// They are in the `copy` of the host, if there is one, or else at the mounted or configured paths.
+    pub(super) fn find(
+        source: &NodeSource,
+        config: &ServerConfig,
+        copy: Option<&str>,
+    ) -> Result<Self, Diagnosis> {
+        let dirs = config.all_directories();
+        // The source of a bind mount is no copy: the mount says where each directory lies in it.
+        let is_mounted = |copy: &&str| {
+            let real = |path: &str| Path::new(path).canonicalize().ok();
+            let mut mounts = source
+                .service()
+                .into_iter()
+                .flat_map(|service| service.mounts.0.clone());
+            dirs.iter().all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
+                && mounts.any(|(_, mount)| matches!(mount, Mount::Bind(root) if real(&root).is_some() && real(&root) == real(copy)))
+        };
+        if let Some(copy) = copy.filter(|copy| !is_mounted(copy)) {
+            let copy = HostCopy::open(copy)?;
+            let on_host: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
+            let mut placed = copy
+                .place(&dirs)
+                .or_else(|error| copy.place(&on_host).map_err(|_| error))?;
+            placed.extend(copy.other_logs(&placed, config.node_id));
+            for (one, dir) in placed.iter_mut().zip(dirs) {
+                one.dir = dir;
+            }
+            return Ok(Directories::Copied(copy, placed));
+        }
+        if let Some(failure) = &source.local_failure {
+            return Err(failure.clone());
+        }
+        let place = |dir: &String| {
+            (
+                dir.clone(),
+                source
+                    .mount(dir)
+                    .unwrap_or_else(|| Mount::Bind(dir.clone())),
+            )
+        };
+        let mut places: Vec<_> = dirs.iter().map(place).collect();
+        let mounts = source
+            .service()
+            .into_iter()
+            .flat_map(|service| service.mounts.0.clone());
+        for (target, mount) in places.clone().into_iter().chain(mounts) {
+            let Mount::Bind(root) = mount else {
+                continue;
+            };
+            for (below, owner) in metadata_logs::below(Path::new(&root)) {
+                let dir = path::clean(&path::join(&target, &below));
+                // Without a meta.properties, a log in an arbitrary mount could be anybody's.
+                let is_own = owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
+                let other = place(&dir);
+                if is_own
+                    && places
+                        .iter()
+                        .all(|(known, mount)| path::clean(known) != dir && *mount != other.1)
+                {
+                    places.push(other);
+                }
+            }
+        }
+        Ok(Directories::InPlace(places))
+    }
+
+    /// Their paths as the node sees them.
+    pub(super) fn paths(&self) -> Vec<String> {
+        match self {
+            Directories::InPlace(places) => places.iter().map(|(dir, _)| dir.clone()).collect(),
+            Directories::Copied(_, placed) => placed.iter().map(|one| one.dir.clone()).collect(),
+        }
+    }
+
+    /// Their paths on this machine with links resolved; `None` for those that do not exist.
+    pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
+        let real = |(_, mount): &(String, Mount)| match mount {
+            Mount::Bind(place) => Path::new(place).canonicalize().ok(),
+            Mount::Volume(_) => None,
+        };
+        match self {
+            Directories::InPlace(places) => places.iter().map(real).collect(),
+            Directories::Copied(copy, placed) => {
+                placed.iter().map(|one| copy.real_path(one)).collect()
+            }
+        }
+    }
+
+    /// Counts the metadata logs without reading them, and returns the files that exceed the limits.
+    pub(super) fn too_large(&self, budget: &mut Budget) -> Vec<NotRead> {
+        let files: Vec<(String, u64)> = match self {
+            Directories::Copied(copy, placed) => {
+                placed.iter().flat_map(|one| copy.log_files(one)).collect()
+            }
+            Directories::InPlace(places) => {
+                let of = |(_, mount): &(String, Mount)| match mount {
+                    Mount::Bind(place) => metadata_logs::files(place),
+                    Mount::Volume(_) => Vec::new(),
+                };
+                places.iter().flat_map(of).collect()
+            }
+        };
+        let excess = |(path, size)| {
+            Some(NotRead {
+                path,
+                why: budget.file(size).err()?.to_string(),
+            })
+        };
+        files.into_iter().filter_map(excess).collect()
+    }
+
+    pub(super) fn read(&self, budget: &mut Budget, want: &mut WantIn) -> Vec<FoundDirectory> {
+        let places = match self {
+            Directories::Copied(copy, placed) => return copy.read(placed, budget, want),
+            Directories::InPlace(places) => places,
+        };
+        let mut disk = ReadOnlyDisk::new(StdDisk::new());
+        let found = places.iter().map(|(dir, mount)| {
+            let (place, reading) = match mount {
+                Mount::Bind(place) => (
+                    place,
+                    read_tree(&mut disk, place, budget, &mut |found| want(dir, found)),
+                ),
+                Mount::Volume(_) => (
+                    dir,
+                    Err(DiskError::NotFound {
+                        operation: Operation::List,
+                        path: dir.clone(),
+                    }),
+                ),
+            };
+            FoundDirectory {
+                dir: dir.clone(),
+                place: place.clone(),
+                reading,
+            }
+        });
+        found.collect()
+    }
+}

@@ -1,0 +1,415 @@
+//! A copy of a host's directories: a directory or a tar archive.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use config::meta_properties;
+use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree};
+use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+use rehearse::{FoundDirectory, WantIn};
+
+use super::metadata_logs::{self, MetadataLogs};
+use crate::archive;
+use crate::limits::MOST_CONFIG_BYTES;
+use terminal::Diagnosis;
+
+const LINK: &str = "a symbolic link, which may lead elsewhere on this machine than on the host: copy what it leads to, as cp -L and tar -h do";
+
+/// Every formatted directory contains at least one of these.
+const MARKS: [&str; 2] = [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME];
+
+/// The place of a host's copied directories.
+#[derive(Debug)]
+pub(super) struct HostCopy {
+    /// The path that the user gave.
+    path: String,
+    kind: CopyKind,
+    logs: MetadataLogs,
+}
+
+#[derive(Debug)]
+enum CopyKind {
+    Directory,
+    Archive {
+        file: PathBuf,
+        /// The selected directory in the archive; empty for the whole archive.
+        within: String,
+        /// The directories in the copy, by relative path.
+        directories: BTreeMap<String, Standing>,
+        /// The files of all metadata logs with their sizes, by relative path.
+        log_files: Vec<(String, u64)>,
+        not_read: Vec<NotRead>,
+    },
+}
+
+/// The kind of a directory in the copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Standing {
+    Nothing,
+    Directory,
+    /// A directory with files of `kafka-storage format`.
+    LogDirectory,
+}
+
+/// A directory of a configuration, with its place in the copy.
+#[derive(Clone, Debug)]
+pub(super) struct Placed {
+    pub(super) dir: String,
+    /// Path in the copy; empty if the copy itself is this directory.
+    below: String,
+    standing: Standing,
+}
+
+impl HostCopy {
+    pub(super) fn open(named: &str) -> Result<Self, Diagnosis> {
+        let unusable = |why: String| {
+            Diagnosis::new(format!("this is not a copy of a host's directories: {why}")).at(named)
+        };
+        let path = named.to_owned();
+        if Path::new(named).is_dir() {
+            let kind = CopyKind::Directory;
+            let logs = metadata_logs::below(Path::new(named));
+            return Ok(HostCopy { path, kind, logs });
+        }
+        let (file, within) = archive::split(Path::new(named)).map_err(unusable)?;
+        let mut directories = BTreeMap::new();
+        let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
+        let mut note = |found: &Candidate| {
+            let Some(path) = archive::inside(found.path, &within) else {
+                return Want::Nothing;
+            };
+            note_directories(&mut directories, path, found.kind);
+            if let Some(dir) = metadata_logs::directory_of(path) {
+                logs.insert(dir.to_owned(), None);
+                log_files.extend(metadata_logs::loaded(path.to_owned(), found.kind));
+            }
+            match (found.name(), found.kind) {
+                (
+                    meta_properties::FILE_NAME,
+                    EntryKind::File {
+                        size: ..=MOST_CONFIG_BYTES,
+                    },
+                ) => Want::File,
+                _ => Want::Nothing,
+            }
+        };
+        // This pass has its own limit, so that the whole limit remains for the files.
+        let listing = archive::open(&file, &mut Budget::default(), &mut note);
+        let Some((_, listing)) = listing.map_err(|error| unusable(error.to_string()))? else {
+            return Err(
+                unusable("it is neither a directory nor an archive".to_owned())
+                    .expected("a directory, or a .tar, .tar.gz or .tar.xz"),
+            );
+        };
+        let (files, not_read) = listing.parts();
+        for file in files {
+            let dir = archive::inside(&file.path, &within).map(path::parent);
+            if let Some(dir) = dir {
+                logs.insert(
+                    dir.to_owned(),
+                    file.content.as_ref().and_then(metadata_logs::owner),
+                );
+            }
+        }
+        let kind = CopyKind::Archive {
+            file,
+            within,
+            directories,
+            log_files,
+            not_read,
+        };
+        Ok(HostCopy { path, kind, logs })
+    }
+
+    /// Finds the directories of a configuration in the copy. The common parent directories of all of them can be
+    /// missing.
+    pub(super) fn place(&self, dirs: &[String]) -> Result<Vec<Placed>, Diagnosis> {
+        let names: Vec<Vec<String>> = dirs.iter().map(|dir| names_of(dir)).collect();
+        let (mut links, mut best, mut most) = (Vec::new(), None, (0, 0));
+        for left_out in 0..=in_common(&names) {
+            let place = |(dir, names): (&String, &Vec<String>)| {
+                let below = names[left_out..].join("/");
+                Placed {
+                    dir: dir.clone(),
+                    standing: self.standing(&below, &mut links),
+                    below,
+                }
+            };
+            let placed: Vec<Placed> = dirs.iter().zip(&names).map(place).collect();
+            // An empty directory could be any directory, unless it has the correct name.
+            let inner = placed.iter().filter(|one| !one.below.is_empty());
+            let found = (
+                placed
+                    .iter()
+                    .filter(|one| one.standing == Standing::LogDirectory)
+                    .count(),
+                inner
+                    .filter(|one| one.standing != Standing::Nothing)
+                    .count(),
+            );
+            if found > most {
+                (best, most) = (Some(placed), found);
+            }
+        }
+        best.ok_or_else(|| self.nothing_found(dirs, &links))
+    }
+
+    /// The log directories that are not among `placed`, and do not belong to another node.
+    pub(super) fn other_logs(&self, placed: &[Placed], node: NodeId) -> Vec<Placed> {
+        let Some(first) = placed.first() else {
+            return Vec::new();
+        };
+        let host_path = path::without_dots(&first.dir);
+        let root = host_path.strip_suffix(&first.below).unwrap_or_default();
+        let others = self.logs.iter().filter(|(below, owner)| {
+            owner.is_none_or(|owner| owner == node) && placed.iter().all(|one| one.below != **below)
+        });
+        let others = others.map(|(below, _)| Placed {
+            dir: path::clean(&path::join(root, below)),
+            below: below.clone(),
+            standing: Standing::LogDirectory,
+        });
+        others.collect()
+    }
+
+    /// The places and sizes of the files in a directory's metadata log.
+    pub(super) fn log_files(&self, placed: &Placed) -> Vec<(String, u64)> {
+        let CopyKind::Archive { log_files, .. } = &self.kind else {
+            return metadata_logs::files(&path::join(&self.path, &placed.below));
+        };
+        let own = log_files
+            .iter()
+            .filter(|(file, _)| metadata_logs::directory_of(file) == Some(&placed.below));
+        own.map(|(file, size)| (path::join(&self.path, file), *size))
+            .collect()
+    }
+
+    /// The place of an existing directory with links resolved. It may lead into an archive.
+    pub(super) fn real_path(&self, placed: &Placed) -> Option<PathBuf> {
+        let root = match &self.kind {
+            CopyKind::Directory => fs::canonicalize(&self.path).ok()?,
+            CopyKind::Archive { file, within, .. } => file.canonicalize().ok()?.join(within),
+        };
+        (placed.standing != Standing::Nothing).then(|| root.join(&placed.below))
+    }
+
+    fn nothing_found(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {
+        let not_read = match &self.kind {
+            CopyKind::Directory => links,
+            CopyKind::Archive { not_read, .. } => not_read.as_slice(),
+        };
+        let logs = self.logs.keys().map(|below| NotRead {
+            path: path::join(&self.path, below),
+            why: "it holds a metadata log or is formatted; if it is this node's log directory, name it with --data"
+                .to_owned(),
+        });
+        Diagnosis::new(format!("none of these log directories exists there: {}", dirs.join(", ")))
+            .at(self.path.as_str())
+            .expected(format!(
+                "a directory that holds {}: the log directory, one above it, or a copy of the host's tree",
+                meta_properties::FILE_NAME
+            ))
+            .found_each(not_read)
+            .found_each(&logs.collect::<Vec<_>>())
+    }
+
+    fn standing(&self, below: &str, links: &mut Vec<NotRead>) -> Standing {
+        match &self.kind {
+            CopyKind::Directory => on_disk(&self.path, below, links),
+            CopyKind::Archive { directories, .. } => {
+                directories.get(below).copied().unwrap_or(Standing::Nothing)
+            }
+        }
+    }
+
+    /// Reads the requested files of the directories. An archive is read in one pass.
+    pub(super) fn read(
+        &self,
+        placed: &[Placed],
+        budget: &mut Budget,
+        want: &mut WantIn,
+    ) -> Vec<FoundDirectory> {
+        let readings = match &self.kind {
+            CopyKind::Directory => self.read_directories(placed, budget, want),
+            CopyKind::Archive { file, within, .. } => {
+                read_archive(file, within, placed, budget, want)
+            }
+        };
+        let found = placed.iter().zip(readings).map(|(one, reading)| {
+            let place = path::join(&self.path, &one.below)
+                .trim_end_matches('/')
+                .to_owned();
+            let missing = DiskError::NotFound {
+                operation: Operation::List,
+                path: place.clone(),
+            };
+            FoundDirectory {
+                dir: one.dir.clone(),
+                place,
+                reading: match one.standing {
+                    Standing::Nothing => Err(missing),
+                    Standing::Directory | Standing::LogDirectory => reading,
+                },
+            }
+        });
+        found.collect()
+    }
+
+    fn read_directories(
+        &self,
+        placed: &[Placed],
+        budget: &mut Budget,
+        want: &mut WantIn,
+    ) -> Vec<Result<Reading, DiskError>> {
+        let mut disk = ReadOnlyDisk::new(StdDisk::new());
+        let read = |one: &Placed| {
+            if one.standing == Standing::Nothing {
+                return Ok(Reading::default());
+            }
+            let place = path::join(&self.path, &one.below);
+            read_tree(&mut disk, &place, budget, &mut |found| match (
+                want(&one.dir, found),
+                found.via,
+            ) {
+                (Want::Nothing, _) => Want::Nothing,
+                (_, Via::Link) => Want::Refused(LINK),
+                (wanted, Via::Name) => wanted,
+            })
+        };
+        placed.iter().map(read).collect()
+    }
+}
+
+fn read_archive(
+    file: &Path,
+    within: &str,
+    placed: &[Placed],
+    budget: &mut Budget,
+    want: &mut WantIn,
+) -> Vec<Result<Reading, DiskError>> {
+    let mut wanted = |path: &str, kind: EntryKind| {
+        home(path, within, placed).map_or(Want::Nothing, |(at, path)| {
+            let via = Via::Name;
+            want(&placed[at].dir, &Candidate { path, kind, via })
+        })
+    };
+    let read = archive::open(file, budget, &mut |found| wanted(found.path, found.kind));
+    let mut readings = vec![Reading::default(); placed.len()];
+    let reading = match read {
+        Ok(read) => read.map(|(_, reading)| reading).unwrap_or_default(),
+        Err(error) => {
+            let mut reading = Reading::default();
+            reading.leave_out("", error);
+            reading
+        }
+    };
+    for directory in reading.directories() {
+        if let Some((at, path)) = home(directory, within, placed) {
+            readings[at].add_directory(path);
+        }
+    }
+    let (files, not_read) = reading.parts();
+    for file in files {
+        if let Some((at, path)) = home(&file.path, within, placed) {
+            let path = path.to_owned();
+            readings[at].add(ReadFile { path, ..file });
+        }
+    }
+    for one in not_read {
+        let Ok(path) = path::below(&one.path) else {
+            // The error concerns the archive itself, or a name that may belong to any directory.
+            readings[0].leave_out(one.path, one.why);
+            continue;
+        };
+        let as_file = wanted(&path, EntryKind::File { size: 0 });
+        if let (Want::Whole | Want::File, Some((at, path))) = (as_file, home(&path, within, placed))
+        {
+            readings[at].leave_out(path, one.why);
+        }
+    }
+    readings.into_iter().map(Ok).collect()
+}
+
+/// The directory to which a member of an archive belongs, and its path there. If one directory is inside another, the
+/// inner one gets the member.
+fn home<'a>(member: &'a str, within: &str, placed: &[Placed]) -> Option<(usize, &'a str)> {
+    let path = archive::inside(member, within)?;
+    let homes = placed.iter().enumerate();
+    let homes = homes.filter_map(|(at, one)| Some((at, archive::inside(path, &one.below)?)));
+    homes.min_by_key(|(_, rest)| rest.len())
+}
+
+/// Adds the directories that the path of a member implies.
+fn note_directories(directories: &mut BTreeMap<String, Standing>, member: &str, kind: EntryKind) {
+    let mut note = |path: &str, standing: Standing| {
+        let known = directories.entry(path.to_owned()).or_insert(standing);
+        *known = standing.max(*known);
+    };
+    if kind == EntryKind::Directory {
+        note(member, Standing::Directory);
+    }
+    let mut inner = member;
+    loop {
+        let outer = path::parent(inner);
+        let is_mark = MARKS.contains(&path::file_name(inner));
+        note(
+            outer,
+            if is_mark {
+                Standing::LogDirectory
+            } else {
+                Standing::Directory
+            },
+        );
+        if outer.is_empty() {
+            return;
+        }
+        inner = outer;
+    }
+}
+
+/// The kind of a directory on this machine. Links on the path are not followed.
+fn on_disk(root: &str, below: &str, links: &mut Vec<NotRead>) -> Standing {
+    let mut path = PathBuf::from(root);
+    for name in below.split('/').filter(|name| !name.is_empty()) {
+        path.push(name);
+        let Ok(found) = fs::symlink_metadata(&path) else {
+            return Standing::Nothing;
+        };
+        if found.is_symlink() {
+            links.push(NotRead {
+                path: path.display().to_string(),
+                why: LINK.to_owned(),
+            });
+        }
+        if !found.is_dir() {
+            return Standing::Nothing;
+        }
+    }
+    let holds = |name: &&str| path.join(name).symlink_metadata().is_ok();
+    if MARKS.iter().any(holds) {
+        Standing::LogDirectory
+    } else {
+        Standing::Directory
+    }
+}
+
+/// The names in a path, beginning with the outermost directory.
+fn names_of(dir: &str) -> Vec<String> {
+    let path = path::without_dots(dir);
+    let names = path
+        .split('/')
+        .filter(|name| !name.is_empty() && *name != "..");
+    names.map(str::to_owned).collect()
+}
+
+/// Number of names that all paths have in common at their beginning.
+fn in_common(paths: &[Vec<String>]) -> usize {
+    let Some((first, others)) = paths.split_first() else {
+        return 0;
+    };
+    let is_shared = |at: &usize| others.iter().all(|other| other.get(*at) == first.get(*at));
+    (0..first.len()).take_while(is_shared).count()
+}

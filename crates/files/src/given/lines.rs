@@ -1,0 +1,69 @@
+//! The properties of a node, each with its origin.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use super::setting::Setting;
+use crate::config_file::{byte_order_mark_problem, read_properties};
+use terminal::Diagnosis;
+
+/// Properties by key. Those that an image adds have no [`Setting`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Lines {
+    entries: BTreeMap<String, (String, Option<Setting>)>,
+    /// The properties file on which they are based.
+    pub(crate) file: Option<String>,
+    /// Lines that Kafka reads differently than they look.
+    pub(crate) notes: Vec<String>,
+}
+
+impl Lines {
+    /// Reads a properties file as Kafka does.
+    pub(crate) fn read(file: &str) -> Result<Lines, Diagnosis> {
+        let properties = read_properties(Path::new(file))?;
+        let mut lines = Lines {
+            file: Some(file.to_owned()),
+            ..Lines::default()
+        };
+        lines.notes.extend(
+            byte_order_mark_problem(&properties).map(|problem| format!("{file}: {problem}")),
+        );
+        for (line, key, value) in properties.numbered() {
+            lines.set(key, value, Some(Setting::property(key, file, Some(line))));
+        }
+        Ok(lines)
+    }
+
+    pub(crate) fn get(&self, key: &str) -> Option<&str> {
+        self.entries.get(key).map(|(value, _)| value.as_str())
+    }
+
+    pub(crate) fn setting(&self, key: &str) -> Option<&Setting> {
+        self.entries.get(key)?.1.as_ref()
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.entries
+            .iter()
+            .map(|(key, (value, _))| (key.as_str(), value.as_str()))
+    }
+
+    /// The keys that the user's files set.
+    pub(crate) fn settings(&self) -> impl Iterator<Item = (&str, &Setting)> {
+        self.entries
+            .iter()
+            .filter_map(|(key, (_, setting))| Some((key.as_str(), setting.as_ref()?)))
+    }
+
+    pub(crate) fn set(&mut self, key: &str, value: &str, setting: Option<Setting>) {
+        self.entries
+            .insert(key.to_owned(), (value.to_owned(), setting));
+    }
+
+    /// Sets a property that is missing or empty.
+    pub(crate) fn default_to(&mut self, key: &str, value: &str) {
+        if self.get(key).is_none_or(str::is_empty) {
+            self.set(key, value, None);
+        }
+    }
+}

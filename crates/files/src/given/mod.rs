@@ -1,0 +1,259 @@
+//! The nodes of a command: their configurations, the places of their directories, and their clocks.
+//!
+//! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `lines`
+//! and `setting` (the properties in them), `validation`, `directories`, `host_copy` and `metadata_logs` (where the data
+//! is), `entry_point` (what an image does to it), `Subject` (a node with its data), [`standing`] (the content of the
+//! directories).
+
+mod conflicts;
+mod container;
+mod directories;
+mod entry_point;
+mod formats;
+mod host_copy;
+mod lines;
+mod metadata_logs;
+mod node_source;
+mod not_checked;
+mod setting;
+mod sharing;
+pub mod standing;
+pub mod subject;
+mod validation;
+
+use std::str::FromStr;
+
+use clap::Args;
+use disk::tree::{Budget, NotRead};
+use records::NodeId;
+use releases::Rules;
+use scenario::limits::MOST_NODES;
+use scenario::moment;
+use storage_tool::Draws as _;
+
+use self::directories::Directories;
+use crate::system_draws::SystemDraws;
+use terminal::{CommandError, Console, Diagnosis};
+
+pub use self::container::image::Image;
+pub use self::entry_point::EntryPointExit;
+pub use self::not_checked::NotChecked;
+pub use self::setting::Setting;
+pub use self::subject::Subject;
+
+/// Arguments that say which nodes are meant.
+#[derive(Clone, Debug, Args)]
+pub struct NodesArgs {
+    /// A node's server.properties or environment file, once per node; or a Compose file, or FILE#SERVICE (docs/inputs.md)
+    #[arg(short, long = "config", value_name = "FILE", required = true)]
+    pub config: Vec<String>,
+    /// The container image whose rules apply to environment files and Compose services [default: detected]
+    #[arg(long, value_name = "IMAGE")]
+    pub image: Option<Image>,
+    /// Where a node's directories lie now: a directory or an archive (.tar, .tar.gz, .tar.xz) with the log directory, one
+    /// above it, or a copy of the host's tree. Without it they are read under the paths of the configuration
+    #[arg(long, value_name = "ID=DIR|TAR")]
+    pub data: Vec<Gathered>,
+    /// A node that was never formatted: directories of its configuration may be missing, which is a mistake otherwise
+    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
+    pub unformatted: Vec<i32>,
+    /// What the clocks of the nodes show at the beginning, such as 2026-12-17 or 2026-12-17T08:00:00Z [default: today]
+    #[arg(long, value_name = "TIME")]
+    pub now: Option<Moment>,
+}
+
+/// `ID=DIR|TAR`
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Gathered {
+    pub node: NodeId,
+    pub path: String,
+}
+
+impl FromStr for Gathered {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let (id, path) = text
+            .split_once('=')
+            .ok_or_else(|| format!("`{text}` names no node: write ID={text}"))?;
+        let id = id.parse().map_err(|_| format!("`{id}` is not a node id"))?;
+        if path.is_empty() {
+            return Err("no directory or archive is named".to_owned());
+        }
+        Ok(Gathered {
+            node: NodeId(id),
+            path: path.to_owned(),
+        })
+    }
+}
+
+/// A calendar time in ms since 1970.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Moment(pub i64);
+
+impl FromStr for Moment {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        moment::parse(text)
+            .map(Moment)
+            .ok_or_else(|| format!("`{text}` is not {}", moment::FORM))
+    }
+}
+
+const DAY_MS: i64 = 86_400_000;
+
+impl NodesArgs {
+    /// The initial time of the clocks in ms since 1970. Without `--now`, it is the last midnight in UTC, so that a
+    /// run gives the same result all day.
+    pub fn clock_ms(&self) -> i64 {
+        let today = || {
+            let now_ms = SystemDraws.now_ms();
+            now_ms - now_ms.rem_euclid(DAY_MS)
+        };
+        self.now.map_or_else(today, |moment| moment.0)
+    }
+
+    /// Reads the configurations and the controller files in the directories of the nodes. At least one of `releases`
+    /// must accept each configuration. Missing directories, and files that were not read completely, are errors.
+    pub fn read(
+        &self,
+        releases: &[Rules],
+        console: &mut Console,
+    ) -> Result<Vec<Subject>, CommandError> {
+        check_count(self.config.len())?;
+        let mut sources = Vec::new();
+        for path in &self.config {
+            sources.extend(formats::read(path, self.image)?);
+            check_count(sources.len())?;
+        }
+        // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
+        let (mut nodes, mut measured) = (Vec::new(), Budget::default());
+        for mut source in sources {
+            for warning in validation::typos(&source) {
+                writeln!(console.err, "warning: {warning}")?;
+            }
+            let config = validation::accepted(&mut source, releases)?;
+            let copy = self.data.iter().find(|data| data.node == config.node_id);
+            let directories =
+                Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?;
+            check_whole(&[(config.node_id, &directories.too_large(&mut measured))])?;
+            nodes.push((source, config, directories));
+        }
+        self.check_named(
+            &nodes
+                .iter()
+                .map(|(_, config, _)| config.node_id)
+                .collect::<Vec<_>>(),
+        )?;
+        conflicts::check(&nodes)?;
+        let mut budget = Budget::default();
+        let read = |(source, config, directories)| {
+            Subject::read(source, config, &directories, &mut budget, self.clock_ms())
+        };
+        let mut subjects: Vec<Subject> = nodes.into_iter().map(read).collect();
+        let not_read = subjects
+            .iter()
+            .map(|one| (one.node(), one.loaded.not_read.as_slice()));
+        check_whole(&not_read.collect::<Vec<_>>())?;
+        check_there(&self.unformatted, &subjects)?;
+        sharing::share_files(&mut subjects);
+        Ok(subjects)
+    }
+
+    /// Refuses options for unknown nodes, and two places for the directories of one node.
+    fn check_named(&self, nodes: &[NodeId]) -> Result<(), Diagnosis> {
+        let gathered = self.data.iter().map(|data| data.node);
+        let mut named = self
+            .unformatted
+            .iter()
+            .map(|id| NodeId(*id))
+            .chain(gathered);
+        if let Some(stranger) = named.find(|id| !nodes.contains(id)) {
+            return Err(no_such_node(nodes, stranger));
+        }
+        for (at, data) in self.data.iter().enumerate() {
+            let mut earlier = self.data[..at].iter();
+            if let Some(other) = earlier.find(|other| other.node == data.node) {
+                return Err(Diagnosis::new(format!(
+                    "two places for the directories of node {}",
+                    data.node
+                ))
+                .found(other.path.as_str())
+                .found(data.path.as_str())
+                .advice("put them into one directory, each under its path on the host"));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn check_count(given: usize) -> Result<(), Diagnosis> {
+    if given > MOST_NODES {
+        return Err(Diagnosis::new(format!(
+            "{given} configurations, and at most {MOST_NODES} nodes are rehearsed"
+        )));
+    }
+    Ok(())
+}
+
+/// An unreadable file is not a missing file, so the command cannot continue.
+fn check_whole(each: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
+    let partly = each.iter().filter(|(_, not_read)| !not_read.is_empty());
+    let nodes: Vec<String> = partly.clone().map(|(node, _)| node.to_string()).collect();
+    let not_read: Vec<NotRead> = partly.flat_map(|(_, not_read)| not_read.to_vec()).collect();
+    if not_read.is_empty() {
+        return Ok(());
+    }
+    let whose = match nodes.as_slice() {
+        [one] => format!("node {one}"),
+        several => format!("nodes {}", several.join(", ")),
+    };
+    Err(Diagnosis::new(format!(
+        "the directories of {whose} could not be read completely, so nothing is rehearsed"
+    ))
+    .found_each(&not_read)
+    .advice("rehearse on a copy that can be read; docs/limits.md says how much is read at most"))
+}
+
+/// A missing directory means a mistyped path, unless the user says that the node is unformatted.
+fn check_there(unformatted: &[i32], subjects: &[Subject]) -> Result<(), Diagnosis> {
+    for subject in subjects {
+        let missing = &subject.loaded.missing;
+        let (id, path) = (subject.id(), subject.config_path.as_str());
+        let meant = unformatted.contains(&subject.node().0);
+        if !missing.is_empty() && !meant {
+            let places = missing.iter().map(|dir| NotRead {
+                path: dir.clone(),
+                why: subject.why_missing(dir),
+            });
+            return Err(Diagnosis::new(format!(
+                "a directory of node {id} does not exist, so nothing is rehearsed"
+            ))
+            .at(path)
+            .found_each(&places.collect::<Vec<_>>())
+            .advice(format!(
+                "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}"
+            )));
+        }
+        let formatted = subject.found.iter().find(|file| file.is_meta_properties());
+        if let Some(file) = formatted.filter(|_| meant) {
+            return Err(Diagnosis::new(format!(
+                "node {id} is named by --unformatted, but it is formatted"
+            ))
+            .at(path)
+            .found(file.name.as_str())
+            .advice(format!("remove --unformatted {id}")));
+        }
+    }
+    Ok(())
+}
+
+/// The error for a node without a configuration.
+pub fn no_such_node(nodes: &[NodeId], named: NodeId) -> Diagnosis {
+    let known: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+    Diagnosis::new(format!("no configuration is given for node {named}"))
+        .expected(format!("one of the nodes {}", known.join(", ")))
+        .found(named.to_string())
+        .advice("name its server.properties with -c")
+}

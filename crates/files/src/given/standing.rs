@@ -1,0 +1,150 @@
+//! The files on a node's disk.
+
+use bytes::Bytes;
+use config::{ServerConfig, meta_properties};
+use disk::{Disk, EntryKind, path};
+use engine::observer::LogBatches;
+use raft_log::batch::{Batch, read_batches};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::{legacy, partition_metadata};
+use world::SimDisk;
+
+/// Maximum size of a text file whose content is printed.
+const SMALL: usize = 4096;
+/// Maximum number of records of one log that are printed, apart from its last batch.
+const MAX_SHOWN_RECORDS: i64 = 2_000;
+const TEXT_FILES: [&str; 4] = [
+    "meta.properties",
+    "quorum-state",
+    "leader-epoch-checkpoint",
+    "partition.metadata",
+];
+
+/// A file with a readable name and its content.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StandingFile {
+    /// Path relative to the folder of the node's `server.properties`, if the file is below it, or else the whole
+    /// path.
+    pub name: String,
+    pub content: Bytes,
+}
+
+impl StandingFile {
+    /// Whether this is the `meta.properties` file.
+    pub fn is_meta_properties(&self) -> bool {
+        path::file_name(&self.name) == meta_properties::FILE_NAME
+    }
+
+    /// Whether this is the file from which releases up to 4.3 read their bootstrap records.
+    pub fn is_legacy_file(&self) -> bool {
+        path::file_name(&self.name) == legacy::FILE_NAME
+    }
+
+    /// The content of a small text file.
+    pub fn text(&self) -> Option<&str> {
+        let last = self.name.rsplit('/').next().unwrap_or(&self.name);
+        let is_text = TEXT_FILES.contains(&last) && self.content.len() <= SMALL;
+        std::str::from_utf8(&self.content).ok().filter(|_| is_text)
+    }
+}
+
+/// All files in the directories of a node, sorted by name. The folders of topic partitions are left out.
+pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<StandingFile> {
+    let listed = list(disk, config, config_path).into_iter();
+    listed.filter_map(|file| file.read(disk)).collect()
+}
+
+/// A file that is not read yet.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub struct ListedFile {
+    /// See [`StandingFile::name`].
+    pub name: String,
+    pub size: u64,
+    path: String,
+}
+
+impl ListedFile {
+    /// Reading a copy in memory cannot fail. A node that could not be copied completely is not rehearsed.
+    fn read(&self, disk: &mut impl Disk) -> Option<StandingFile> {
+        Some(StandingFile {
+            name: self.name.clone(),
+            content: disk.read(&self.path).ok()?,
+        })
+    }
+
+    /// See [`StandingFile::text`].
+    pub fn text(&self, disk: &mut impl Disk) -> Option<String> {
+        let file = (self.size <= SMALL as u64).then(|| self.read(disk))??;
+        file.text().map(str::to_owned)
+    }
+}
+
+/// Like [`files`], but without the contents: reading a given segment to which a run has appended copies it.
+pub fn list(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<ListedFile> {
+    let base = config_path.rfind('/').map_or("", |at| &config_path[..=at]);
+    let mut found = Vec::new();
+    for directory in config.all_directories() {
+        collect(disk, &directory, base, &mut found);
+    }
+    found.sort();
+    // One log directory can be inside another.
+    found.dedup();
+    found
+}
+
+fn collect(disk: &mut impl Disk, directory: &str, base: &str, found: &mut Vec<ListedFile>) {
+    let is_metadata_log = path::file_name(directory) == METADATA_LOG_DIR_NAME;
+    for entry in disk.list(directory).unwrap_or_default() {
+        let path = path::join(directory, &entry.name);
+        match entry.kind {
+            EntryKind::Directory => collect(disk, &path, base, found),
+            EntryKind::File { size }
+                if is_metadata_log || entry.name != partition_metadata::FILE_NAME =>
+            {
+                let name = path.strip_prefix(base).unwrap_or(&path).to_owned();
+                found.push(ListedFile { name, size, path });
+            }
+            EntryKind::File { .. } | EntryKind::Special(_) => {}
+        }
+    }
+}
+
+/// The batches of [`log`], without reading given files again.
+pub fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
+    LogBatches::read(
+        disk,
+        &path::join(&config.metadata_log_dir, METADATA_LOG_DIR_NAME),
+    )
+}
+
+/// The batches from index `from` on, or the last of them if they are too many to print.
+pub fn shown_batches(log: &LogBatches, from: usize) -> Vec<&Batch> {
+    let mut records = 0;
+    let backwards = (from..log.len()).rev().filter_map(|index| log.get(index));
+    let mut shown: Vec<&Batch> = backwards
+        .take_while(|batch| {
+            let is_last = records == 0;
+            records += i64::from(batch.count().max(1));
+            is_last || records <= MAX_SHOWN_RECORDS
+        })
+        .collect();
+    shown.reverse();
+    shown
+}
+
+/// All readable batches of the metadata log, in order.
+pub fn log(disk: &mut impl Disk, config: &ServerConfig) -> Vec<Batch> {
+    let partition = path::join(&config.metadata_log_dir, METADATA_LOG_DIR_NAME);
+    let mut batches = Vec::new();
+    for entry in disk.list(&partition).unwrap_or_default() {
+        let is_segment = entry.name.len() == 24
+            && entry
+                .name
+                .strip_suffix(".log")
+                .is_some_and(|name| name.bytes().all(|byte| byte.is_ascii_digit()));
+        if is_segment && let Ok(content) = disk.read(&path::join(&partition, &entry.name)) {
+            batches.extend(read_batches(&entry.name, &content, 0).map_while(Result::ok));
+        }
+    }
+    batches
+}

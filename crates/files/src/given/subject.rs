@@ -1,0 +1,161 @@
+//! A node with its configuration and its data.
+
+use config::ServerConfig;
+use disk::tree::Budget;
+use records::NodeId;
+use rehearse::{LoadedNode, load};
+use releases::Rules;
+
+use super::container::image::Image;
+use super::container::mounts::Mount;
+use super::directories::Directories;
+use super::entry_point::{self, EntryPointExit};
+use super::node_source::NodeSource;
+use super::not_checked::NotChecked;
+use super::setting::Setting;
+use super::standing::{StandingFile, files};
+use super::{formats, validation};
+use terminal::Diagnosis;
+
+/// A node as it was found.
+pub struct Subject {
+    pub config_path: String,
+    pub loaded: LoadedNode,
+    pub found: Vec<StandingFile>,
+    /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
+    pub other_directories: Vec<String>,
+    pub not_checked: Vec<NotChecked>,
+    /// How the configuration was read.
+    pub notes: Vec<String>,
+    /// Set if the node's container exits before Kafka starts.
+    pub exit: Option<EntryPointExit>,
+    source: NodeSource,
+}
+
+impl Subject {
+    /// Reads the directories of a node within the limits of `budget`, and runs the entry point of its image on the copy.
+    pub(super) fn read(
+        mut source: NodeSource,
+        config: ServerConfig,
+        directories: &Directories,
+        budget: &mut Budget,
+        clock_ms: i64,
+    ) -> Self {
+        let dirs = config.all_directories();
+        let mut loaded = load(config, |_, want| directories.read(budget, want));
+        let found = files(
+            &mut loaded.disk.clone(),
+            loaded.config.server(),
+            &source.file,
+        );
+        let exit = entry_point::run(
+            &mut source,
+            loaded.config.server(),
+            &mut loaded.disk,
+            clock_ms,
+        );
+        let is_service = source
+            .service()
+            .is_some_and(|service| service.name.is_some());
+        let unmounted = dirs
+            .iter()
+            .filter(|dir| is_service && source.mount(dir).is_none());
+        let unmounted = unmounted.map(|dir| NotChecked::NoVolume { dir: dir.clone() });
+        Subject {
+            config_path: source.file.clone(),
+            loaded,
+            found,
+            other_directories: directories.paths().split_off(dirs.len()),
+            not_checked: unmounted.chain(source.not_checked.clone()).collect(),
+            notes: source.notes.clone(),
+            exit,
+            source,
+        }
+    }
+
+    /// Where, and under which name, the user's file sets a property.
+    pub fn setting(&self, key: &str) -> Setting {
+        self.source.setting(key)
+    }
+
+    /// A path of the configuration as the host sees it.
+    pub fn host_path(&self, path: &str) -> String {
+        self.source.host_path(path)
+    }
+
+    /// Why a directory of the configuration is not on this machine.
+    pub(super) fn why_missing(&self, dir: &str) -> String {
+        match self.source.mount(dir) {
+            Some(Mount::Volume(name)) => format!("it is in the Docker volume {name}"),
+            _ if !self.other_directories.is_empty() => format!(
+                "no such directory, but the node has a metadata log in {}: check {}",
+                self.other_directories.join(", "),
+                self.setting("log.dirs")
+            ),
+            _ if dir.starts_with('/') => "no such directory".to_owned(),
+            _ => "no such directory below the folder in which kraftsim runs".to_owned(),
+        }
+    }
+
+    /// Reads the configuration with which this node restarts later. At least one of `releases` must accept it. Its
+    /// notes and unchecked parts are added to those of the node.
+    pub fn next_configuration(
+        &mut self,
+        file: &str,
+        image: Option<Image>,
+        releases: &[Rules],
+    ) -> Result<ServerConfig, Diagnosis> {
+        let mut sources = formats::read(file, image)?;
+        let id = self.id();
+        let own = sources
+            .iter()
+            .position(|source| source.lines.get("node.id") == Some(&id));
+        let mut source = sources.swap_remove(own.unwrap_or(0));
+        let config = validation::accepted(&mut source, releases)?;
+        if config.node_id != self.node() {
+            return Ok(config);
+        }
+        // Only the checks of the entry point apply here. A later step formats nothing.
+        let notes = std::mem::take(&mut source.notes);
+        if let Some(exit) = entry_point::run(&mut source, &config, &mut self.loaded.disk.clone(), 0)
+        {
+            let error = Diagnosis::new(format!("the configuration cannot be used: {exit}"));
+            return Err(error.at(file).advice(exit.advice()));
+        }
+        self.notes.extend(validation::typos(&source));
+        self.notes.extend(notes);
+        self.not_checked.append(&mut source.not_checked);
+        let is_service = source
+            .service()
+            .is_some_and(|service| service.name.is_some());
+        let is_moved = |dir: &String| {
+            self.source
+                .mount(dir)
+                .is_some_and(|old| source.mount(dir) != Some(old))
+        };
+        match config
+            .all_directories()
+            .into_iter()
+            .find(|dir| is_service && is_moved(dir))
+        {
+            Some(dir) => Err(Diagnosis::new(format!(
+                "this file mounts another volume at {dir}, which a later step cannot do"
+            ))
+            .at(file)
+            .advice("rehearse it on its own with -c")),
+            None => Ok(config),
+        }
+    }
+
+    pub fn node(&self) -> NodeId {
+        self.loaded.config.node_id()
+    }
+
+    pub fn id(&self) -> String {
+        self.node().to_string()
+    }
+
+    pub fn server(&self) -> &ServerConfig {
+        self.loaded.config.server()
+    }
+}

@@ -1,0 +1,245 @@
+//! Turns what the user wrote into a configuration that a release accepts.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use config::providers::{Sources, resolve, resolve_available};
+use config::{ConfigError, ProcessRole, ServerConfig};
+use releases::{Rules, is_known_key};
+use scenario::nearest_key;
+
+use super::node_source::NodeSource;
+use super::not_checked::NotChecked;
+use crate::config_file::{RealSources, parse_for_any, read_named};
+use terminal::Diagnosis;
+use terminal::diagnosis::MOST_LISTED;
+
+/// Properties whose default cannot stand in for an unknown value.
+const ESSENTIAL: [&str; 9] = [
+    "node.id",
+    "broker.id",
+    "process.roles",
+    "listeners",
+    "advertised.listeners",
+    "listener.security.protocol.map",
+    "controller.listener.names",
+    "controller.quorum.voters",
+    "controller.quorum.bootstrap.servers",
+];
+
+/// Config providers see the files and variables of the node's container.
+impl Sources for &NodeSource {
+    fn file(&mut self, path: &str) -> Option<Vec<u8>> {
+        read_named(&self.host_path(path))
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        let own = self
+            .service()
+            .and_then(|service| service.environment.get(name));
+        own.map(str::to_owned)
+            .or_else(|| RealSources.variable(name))
+    }
+}
+
+/// The configuration of a controller, read by the first of `releases` that accepts it.
+pub(super) fn accepted(
+    source: &mut NodeSource,
+    releases: &[Rules],
+) -> Result<ServerConfig, Diagnosis> {
+    let resolved = resolve_available(source.lines.iter(), &mut &*source);
+    let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
+    let is_unknown = |key: &str| {
+        let has_unset = source
+            .service()
+            .is_some_and(|service| !service.environment.unset.is_empty());
+        keys.iter().any(|one| one == key)
+            || has_unset
+                && source
+                    .lines
+                    .get(key)
+                    .is_some_and(|value| value.contains("${"))
+    };
+    if is_unknown("advertised.listeners") {
+        replace_unknown_broker_hosts(&mut lines);
+    }
+    // A release would refuse the reference as a number or a boolean, but it never sees the reference.
+    for rules in releases {
+        while let Err(ConfigError::Value { key, .. }) = ServerConfig::parse(rules, lines.clone()) {
+            if !is_unknown(&key)
+                || ESSENTIAL.contains(&key.as_str())
+                || lines.remove(&key).is_none()
+            {
+                break;
+            }
+        }
+    }
+    let config = parse_for_any(releases, &lines).map_err(|error| {
+        let is_unresolved = |key: &&str| is_unknown(key) && lines.get(*key).is_some_and(|value| value.contains("${"));
+        match ESSENTIAL.into_iter().find(is_unresolved) {
+            Some(key) => Diagnosis::new(format!("the value of {key} is needed, but it cannot be resolved here"))
+                .at(place(source, key))
+                .found(lines[key].as_str())
+                .advice("set the variable in the environment of kraftsim, or write the value into a copy of the file"),
+            None => unusable(source, &error),
+        }
+    })?;
+    if !config.has_role(ProcessRole::Controller) {
+        let key = "process.roles";
+        let error = Diagnosis::new("this node is no controller, and brokers are not modelled")
+            .at(place(source, key))
+            .expected(format!("{key} with controller"))
+            .found(source.lines.get(key).unwrap_or("nothing"))
+            .advice("rehearse the controllers of the cluster");
+        return Err(with_notes(source, error));
+    }
+    if !keys.is_empty() && source.container.is_none() {
+        source.local_failure = local_failure(source);
+    }
+    // `config::preflight` lists the references that remain in the configuration.
+    keys.retain(|key| lines.get(key).is_none_or(|value| !value.contains("${")));
+    if !keys.is_empty() {
+        source.not_checked.push(NotChecked::ProviderValues { keys });
+    }
+    source
+        .not_checked
+        .extend(unknown_voter_host(source, &config));
+    Ok(config)
+}
+
+/// This machine, except that a file is taken to be on another one if not even its folder is here.
+#[derive(Default)]
+struct LocalSources {
+    lacks_file: bool,
+}
+
+impl Sources for LocalSources {
+    fn file(&mut self, path: &str) -> Option<Vec<u8>> {
+        let is_local = Path::new(path).parent().is_some_and(Path::is_dir);
+        let content = read_named(path).or_else(|| (!is_local).then(Vec::new));
+        self.lacks_file |= content.is_none();
+        content
+    }
+
+    fn variable(&self, name: &str) -> Option<String> {
+        RealSources.variable(name)
+    }
+}
+
+/// Kafka does not start without the file of a file provider.
+fn local_failure(source: &NodeSource) -> Option<Diagnosis> {
+    let mut sources = LocalSources::default();
+    let error = resolve(source.lines.iter(), &mut sources).err()?;
+    let advice = "if the node runs on another machine, name its directories with --data";
+    sources
+        .lacks_file
+        .then(|| unusable(source, &error).advice(advice))
+}
+
+/// The address that a broker advertises to clients often comes from its host, and no controller uses it.
+fn replace_unknown_broker_hosts(lines: &mut BTreeMap<String, String>) {
+    let controllers = lines
+        .get("controller.listener.names")
+        .cloned()
+        .unwrap_or_default();
+    let replaced = |listener: &str| {
+        let (name, address) = listener.split_once("://")?;
+        let (host, port) = address.rsplit_once(':')?;
+        let is_controller = controllers
+            .split(',')
+            .any(|one| one.trim().eq_ignore_ascii_case(name.trim()));
+        (host.contains("${") && !port.contains('}') && !is_controller)
+            .then(|| format!("{name}://unresolved.invalid:{port}"))
+    };
+    if let Some(value) = lines.get_mut("advertised.listeners") {
+        let listeners = value
+            .split(',')
+            .map(|one| replaced(one).unwrap_or_else(|| one.to_owned()));
+        *value = listeners.collect::<Vec<_>>().join(",");
+    }
+}
+
+/// In the simulation, a listener on all interfaces answers to any name. In Compose it answers to those of its service.
+fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<NotChecked> {
+    let service = source
+        .service()
+        .filter(|_| config.quorum_voters.len() > 1)?;
+    let host = config.quorum_voter(config.node_id)?.host.clone();
+    let is_known = service
+        .host_names
+        .iter()
+        .any(|name| name.eq_ignore_ascii_case(&host));
+    let service = service.name.clone()?;
+    (!is_known).then_some(NotChecked::HostName { host, service })
+}
+
+/// Warnings about properties that no release has, but that are similar to existing ones. Kafka and the rehearsal ignore
+/// them.
+pub(super) fn typos(source: &NodeSource) -> Vec<String> {
+    let mut unknown: Vec<_> = source
+        .lines
+        .settings()
+        .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_of_vendor(key))
+        .collect();
+    unknown.sort_by_key(|(_, setting)| setting.line);
+    let warnings = unknown.into_iter().take(MOST_LISTED).filter_map(|(key, setting)| {
+        let near = nearest_key(key)?;
+        let near = match &source.container {
+            Some(container) if !setting.is_property() => container.image.variable(&near),
+            _ => near,
+        };
+        let (place, name) = (setting.place(), &setting.name);
+        Some(format!("{place}: Kafka ignores `{name}`, which is not a property of any release; did you mean `{near}`?"))
+    });
+    warnings.collect()
+}
+
+/// Whether a key is meant for Confluent's server or for the scripts of an image.
+fn is_of_vendor(key: &str) -> bool {
+    let (first, last) = (key.split('.').next(), key.rsplit('.').next());
+    matches!(first, Some("confluent" | "rest" | "jmx"))
+        || key.starts_with("kafka.rest.")
+        || matches!(last, Some("filename" | "credentials"))
+}
+
+/// The error for a configuration that cannot be used, with the wrong line, if it is known.
+fn unusable(source: &NodeSource, error: &ConfigError) -> Diagnosis {
+    let what = error.to_string();
+    let blamed = match error {
+        ConfigError::Missing { key } | ConfigError::Listener { key, .. } => Some(*key),
+        ConfigError::Value { key, .. } => Some(key.as_str()),
+        // If the message contains both `listeners` and `advertised.listeners`, the longer key is the correct one.
+        _ => source
+            .lines
+            .iter()
+            .map(|(key, _)| key)
+            .filter(|key| what.contains(key))
+            .max_by_key(|key| key.len()),
+    };
+    let place = blamed.map_or_else(|| source.file.clone(), |key| place(source, key));
+    with_notes(
+        source,
+        Diagnosis::new(format!("the configuration cannot be used: {what}")).at(place),
+    )
+}
+
+/// How the file was read often explains why a property is missing.
+fn with_notes(source: &NodeSource, error: Diagnosis) -> Diagnosis {
+    let not_checked = source.not_checked.iter().map(ToString::to_string);
+    source
+        .notes
+        .iter()
+        .take(MOST_LISTED)
+        .cloned()
+        .chain(not_checked)
+        .fold(error, Diagnosis::found)
+}
+
+fn place(source: &NodeSource, key: &str) -> String {
+    let setting = source.setting(key);
+    if setting.is_property() {
+        setting.place()
+    } else {
+        setting.to_string()
+    }
+}

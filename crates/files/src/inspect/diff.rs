@@ -1,0 +1,337 @@
+//! Compares two sources.
+
+use std::collections::BTreeMap;
+
+use engine::describe::visible;
+use serde_json::{Value, json};
+
+use super::document::{batch_at, content, damages, not_read};
+use super::file_report::{BatchAt, Content};
+use super::same_records::hold_the_same_records;
+use super::source::SourceKind;
+use super::{FileReport, InspectReport};
+use crate::json::Secrets;
+use crate::limits::MOST_DIFFERENCES;
+use terminal::console::Tone;
+use terminal::diagnosis::listed;
+use terminal::{CommandError, Console};
+
+/// Maximum number of printed differences for each file.
+const LISTED: usize = 40;
+
+/// The result of comparing a file in both sources.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    /// Both files have the same content.
+    Same,
+    /// Both are checkpoints with the same id and the same records, but the order or the time of writing differs.
+    SameRecords,
+    /// Both sources have the file, with different contents.
+    Differs,
+    /// Only the first source has the file.
+    OnlyLeft,
+    /// Only the second source has the file.
+    OnlyRight,
+    /// The file does not belong to a controller, and was not read. Both sizes are the same.
+    NotCompared,
+    /// The file was not read completely on one side, or may be in a part that was not read.
+    NotRead,
+}
+
+impl Status {
+    /// Whether both sides certainly differ.
+    pub fn is_difference(self) -> bool {
+        matches!(self, Status::Differs | Status::OnlyLeft | Status::OnlyRight)
+    }
+
+    fn name(self) -> &'static str {
+        match self {
+            Status::Same => "same",
+            Status::SameRecords => "same-records",
+            Status::Differs => "differs",
+            Status::OnlyLeft => "only-left",
+            Status::OnlyRight => "only-right",
+            Status::NotCompared => "not-compared",
+            Status::NotRead => "not-read",
+        }
+    }
+}
+
+/// A difference between two files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Difference {
+    /// Path of the field, such as `batches[2].records[0].data.featureLevel`.
+    pub at: String,
+    /// The value in the first file.
+    pub left: Option<Value>,
+    /// The value in the second file.
+    pub right: Option<Value>,
+}
+
+/// The comparison of one file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FileDiff {
+    /// Path of the file in the sources.
+    pub path: String,
+    /// Whether both sides are equal.
+    pub status: Status,
+    /// The differences, at most [`MOST_DIFFERENCES`].
+    pub differences: Vec<Difference>,
+    /// Number of further differences or of further different batches.
+    pub more: usize,
+}
+
+impl FileDiff {
+    fn without_differences(path: &str, status: Status) -> Self {
+        FileDiff {
+            path: path.to_owned(),
+            status,
+            differences: Vec::new(),
+            more: 0,
+        }
+    }
+
+    fn differs_at(&mut self, difference: Difference) {
+        if self.differences.len() < MOST_DIFFERENCES {
+            self.differences.push(difference);
+        } else {
+            self.more += 1;
+        }
+    }
+}
+
+/// Compares two reports file by file. Two single files are compared even if their names differ.
+pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) -> Vec<FileDiff> {
+    let single = left.source.kind == SourceKind::File && right.source.kind == SourceKind::File;
+    if let (true, [a], [b]) = (single, &left.files[..], &right.files[..]) {
+        return vec![compare_files(a, b, secrets)];
+    }
+    let mut pairs: BTreeMap<&str, (Option<&FileReport>, Option<&FileReport>)> = BTreeMap::new();
+    for file in &left.files {
+        pairs.entry(&file.path).or_default().0 = Some(file);
+    }
+    for file in &right.files {
+        pairs.entry(&file.path).or_default().1 = Some(file);
+    }
+    for one in left.source.not_read.iter().chain(&right.source.not_read) {
+        pairs.entry(&one.path).or_default();
+    }
+    let only = |path: &str, status| FileDiff::without_differences(path, status);
+    let compared = pairs.into_iter().map(|(path, pair)| match pair {
+        // This entry means an incomplete archive, not a file.
+        _ if path.is_empty() => None,
+        _ if may_lie_in(left, path) || may_lie_in(right, path) => Some(only(path, Status::NotRead)),
+        (Some(a), Some(b)) => Some(compare_files(a, b, secrets)),
+        (Some(_), None) => Some(only(path, Status::OnlyLeft)),
+        (None, _) => Some(only(path, Status::OnlyRight)),
+    });
+    compared.flatten().collect()
+}
+
+/// Whether the source may contain the file, although the report does not have it, or not completely.
+fn may_lie_in(report: &InspectReport, path: &str) -> bool {
+    let missing = !report.files.iter().any(|file| file.path == path);
+    report.source.not_read.iter().any(|one| {
+        let inside = path.strip_prefix(one.path.as_str());
+        one.path == path
+            || (missing
+                && (one.path.is_empty() || inside.is_some_and(|rest| rest.starts_with('/'))))
+    })
+}
+
+fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> FileDiff {
+    let mut file = FileDiff::without_differences(&left.path, Status::Same);
+    let (Some(left_bytes), Some(right_bytes)) = (&left.bytes, &right.bytes) else {
+        file.status = if left.size == right.size {
+            Status::NotCompared
+        } else {
+            Status::Differs
+        };
+        return file;
+    };
+    if left_bytes == right_bytes {
+        return file;
+    }
+    if hold_the_same_records(left, right) {
+        file.status = Status::SameRecords;
+        return file;
+    }
+    file.status = Status::Differs;
+    compare_content(left, right, secrets, &mut file);
+    if file.differences.is_empty() {
+        let same = left_bytes.iter().zip(right_bytes);
+        let same = same.take_while(|(a, b)| a == b).count();
+        file.differences.push(Difference {
+            at: format!("byte {same}"),
+            left: left_bytes.get(same).map(|byte| json!(byte)),
+            right: right_bytes.get(same).map(|byte| json!(byte)),
+        });
+    }
+    file
+}
+
+/// The comparison uses the real values. Two different keys therefore differ, even if both are printed as redacted.
+fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, found: &mut FileDiff) {
+    if let (Content::Batches(a), Content::Batches(b)) = (&left.content, &right.content) {
+        for at in 0..a.len().max(b.len()) {
+            let (a, b) = (a.get(at), b.get(at));
+            if found.more > 0 {
+                let bytes =
+                    |found: Option<&BatchAt>| found.map(|found| found.batch.bytes().clone());
+                found.more += usize::from(bytes(a) != bytes(b));
+                continue;
+            }
+            let value = |secrets| {
+                let one = |found: Option<&BatchAt>| found.map(|found| batch_at(found, secrets));
+                (one(a), one(b))
+            };
+            let (bare, shown) = (value(Secrets::Shown), value(secrets));
+            let at = format!("batches[{at}]");
+            differ(
+                &at,
+                (bare.0.as_ref(), bare.1.as_ref()),
+                (shown.0.as_ref(), shown.1.as_ref()),
+                found,
+            );
+        }
+    } else {
+        let value = |file: &FileReport, secrets| match content(&file.content, secrets) {
+            Some((name, value)) => json!({ name: value }),
+            None => json!({ "size": file.size }),
+        };
+        let bare = (value(left, Secrets::Shown), value(right, Secrets::Shown));
+        let shown = (value(left, secrets), value(right, secrets));
+        let (bare, shown) = (
+            (Some(&bare.0), Some(&bare.1)),
+            (Some(&shown.0), Some(&shown.1)),
+        );
+        differ("", bare, shown, found);
+    }
+    let (a, b) = (damages(left), damages(right));
+    let pair = (Some(&a), Some(&b));
+    differ("damage", pair, pair, found);
+}
+
+type Pair<'a> = (Option<&'a Value>, Option<&'a Value>);
+
+fn differ(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
+    match pair {
+        (a, b) if a == b => {}
+        (Some(Value::Object(a)), Some(Value::Object(b))) => {
+            let mut names: Vec<&String> = a.keys().collect();
+            names.extend(b.keys().filter(|name| !a.contains_key(*name)));
+            for name in names {
+                let at = if at.is_empty() {
+                    name.clone()
+                } else {
+                    format!("{at}.{name}")
+                };
+                let shown = (
+                    shown.0.and_then(|value| value.get(name)),
+                    shown.1.and_then(|value| value.get(name)),
+                );
+                differ(&at, (a.get(name), b.get(name)), shown, found);
+            }
+        }
+        (Some(Value::Array(a)), Some(Value::Array(b))) => {
+            for index in 0..a.len().max(b.len()) {
+                let shown = (
+                    shown.0.and_then(|value| value.get(index)),
+                    shown.1.and_then(|value| value.get(index)),
+                );
+                differ(
+                    &format!("{at}[{index}]"),
+                    (a.get(index), b.get(index)),
+                    shown,
+                    found,
+                );
+            }
+        }
+        _ => found.differs_at(Difference {
+            at: at.to_owned(),
+            left: shown.0.cloned(),
+            right: shown.1.cloned(),
+        }),
+    }
+}
+
+/// Whether both sides were read completely.
+pub fn is_whole(left: &InspectReport, right: &InspectReport) -> bool {
+    left.is_whole() && right.is_whole()
+}
+
+/// The comparison as JSON.
+pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff]) -> Value {
+    let file = |file: &FileDiff| {
+        let listed = file.differences.iter().map(|difference| {
+            json!({ "at": difference.at, "left": difference.left, "right": difference.right })
+        });
+        json!({
+            "path": file.path,
+            "status": file.status.name(),
+            "differences": listed.collect::<Vec<_>>(),
+            "more_differences": file.more,
+        })
+    };
+    json!({
+        "left": left.source.path,
+        "right": right.source.path,
+        "whole": is_whole(left, right),
+        "not_read": { "left": not_read(left), "right": not_read(right) },
+        "files": files.iter().map(file).collect::<Vec<_>>(),
+    })
+}
+
+/// The comparison for people.
+pub fn print(
+    left: &InspectReport,
+    right: &InspectReport,
+    files: &[FileDiff],
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    if !is_whole(left, right) {
+        let head = "NOT READ WHOLE: do not draw conclusions from equal or missing files below";
+        writeln!(console.out, "{}", console.paint(Tone::Bad, head))?;
+    }
+    for report in [left, right] {
+        for line in listed(&report.source.not_read) {
+            let line = visible(&format!("{}: {line}", report.source.path)).into_owned();
+            writeln!(console.out, "  {}", console.paint(Tone::Bad, &line))?;
+        }
+    }
+    for file in files {
+        let (tone, what) = match file.status {
+            Status::Same => (Tone::Faint, "same"),
+            Status::SameRecords => (
+                Tone::Faint,
+                "the same records, in another order or written at another time",
+            ),
+            Status::Differs => (Tone::Bad, "differs"),
+            Status::OnlyLeft => (Tone::Warning, "only in the first"),
+            Status::OnlyRight => (Tone::Warning, "only in the second"),
+            Status::NotCompared => (
+                Tone::Faint,
+                "the same size; not compared, since no controller reads it",
+            ),
+            Status::NotRead => (
+                Tone::Bad,
+                "could not be read completely on one side at least",
+            ),
+        };
+        let name = console.paint(Tone::Strong, &visible(&file.path));
+        writeln!(console.out, "{name}: {}", console.paint(tone, what))?;
+        for difference in file.differences.iter().take(LISTED) {
+            writeln!(console.out, "  {}", visible(&difference.at))?;
+            for (sign, value) in [("-", &difference.left), ("+", &difference.right)] {
+                if let Some(value) = value {
+                    writeln!(console.out, "    {sign} {value}")?;
+                }
+            }
+        }
+        let more = file.differences.len().saturating_sub(LISTED) + file.more;
+        if more > 0 {
+            writeln!(console.out, "  and {more} more differences")?;
+        }
+    }
+    Ok(())
+}

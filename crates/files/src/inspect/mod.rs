@@ -1,0 +1,67 @@
+//! Shows the content and the damage of a controller's files.
+//!
+//! In reading order: [`source`] (a directory, an archive or a single file), [`file_report`] (the result for one
+//! file), [`mod@read`] (reads a file), [`batches`] (reads files of record batches), [`text`] and [`mod@document`]
+//! (printing), [`diff`] (comparing two sources).
+
+pub mod batches;
+pub mod diff;
+pub mod document;
+pub mod file_report;
+pub mod in_use;
+pub mod read;
+mod same_records;
+pub mod source;
+pub mod text;
+mod topic_folders;
+
+use disk::tree::Budget;
+use raft_log::FileKind;
+
+use terminal::Diagnosis;
+
+pub use document::Document;
+pub use file_report::FileReport;
+pub use source::Source;
+
+/// The content of a source, file by file.
+#[derive(Clone, Debug)]
+pub struct InspectReport {
+    pub source: Source,
+    /// The files, sorted by path.
+    pub files: Vec<FileReport>,
+}
+
+impl InspectReport {
+    /// Whether the whole source was read.
+    pub fn is_whole(&self) -> bool {
+        self.source.not_read.is_empty()
+    }
+
+    /// Number of damaged files.
+    pub fn damaged(&self) -> usize {
+        let damaged = self.files.iter().filter(|file| !file.damage.is_empty());
+        damaged.count()
+    }
+}
+
+/// Reads a directory, an archive or a file. It writes nothing.
+pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnosis> {
+    let source = source::open(path, budget)?;
+    let files: Vec<FileReport> = source.files.iter().map(read::read).collect();
+    let nothing = files.iter().all(|file| file.kind == FileKind::Unknown);
+    if nothing && !source.not_read.is_empty() {
+        return Err(Diagnosis::new("none of it could be read")
+            .at(path)
+            .found_each(&source.not_read));
+    }
+    if nothing {
+        return Err(Diagnosis::new("nothing in it is a file of a Kafka controller")
+            .at(path)
+            .expected(
+                "a log directory, a __cluster_metadata-0 directory, a file of one, or a .tar, .tar.gz or .tar.xz of \
+                 directories",
+            ));
+    }
+    Ok(InspectReport { source, files })
+}

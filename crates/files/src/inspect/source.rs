@@ -1,0 +1,237 @@
+//! Finds and reads the files of a source.
+
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use std::io;
+use std::path::Path;
+
+use bytes::Bytes;
+use disk::regular::{self, MOST_FILE_BYTES};
+use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree};
+use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
+use raft_log::FileKind;
+use raft_log::batch::first_unsupported;
+
+use super::in_use::{Lock, lock_state};
+use super::topic_folders::TopicFolders;
+use crate::archive::{self, Packing};
+use crate::limits::MAX_INSPECTED_ENTRIES;
+use crate::topic_data::is_partition_name;
+use terminal::Diagnosis;
+
+/// The type of a source.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SourceKind {
+    Directory,
+    Archive(Packing),
+    /// A single file.
+    File,
+}
+
+/// A file that `inspect` reads, alone or in a directory or an archive.
+#[derive(Clone, Debug)]
+pub struct SourceFile {
+    /// Path of the file in the source; for a single file its name.
+    pub path: String,
+    pub kind: FileKind,
+    /// Content; `None` if the file does not belong to a controller and was not read.
+    pub content: Option<Bytes>,
+    /// Size in bytes in the directory list.
+    pub size: u64,
+    /// How the file changed during the reading, if it did.
+    pub change: Option<String>,
+}
+
+/// The files of a source.
+#[derive(Clone, Debug)]
+pub struct Source {
+    /// The path that the user gave.
+    pub path: String,
+    pub kind: SourceKind,
+    /// The files, sorted by path.
+    pub files: Vec<SourceFile>,
+    /// Entries that were not read, or not completely. If there are any, a missing file allows no conclusion.
+    pub not_read: Vec<NotRead>,
+    /// Directories that a process uses or may use, described in words.
+    pub in_use: Vec<String>,
+    /// Number of folders with partitions of topics. Their files are not read.
+    pub topic_folders: usize,
+}
+
+/// Reads the source at `path`.
+pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
+    let (mut topics, whole_budget) = (TopicFolders::default(), budget.clone());
+    if Path::new(path).is_dir() {
+        survey(path, &mut topics)?;
+    }
+    let mut source = read(path, budget, &mut topics)?;
+    if topics.correct() {
+        drop(source);
+        *budget = whole_budget;
+        source = read(path, budget, &mut topics)?;
+    }
+    source.topic_folders = topics.count();
+    source.files.retain(|file| {
+        let Some(batch) = file
+            .content
+            .as_ref()
+            .and_then(|content| first_unsupported(file.kind, content))
+        else {
+            return true;
+        };
+        source.not_read.push(NotRead {
+            path: file.path.clone(),
+            why: batch.to_string(),
+        });
+        false
+    });
+    Ok(source)
+}
+
+/// Walks a directory without reading a file. This finds the topics, and ends soon if the path is far too wide.
+fn survey(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
+    let (mut disk, mut entries) = (ReadOnlyDisk::new(StdDisk::new()), 0);
+    // The reading that follows reports what cannot be listed.
+    let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |found| {
+        entries += usize::from(!topics.skips(found) && !is_partition_name(found.name()));
+        match (found.kind, found.via) {
+            (EntryKind::Directory, Via::Name) if entries <= MAX_INSPECTED_ENTRIES => Want::Whole,
+            _ => Want::Nothing,
+        }
+    });
+    if entries > MAX_INSPECTED_ENTRIES {
+        let what = format!(
+            "there are more than {MAX_INSPECTED_ENTRIES} files and directories besides those of topics, which is the limit"
+        );
+        return Err(Diagnosis::new(what).at(root).advice("name a log directory"));
+    }
+    topics.correct();
+    Ok(())
+}
+
+fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<Source, Diagnosis> {
+    let cannot = |reason: String| {
+        Diagnosis::new("the input cannot be read")
+            .at(path)
+            .found(reason)
+    };
+    let metadata = std::fs::metadata(path).map_err(|error| cannot(error.to_string()))?;
+    if metadata.is_dir() {
+        return directory(path, budget, topics).map_err(|error| cannot(error.to_string()));
+    }
+    let mut want = |found: &Candidate| want("", found, topics, &mut Vec::new());
+    let archive = archive::open(Path::new(path), budget, &mut want);
+    match archive.map_err(|error| cannot(error.to_string()))? {
+        Some((packing, reading)) => Ok(source(
+            path,
+            SourceKind::Archive(packing),
+            reading,
+            Vec::new(),
+        )),
+        None => single(path).map_err(|error| cannot(error.to_string())),
+    }
+}
+
+fn single(path: &str) -> io::Result<Source> {
+    let content = regular::read(Path::new(path), MOST_FILE_BYTES)?;
+    let name = path::file_name(path).to_owned();
+    let kind = match FileKind::of_name(&name) {
+        FileKind::Unknown => FileKind::of_content(&content),
+        known => known,
+    };
+    let file = SourceFile {
+        path: name,
+        kind,
+        size: content.len() as u64,
+        content: Some(content),
+        change: None,
+    };
+    Ok(Source {
+        path: path.to_owned(),
+        kind: SourceKind::File,
+        files: vec![file],
+        not_read: Vec::new(),
+        in_use: Vec::new(),
+        topic_folders: 0,
+    })
+}
+
+fn directory(
+    root: &str,
+    budget: &mut Budget,
+    topics: &mut TopicFolders,
+) -> Result<Source, disk::DiskError> {
+    let mut disk = ReadOnlyDisk::new(StdDisk::new());
+    let mut in_use = Vec::new();
+    let reading = read_tree(&mut disk, root, budget, &mut |found| {
+        want(root, found, topics, &mut in_use)
+    })?;
+    Ok(source(root, SourceKind::Directory, reading, in_use))
+}
+
+fn source(path: &str, kind: SourceKind, reading: Reading, in_use: Vec<String>) -> Source {
+    let (files, not_read) = reading.parts();
+    Source {
+        path: path.to_owned(),
+        kind,
+        files: files.into_iter().map(source_file).collect(),
+        not_read,
+        in_use,
+        topic_folders: 0,
+    }
+}
+
+fn source_file(file: ReadFile) -> SourceFile {
+    let kind = FileKind::of_name(path::file_name(&file.path));
+    SourceFile {
+        kind,
+        size: file.size,
+        change: (file.grew_by > 0).then(|| {
+            format!(
+                "grew by {} bytes while it was read, which are not shown",
+                file.grew_by
+            )
+        }),
+        path: file.path,
+        content: file.content,
+    }
+}
+
+/// What to read from a directory or an archive: the files of a controller, and the directories that may contain them.
+fn want(
+    root: &str,
+    found: &Candidate,
+    topics: &mut TopicFolders,
+    in_use: &mut Vec<String>,
+) -> Want {
+    if topics.skips(found) {
+        return Want::Nothing;
+    }
+    let name = found.name();
+    match (found.kind, FileKind::of_name(name)) {
+        // A controller follows a link to its metadata log, and so does this function. Other links may lead anywhere.
+        (EntryKind::Directory, FileKind::Unknown) => match found.via {
+            Via::Link if name != METADATA_LOG_DIR_NAME => {
+                Want::Refused("a symbolic link to a directory, which is not followed")
+            }
+            Via::Link | Via::Name => Want::Whole,
+        },
+        (EntryKind::File { .. }, FileKind::Unknown) => Want::Name,
+        (EntryKind::File { .. }, FileKind::Lock) => {
+            if !root.is_empty() {
+                in_use.push(lock(&path::join(root, path::parent(found.path))));
+            }
+            Want::Openable
+        }
+        _ => Want::File,
+    }
+}
+
+fn lock(dir: &str) -> String {
+    match lock_state(&Path::new(dir).join(".lock")) {
+        Lock::Held => format!("{dir}: a process holds .lock, so some files may be incomplete"),
+        Lock::LeftBehind => format!(
+            "{dir}: .lock stands there and nobody is seen to hold it: the process died, or it runs where its locks are \
+             not seen"
+        ),
+    }
+}

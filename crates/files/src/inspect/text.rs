@@ -1,0 +1,267 @@
+//! Prints a report as text.
+
+use config::java_date;
+use engine::describe::{batch_lines, visible};
+use records::metadata::MetadataRecord;
+use serde_json::Value;
+
+use super::InspectReport;
+use super::document::content;
+use super::file_report::{BatchAt, Content, FileReport};
+use crate::json::{Secrets, batch as batch_json};
+use terminal::console::Tone;
+use terminal::diagnosis::listed;
+use terminal::{CommandError, Console};
+
+/// Shorter runs of no-op batches are printed like other batches.
+const MIN_FOLDED: usize = 3;
+
+/// The level of detail for each file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Depth {
+    /// One line for the file, and its damage.
+    Brief,
+    Full,
+}
+
+/// Prints the report.
+pub fn print(
+    report: &InspectReport,
+    depth: Depth,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    if !report.is_whole() {
+        let head = "NOT READ WHOLE: do not draw conclusions from missing records below";
+        writeln!(console.out, "{}", console.paint(Tone::Bad, head))?;
+        for line in listed(&report.source.not_read) {
+            writeln!(
+                console.out,
+                "  {}",
+                console.paint(Tone::Bad, &visible(&line))
+            )?;
+        }
+    }
+    for line in &report.source.in_use {
+        let line = console.paint(Tone::Warning, &visible(line));
+        writeln!(console.out, "{line}")?;
+    }
+    for file in &report.files {
+        print_file(file, depth, secrets, console)?;
+    }
+    if let count @ 1.. = report.source.topic_folders {
+        writeln!(
+            console.out,
+            "partition folders of topics, not inspected: {count}"
+        )?;
+    }
+    let total = match report.files.len() {
+        1 => "1 file".to_owned(),
+        count => format!("{count} files"),
+    };
+    let (tone, verdict) = match (report.damaged(), report.source.not_read.len()) {
+        (0, 0) => (Tone::Good, "no damage".to_owned()),
+        (0, not_read) => (Tone::Bad, format!("and {not_read} not read")),
+        (damaged, 0) => (Tone::Bad, format!("{damaged} damaged")),
+        (damaged, not_read) => (Tone::Bad, format!("{damaged} damaged; {not_read} not read")),
+    };
+    let verdict = console.paint(tone, &verdict);
+    writeln!(console.out, "{total}, {verdict}")?;
+    Ok(())
+}
+
+fn print_file(
+    file: &FileReport,
+    depth: Depth,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let name = console.paint(Tone::Strong, &visible(&file.path));
+    writeln!(
+        console.out,
+        "{name}: {}, {} bytes{}",
+        file.kind.name(),
+        file.size,
+        summary(file)
+    )?;
+    if depth == Depth::Full {
+        match &file.content {
+            Content::Batches(batches) => print_batches(batches, secrets, console)?,
+            other => print_fields(other, secrets, console)?,
+        }
+    }
+    for damage in &file.damage {
+        let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
+        let line = format!("damage at byte {at}: expected {expected}, found {found}");
+        let line = console.paint(Tone::Bad, &visible(&line));
+        writeln!(console.out, "  {line}")?;
+    }
+    for note in &file.notes {
+        let note = console.paint(Tone::Warning, &visible(note));
+        writeln!(console.out, "  {note}")?;
+    }
+    Ok(())
+}
+
+fn summary(file: &FileReport) -> String {
+    let Content::Batches(batches) = &file.content else {
+        return String::new();
+    };
+    // If the last offset does not match the number of records, this is damage, and the offset is not printed.
+    let ends = batches.iter().map(|found| {
+        let records = i64::from(found.batch.count()).max(1);
+        found.batch.base_offset().saturating_add(records - 1)
+    });
+    match (batches.first(), batches.last(), ends.max()) {
+        (Some(first), Some(last), Some(end)) => format!(
+            ", {} batches, offsets {} to {end}, epochs {} to {}",
+            batches.len(),
+            first.batch.base_offset(),
+            first.batch.leader_epoch(),
+            last.batch.leader_epoch()
+        ),
+        _ => ", no batch".to_owned(),
+    }
+}
+
+/// An idle leader appends two no-op records per second, so each run of them gets one line.
+fn print_batches(
+    mut batches: &[BatchAt],
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    while let Some(first) = batches.first() {
+        let run = no_op_run(batches);
+        if run < MIN_FOLDED {
+            print_batch(first, secrets, console)?;
+            batches = &batches[1..];
+            continue;
+        }
+        let last = &batches[run - 1].batch;
+        let line = format!(
+            "byte {}: {run} batches of no-op records, offsets {} to {}, epoch {}, {} to {}",
+            first.position,
+            first.batch.base_offset(),
+            last.last_offset(),
+            last.leader_epoch(),
+            java_date(first.batch.base_timestamp()),
+            java_date(last.base_timestamp()),
+        );
+        writeln!(console.out, "  {}", console.paint(Tone::Faint, &line))?;
+        batches = &batches[run..];
+    }
+    Ok(())
+}
+
+/// Number of leading batches that hold only no-op records, are intact, and follow each other in one epoch.
+fn no_op_run(batches: &[BatchAt]) -> usize {
+    let mut next = None;
+    let run = batches.iter().take_while(
+        |BatchAt {
+             batch,
+             checksum_holds,
+             ..
+         }| {
+            let expected = next.replace((batch.next_offset(), batch.leader_epoch()));
+            *checksum_holds
+                && !batch.is_control()
+                && expected
+                    .is_none_or(|expected| expected == (batch.base_offset(), batch.leader_epoch()))
+                && batch.data_records().is_ok_and(|records| {
+                    !records.is_empty()
+                        && records
+                            .iter()
+                            .all(|one| matches!(one.record, MetadataRecord::NoOp(_)))
+                })
+        },
+    );
+    run.count()
+}
+
+fn print_batch(
+    found: &BatchAt,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let BatchAt {
+        position,
+        batch,
+        checksum_holds,
+    } = found;
+    let kind = if batch.is_control() {
+        "control"
+    } else {
+        "data"
+    };
+    let checksum = if *checksum_holds {
+        ""
+    } else {
+        ", checksum wrong"
+    };
+    let head = format!(
+        "byte {position}: {kind} batch, offset {}, epoch {}, {} bytes, {}{checksum}",
+        batch.base_offset(),
+        batch.leader_epoch(),
+        batch.size(),
+        java_date(batch.base_timestamp()),
+    );
+    let tone = if *checksum_holds {
+        Tone::Faint
+    } else {
+        Tone::Bad
+    };
+    writeln!(console.out, "  {}", console.paint(tone, &head))?;
+    // The description of a record never contains secrets. With `--show-secrets`, the fields are printed too.
+    if secrets == Secrets::Shown {
+        let value = batch_json(batch, secrets);
+        let records = value["records"].as_array().map_or(&[][..], Vec::as_slice);
+        for (offset, record) in (batch.base_offset()..).zip(records) {
+            let kind = record["type"].as_str().unwrap_or_default();
+            writeln!(console.out, "    {offset:>6}  {kind} {}", record["data"])?;
+        }
+        return Ok(());
+    }
+    for line in batch_lines(batch) {
+        writeln!(console.out, "    {:>6}  {}", line.offset, line.text)?;
+    }
+    Ok(())
+}
+
+/// Prints small files with one line for each field.
+fn print_fields(
+    found: &Content,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    match content(found, secrets) {
+        None => {}
+        Some((_, Value::Object(fields))) => {
+            for (name, value) in fields {
+                writeln!(console.out, "  {} = {}", visible(&name), bare(&value))?;
+            }
+        }
+        Some((_, Value::Array(entries))) => {
+            for entry in entries {
+                let fields = entry.as_object().into_iter().flatten();
+                let words: Vec<String> = fields
+                    .map(|(name, value)| format!("{} {}", visible(name), bare(value)))
+                    .collect();
+                writeln!(console.out, "  {}", words.join(", "))?;
+            }
+        }
+        Some((_, value)) => {
+            for line in value.as_str().unwrap_or_default().lines() {
+                writeln!(console.out, "  {}", visible(line))?;
+            }
+        }
+    }
+    Ok(())
+}
+
+fn bare(value: &Value) -> String {
+    match value {
+        Value::String(text) => visible(text).into_owned(),
+        Value::Null => "none".to_owned(),
+        other => other.to_string(),
+    }
+}

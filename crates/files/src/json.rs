@@ -1,0 +1,168 @@
+//! Converts values to JSON with Kafka's own names.
+//!
+//! A batch is `{"offset","epoch","control","size","records"}`. A record is `{"type","version","data"}`, with the type
+//! and field names of Kafka's own JSON converters. If a record cannot be read, its type is `UNREADABLE` and its data
+//! contain the reason, so that one bad record does not hide the others.
+
+mod fields;
+
+use bytes::Bytes;
+use invariants::Violation;
+use raft_log::batch::{Batch, RecordView};
+use records::control::ControlRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
+use releases::may_be_secret;
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use terminal::{CommandError, Console};
+
+pub use fields::{ByteStrings, Fields, Secrets};
+pub use viewer::Each;
+
+/// Prints one indented document with a line end.
+pub fn print(console: &mut Console, document: &impl Serialize) -> Result<(), CommandError> {
+    serde_json::to_writer_pretty(&mut *console.out, document).map_err(std::io::Error::from)?;
+    writeln!(console.out)?;
+    Ok(())
+}
+
+/// A batch with its records.
+pub fn batch(batch: &Batch, secrets: Secrets) -> Value {
+    json!({
+        "offset": batch.base_offset(),
+        "epoch": batch.leader_epoch(),
+        "control": batch.is_control(),
+        "size": batch.size(),
+        "records": records(batch, secrets),
+    })
+}
+
+fn records(batch: &Batch, secrets: Secrets) -> Vec<Value> {
+    let records = batch.records();
+    records
+        .map(|found| match found {
+            Ok(view) if batch.is_control() => control_view(&view, secrets),
+            Ok(view) => data_view(&view, secrets),
+            Err(error) => unreadable(&error.to_string()),
+        })
+        .collect()
+}
+
+fn data_view(view: &RecordView, secrets: Secrets) -> Value {
+    match VersionedRecord::decode(bytes_of(view.value.as_ref())) {
+        Ok(decoded) => record(&decoded, secrets),
+        Err(error) => unreadable(&error.to_string()),
+    }
+}
+
+fn control_view(view: &RecordView, secrets: Secrets) -> Value {
+    match ControlRecord::decode(bytes_of(view.key.as_ref()), bytes_of(view.value.as_ref())) {
+        Ok(decoded) => control_record(&decoded, secrets),
+        Err(error) => unreadable(&error.to_string()),
+    }
+}
+
+fn bytes_of(field: Option<&Bytes>) -> &[u8] {
+    field.map_or(&[], |bytes| bytes.as_ref())
+}
+
+fn unreadable(reason: &str) -> Value {
+    json!({ "type": "UNREADABLE", "version": 0, "data": { "reason": reason } })
+}
+
+/// A metadata record.
+pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
+    let secrets = match &record.record {
+        MetadataRecord::Config(config) if !may_be_secret(&config.name) => Secrets::Shown,
+        _ => secrets,
+    };
+    let mut fields = Fields::new(secrets);
+    record.accept(&mut fields);
+    json!({ "type": record.record.type_name(), "version": record.version, "data": fields.finish() })
+}
+
+/// A control record. Its version is next to the data, like that of a metadata record.
+pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
+    let mut fields = Fields::new(secrets);
+    record.accept(&mut fields);
+    let mut data = fields.finish();
+    if let (Some(_), Some(data)) = (record.kind(), data.as_object_mut()) {
+        data.shift_remove("version");
+    }
+    json!({ "type": record.type_name(), "version": record.version().unwrap_or(0), "data": data })
+}
+
+/// A violated invariant.
+pub fn violation(violation: &Violation) -> Value {
+    json!({
+        "id": violation.id,
+        "node": violation.node.map(|node| node.0),
+        "at_us": violation.at.as_micros(),
+        "symptom": violation.breach.symptom().name(),
+        "what": violation.what,
+        "says": violation.sentence,
+    })
+}
+
+/// A violation with the known bugs that cause it.
+pub fn attributed(one: &Violation, bugs: &[&str]) -> Value {
+    let mut value = violation(one);
+    value["known_bugs"] = bugs.into();
+    value
+}
+
+#[cfg(test)]
+mod tests {
+    use records::control::LeaderChangeMessage;
+    use records::metadata::{FeatureLevelRecord, UserScramCredentialRecord};
+
+    use super::*;
+
+    #[test]
+    fn a_record_has_kafkas_names() {
+        let name = "metadata.version".to_owned();
+        let level = FeatureLevelRecord {
+            name,
+            feature_level: 21,
+            ..Default::default()
+        };
+        let printed = record(&VersionedRecord::new(0, level), Secrets::Shown);
+        let expected = json!({
+            "type": "FEATURE_LEVEL_RECORD",
+            "version": 0,
+            "data": { "name": "metadata.version", "featureLevel": 21 },
+        });
+        assert_eq!(printed, expected);
+    }
+
+    #[test]
+    fn keys_are_shown_on_demand_only() {
+        let credential = UserScramCredentialRecord {
+            name: "alice".to_owned(),
+            stored_key: Bytes::from_static(b"key"),
+            ..Default::default()
+        };
+        let credential = VersionedRecord::new(0, credential);
+        let shown = record(&credential, Secrets::Shown);
+        assert_eq!(shown["data"]["storedKey"], "a2V5");
+        let redacted = record(&credential, Secrets::Redacted);
+        assert_eq!(redacted["data"]["storedKey"], "(redacted)");
+        assert_eq!(redacted["data"]["name"], "alice");
+    }
+
+    #[test]
+    fn a_control_records_version_is_not_said_twice() {
+        let change = LeaderChangeMessage {
+            leader_id: 3,
+            ..Default::default()
+        };
+        let printed = control_record(&change.into(), Secrets::Shown);
+        let expected = json!({
+            "type": "LeaderChange",
+            "version": 0,
+            "data": { "leaderId": 3, "voters": [], "grantingVoters": [] },
+        });
+        assert_eq!(printed, expected);
+    }
+}

@@ -1,0 +1,23 @@
+//! The files of users: reads them within limits, and writes new ones without overwriting anything.
+//!
+//! Reading order: [`limits`]; [`given`] (the nodes of a command, from configurations, directories, archives and Compose
+//! files), with [`config_file`] and [`archive`]; [`scenarios`] and [`loader`] (scenario files, and the files that they load);
+//! [`inspect`] and [`json`] (the content of metadata files); [`new_folder`] (the only module that writes files with external
+//! names); [`format_version`] (the version of stored formats).
+
+pub mod archive;
+pub mod config_file;
+pub mod format_version;
+pub mod given;
+pub mod inspect;
+pub mod json;
+pub mod limits;
+pub mod loader;
+pub mod new_folder;
+pub mod parsed;
+pub mod problems;
+pub mod recorded;
+pub mod scenarios;
+pub mod system_draws;
+pub mod text_file;
+mod topic_data;

@@ -1,0 +1,34 @@
+//! The maximum size of input. If a limit is exceeded, the error names it. `docs/limits.md` lists all limits.
+//!
+//! The limits for both directories and archives (entries, bytes, depth, length of names) are in [`disk::tree`],
+//! [`disk::regular`] and [`disk::path`]. Those for scenarios are in [`scenario::limits`].
+
+/// Maximum number of uncompressed bytes in an archive, outside the folders of partitions: 4 GiB.
+pub const MOST_UNPACKED_BYTES: u64 = 4 << 30;
+/// Maximum uncompressed size of a compressed archive: 256 MiB …
+pub const GROWTH_ALLOWED_BYTES: u64 = 256 << 20;
+/// … or this many times its compressed size, whichever is more.
+pub const GROWTH_ALLOWED_TIMES: u64 = 32;
+/// Maximum memory for unpacking an `.xz`, in KiB: 128 MiB.
+pub const MOST_XZ_MEMORY_KIB: u32 = 128 * 1024;
+/// Maximum size of a `server.properties`: 1 MiB.
+pub const MOST_CONFIG_BYTES: u64 = 1 << 20;
+/// Maximum nesting of YAML collections, of `extends` and of references to variables.
+pub const MAX_CONFIG_DEPTH: usize = 32;
+/// Maximum number of services in a Compose file.
+pub const MAX_SERVICES: usize = 256;
+/// Maximum number of files and directories that `inspect` looks at, besides those of topics.
+pub const MAX_INSPECTED_ENTRIES: usize = 100_000;
+/// Maximum size of a scenario file: 1 MiB.
+pub const MOST_SCENARIO_BYTES: u64 = 1 << 20;
+/// Maximum size of a `result.json` for `write`: 16 MiB.
+pub const MOST_RECORDING_BYTES: u64 = 16 << 20;
+/// Maximum size of a recorded run for `replay`: 256 MiB.
+pub const MOST_RECORDED_RUN_BYTES: u64 = 256 << 20;
+/// Maximum size of the files in which `explore` counts over several runs: 16 MiB.
+pub const MOST_COVERAGE_BYTES: u64 = 16 << 20;
+pub use terminal::diagnosis::MOST_LISTED;
+/// Maximum number of differences that `inspect --diff` keeps for one file. The rest is counted.
+pub const MOST_DIFFERENCES: usize = 10_000;
+/// Maximum number of failing seeds for which `explore` keeps the details. The rest is counted.
+pub const MOST_FAILURES_KEPT: usize = 1000;

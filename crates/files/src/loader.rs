@@ -1,0 +1,165 @@
+//! Loads the data for `load` and `write` from the real file system: a directory, a directory in an archive, or
+//! batches from a recording of real Kafka.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use disk::regular;
+use disk::tree::{Budget, Candidate, ReadFile, Reading, Want, read_tree};
+use disk::{Disk, EntryKind, ReadOnlyDisk, StdDisk, Via, path};
+use engine::playback::Files;
+use raft_log::FileKind;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+
+use super::scenarios::folder_of;
+use crate::archive;
+use crate::limits::MOST_RECORDING_BYTES;
+use crate::recorded;
+use terminal::diagnosis::listed;
+
+/// Reads paths relative to the scenario file. Each path is read only once, and all of them share one set of limits.
+pub struct Loader {
+    directory: PathBuf,
+    budget: Budget,
+    pub loaded: BTreeMap<String, Files>,
+    /// The loaded files that earlier runs have indexed.
+    pub shared: disk::SharedFiles,
+}
+
+impl Loader {
+    /// A loader for the scenario at this path.
+    pub fn beside(scenario: &Path) -> Self {
+        let directory = folder_of(scenario).to_path_buf();
+        Loader {
+            directory,
+            budget: Budget::default(),
+            loaded: BTreeMap::new(),
+            shared: disk::SharedFiles::default(),
+        }
+    }
+
+    /// The same, for a scenario whose directories are already in memory.
+    pub fn of_files(scenario: &Path, loaded: BTreeMap<String, Files>) -> Self {
+        Loader {
+            loaded,
+            ..Loader::beside(scenario)
+        }
+    }
+
+    /// Returns the files of a directory, or of a directory in an archive, with their relative paths. For a
+    /// `result.json`, it returns the requested batches (see [`recorded`]). If anything cannot be read completely,
+    /// nothing is loaded.
+    pub fn load(&mut self, named: &str) -> Result<Files, String> {
+        if let Some(files) = self.loaded.get(named) {
+            return Ok(files.clone());
+        }
+        let files = self.read(named)?;
+        for (file, content) in &files {
+            if let Some(batch) = raft_log::batch::first_unsupported(
+                FileKind::of_name(path::file_name(file)),
+                content,
+            ) {
+                return Err(format!("{named} is not loaded: {file}: {batch}"));
+            }
+        }
+        self.loaded.insert(named.to_owned(), files.clone());
+        Ok(files)
+    }
+
+    fn read(&mut self, named: &str) -> Result<Files, String> {
+        let path = self.directory.join(named);
+        if path.is_dir() {
+            let text = path
+                .to_str()
+                .ok_or_else(|| format!("{}: a name that is not UTF-8", path.display()))?;
+            let mut disk = ReadOnlyDisk::new(StdDisk::new());
+            return files_below(&mut disk, text, &mut self.budget);
+        }
+        let (file, within) = archive::split(&path)?;
+        if file.extension().is_some_and(|ending| ending == "json") {
+            let bytes =
+                regular::read(&file, MOST_RECORDING_BYTES).map_err(|error| said(&file, &error))?;
+            let document = serde_json::from_slice(&bytes)
+                .map_err(|error| format!("{}: {error}", file.display()))?;
+            return recorded::batches(&document, &within)
+                .map_err(|why| format!("{}: {why}", file.display()));
+        }
+        let reading = self.archive_at(&file, &within);
+        let files = whole(&file, reading.map_err(|error| said(&file, &error))?)?;
+        if files.is_empty() {
+            return Err(match within.as_str() {
+                "" => format!("{}: there is no file in it", file.display()),
+                within => format!("{}: nothing in it lies below `{within}`", file.display()),
+            });
+        }
+        Ok(files)
+    }
+
+    fn archive_at(&mut self, file: &Path, within: &str) -> io::Result<Reading> {
+        let mut want = |found: &Candidate| match archive::inside(found.path, within) {
+            Some(_) => want(found),
+            None => Want::Nothing,
+        };
+        let Some((_, reading)) = archive::open(file, &mut self.budget, &mut want)? else {
+            return Err(io::Error::other(
+                "neither a directory nor a .tar, .tar.gz or .tar.xz with something in it",
+            ));
+        };
+        let (files, not_read) = reading.parts();
+        let mut part = Reading::default();
+        for file in files {
+            if let Some(path) = archive::inside(&file.path, within) {
+                let path = path.to_owned();
+                part.add(ReadFile { path, ..file });
+            }
+        }
+        // Members that certainly belong to another directory do not matter.
+        for one in not_read {
+            let elsewhere =
+                path::below(&one.path).is_ok_and(|path| archive::inside(&path, within).is_none());
+            if !elsewhere {
+                part.leave_out(one.path, one.why);
+            }
+        }
+        Ok(part)
+    }
+}
+
+/// All files below a directory, with their relative paths.
+fn files_below(disk: &mut dyn Disk, directory: &str, budget: &mut Budget) -> Result<Files, String> {
+    let reading = read_tree(disk, directory, budget, &mut |found| want(found));
+    whole(
+        Path::new(directory),
+        reading.map_err(|error| error.to_string())?,
+    )
+}
+
+/// All files are loaded. If a directory has the name of a controller's file, this is an error.
+fn want(found: &Candidate) -> Want {
+    match (found.kind, FileKind::of_name(found.name())) {
+        (EntryKind::Directory, kind) if kind != FileKind::Unknown => Want::File,
+        (EntryKind::Directory, _)
+            if found.via == Via::Link && found.name() != METADATA_LOG_DIR_NAME =>
+        {
+            Want::Refused("a symbolic link to a directory, which is not followed")
+        }
+        _ => Want::Whole,
+    }
+}
+
+fn whole(path: &Path, reading: Reading) -> Result<Files, String> {
+    let files = reading.whole().map_err(|not_read| {
+        let each = listed(&not_read).join("; ");
+        format!(
+            "{} is not loaded, because it could not be read completely: {each}",
+            path.display()
+        )
+    })?;
+    let content = |file: ReadFile| (file.path, file.content.unwrap_or_default());
+    Ok(files.into_iter().map(content).collect())
+}
+
+fn said(path: &Path, error: &io::Error) -> String {
+    format!("{}: {error}", path.display())
+}

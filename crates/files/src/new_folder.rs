@@ -1,0 +1,484 @@
+//! Writes files only below a new folder, or in place of an existing one. Only this module joins names from archives, scenarios and configurations to
+//! a real folder.
+//!
+//! The folder itself must not exist. Every name is checked with [`disk::path::below`]. Links are not followed, and
+//! existing files are not opened.
+
+use std::collections::BTreeMap;
+use std::fs::{self, DirBuilder, File, OpenOptions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+
+use disk::path::{Misplaced, below};
+use disk::{Disk, EntryKind, path};
+use engine::describe::visible;
+
+use terminal::{Console, Diagnosis};
+
+/// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Access {
+    Umask,
+    /// For content that can hold secrets.
+    OwnerOnly,
+}
+
+impl Access {
+    fn mode(self) -> u32 {
+        match self {
+            Access::Umask => 0o777,
+            Access::OwnerOnly => 0o700,
+        }
+    }
+
+    fn create_file(self, path: &Path) -> io::Result<File> {
+        OpenOptions::new()
+            .write(true)
+            .create_new(true)
+            .mode(self.mode() & 0o666)
+            .open(path)
+    }
+
+    fn create_dir(self, path: &Path) -> io::Result<()> {
+        DirBuilder::new().mode(self.mode()).create(path)
+    }
+
+    /// [`new_file`] with this access.
+    pub fn new_file(self, path: &Path, option: &str) -> Result<File, Diagnosis> {
+        self.create_file(path)
+            .map_err(|error| not_made(path, option, &error))
+    }
+
+    /// Tells the user if what was written at `path` must not be shared.
+    pub fn warn(self, path: &Path, console: &mut Console) {
+        if self == Access::OwnerOnly {
+            // A closed standard error must not keep the result from being printed.
+            let _ = writeln!(
+                console.err,
+                "warning: {} can hold secrets, such as SCRAM keys and passwords; it is written with mode 0600, do not share it",
+                visible(&path.display().to_string())
+            );
+        }
+    }
+}
+
+/// A folder that did not exist before.
+#[derive(Debug)]
+pub struct NewFolder {
+    path: PathBuf,
+    access: Access,
+}
+
+/// Why something was not written.
+#[derive(Debug, thiserror::Error)]
+pub enum WriteError {
+    /// The name cannot be joined to the folder.
+    #[error("{name}: {why}, so it is not written")]
+    Name {
+        /// The given name.
+        name: String,
+        why: Misplaced,
+    },
+    /// A file or folder with this path already exists.
+    #[error("{}: a file or folder with this name exists", path.display())]
+    Exists { path: PathBuf },
+    /// The file system returned an error.
+    #[error("{}: {error}", path.display())]
+    Io {
+        path: PathBuf,
+        /// The error of the system.
+        error: io::Error,
+    },
+    /// The data to be written cannot be read.
+    #[error("{0}")]
+    Disk(#[from] disk::DiskError),
+}
+
+fn failed(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
+    let path = path.to_path_buf();
+    move |error| match error.kind() {
+        io::ErrorKind::AlreadyExists => WriteError::Exists { path },
+        _ => WriteError::Io { path, error },
+    }
+}
+
+/// Creates a new file for an option such as `--write`.
+pub fn new_file(path: &Path, option: &str) -> Result<File, Diagnosis> {
+    Access::Umask.new_file(path, option)
+}
+
+/// Checks before a long run that no two options name the same new file or folder.
+pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagnosis> {
+    let mut known: BTreeMap<PathBuf, &str> = BTreeMap::new();
+    for (option, path) in targets {
+        let Some(path) = path else { continue };
+        let path = std::path::absolute(path).unwrap_or_else(|_| path.clone());
+        // The components leave out a slash at the end.
+        let path: PathBuf = path.components().collect();
+        if let Some(other) = known.insert(path.clone(), option) {
+            return Err(
+                Diagnosis::new(format!("{other} and {option} have the same name"))
+                    .at(path.display().to_string())
+                    .advice("use two names"),
+            );
+        }
+    }
+    Ok(())
+}
+
+/// Checks before a long run that [`new_file`] can create this file after it.
+pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
+    let parent = path.parent().filter(|parent| *parent != Path::new(""));
+    if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
+        let example = path.join("name-of-a-file");
+        return Err(
+            Diagnosis::new(format!("{option} creates a file, and this is a folder"))
+                .at(path.display().to_string())
+                .advice(format!("name a file, such as {}", example.display())),
+        );
+    }
+    let (kind, why) = if path.symlink_metadata().is_ok() {
+        (io::ErrorKind::AlreadyExists, "it exists already")
+    } else if parent.is_some_and(|parent| !parent.is_dir()) {
+        (io::ErrorKind::NotFound, "there is no such folder")
+    } else {
+        let folder = parent.unwrap_or(Path::new("."));
+        return try_to_write(folder).map_err(|error| not_made(path, option, &error));
+    };
+    Err(not_made(path, option, &io::Error::new(kind, why)))
+}
+
+/// Checks before a long run that files can be created below this folder after it. The folder need not exist yet.
+pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
+    let exists = |folder: &&Path| folder.symlink_metadata().is_ok();
+    let existing = path.ancestors().find(exists).unwrap_or(Path::new("."));
+    let refused = |what: String| Err(Diagnosis::new(what).at(existing.display().to_string()));
+    if !existing.is_dir() {
+        return refused(format!("{option} needs a folder, but this is a file"))
+            .map_err(|told| told.advice("name another folder"));
+    }
+    match try_to_write(existing) {
+        Ok(()) => Ok(()),
+        Err(error) => refused(format!("{option} cannot write into this folder: {error}"))
+            .map_err(|told| told.advice(way_out(&error))),
+    }
+}
+
+/// Creates a file in a folder, and removes it at once.
+fn try_to_write(folder: &Path) -> io::Result<()> {
+    let path = folder.join(format!(".kraftsim.{}.tmp", std::process::id()));
+    match OpenOptions::new().write(true).create_new(true).open(&path) {
+        Ok(_) => fs::remove_file(&path),
+        // Another thread is trying the same.
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
+        Err(error) => Err(error),
+    }
+}
+
+/// What the user can do if a file or a folder cannot be written.
+fn way_out(error: &io::Error) -> &'static str {
+    match error.kind() {
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
+            "the disk is full: free some space, or name a place on another disk"
+        }
+        _ => "name a place that you can write to",
+    }
+}
+
+/// Checks before a long run that [`NewFolder::for_option`] can create this folder after it.
+pub fn check_new_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
+    match path.symlink_metadata() {
+        Ok(_) => {
+            let path = path.to_path_buf();
+            Err(WriteError::Exists { path }.of_option(option))
+        }
+        Err(_) => check_folder(path, option),
+    }
+}
+
+fn not_made(path: &Path, option: &str, error: &io::Error) -> Diagnosis {
+    let advice = match error.kind() {
+        io::ErrorKind::AlreadyExists => {
+            format!("{option} creates a new file; use another name, or remove the existing file")
+        }
+        io::ErrorKind::NotFound => {
+            format!("{option} creates a file in an existing folder; create the folder first")
+        }
+        _ => way_out(error).to_owned(),
+    };
+    not_written(path, error).advice(advice)
+}
+
+/// The error for a file of [`new_file`] that was not written completely. Nothing of it stays, so the same command can run again.
+pub fn not_completed(path: &Path, error: &io::Error) -> Diagnosis {
+    // If this fails too, only the first error is reported.
+    let _ = fs::remove_file(path);
+    not_written(path, error)
+}
+
+/// The error for a file that was not written.
+pub fn not_written(path: &Path, error: &io::Error) -> Diagnosis {
+    Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
+}
+
+/// Replaces the text of a file in one step, so that the old text stays if the disk is full. A link to the file stays
+/// a link. Only a writable file is replaced. If there is none, it is created.
+pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
+    let path = match fs::canonicalize(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {
+            let mut new = OpenOptions::new().write(true).create_new(true).open(path)?;
+            return write_synced(&mut new, text);
+        }
+        found => found?,
+    };
+    let mut old = OpenOptions::new().write(true).open(&path)?;
+    let metadata = old.metadata()?;
+    if metadata.permissions().readonly() {
+        // Root could open the file anyway.
+        return Err(io::Error::new(
+            io::ErrorKind::PermissionDenied,
+            "it is read-only",
+        ));
+    }
+    let mut name = path.file_name().unwrap_or_default().to_owned();
+    name.push(format!(".{}.tmp", std::process::id()));
+    let temporary = path.with_file_name(name);
+    let mut file = OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .open(&temporary)?;
+    let written = write_synced(&mut file, text).and_then(|()| {
+        if metadata.nlink() > 1 {
+            // The other hard links of the file must show the new text too. The disk has enough space, because it
+            // already contains the text once.
+            old.set_len(text.len() as u64)?;
+            return write_synced(&mut old, text).and_then(|()| fs::remove_file(&temporary));
+        }
+        fs::set_permissions(&temporary, metadata.permissions())?;
+        fs::rename(&temporary, &path)
+    });
+    if written.is_err() {
+        // If this fails too, only the first error is reported.
+        let _ = fs::remove_file(&temporary);
+    }
+    written
+}
+
+fn write_synced(file: &mut File, text: &str) -> io::Result<()> {
+    file.write_all(text.as_bytes())?;
+    file.sync_all()
+}
+
+fn checked(name: &str) -> Result<String, WriteError> {
+    below(name).map_err(|why| WriteError::Name {
+        name: name.to_owned(),
+        why,
+    })
+}
+
+impl WriteError {
+    /// The error for the user of an option that names a new folder.
+    pub fn of_option(&self, option: &str) -> Diagnosis {
+        match self {
+            WriteError::Exists { .. } => {
+                Diagnosis::new(format!("{option} writes a new folder only: {self}"))
+                    .advice("name a folder that does not exist yet")
+            }
+            WriteError::Io { path, error } => {
+                Diagnosis::new(format!("{option} cannot write this: {error}"))
+                    .at(path.display().to_string())
+                    .advice(way_out(error))
+            }
+            WriteError::Name { .. } | WriteError::Disk(_) => {
+                Diagnosis::new(format!("{option} cannot write everything: {self}"))
+            }
+        }
+    }
+}
+
+impl NewFolder {
+    /// Creates the folder that an option such as `--write` names, with everything that `fill` writes. If this fails, nothing
+    /// stays, so the same command can run again.
+    pub fn for_option(
+        dir: &Path,
+        option: &str,
+        fill: impl FnOnce(&NewFolder) -> Result<(), Diagnosis>,
+    ) -> Result<(), Diagnosis> {
+        NewFolder::with_access(dir, option, Access::Umask, fill)
+    }
+
+    /// [`Self::for_option`], with this access for the folder and all in it.
+    pub fn with_access(
+        dir: &Path,
+        option: &str,
+        access: Access,
+        fill: impl FnOnce(&NewFolder) -> Result<(), Diagnosis>,
+    ) -> Result<(), Diagnosis> {
+        let name = dir.file_name().and_then(|name| name.to_str());
+        let Some(name) = name else {
+            let what = format!("{option} needs the name of a new folder");
+            return Err(Diagnosis::new(what).at(dir.display().to_string()));
+        };
+        let parent = match dir.parent() {
+            Some(parent) if !parent.as_os_str().is_empty() => parent,
+            _ => Path::new("."),
+        };
+        let folder = NewFolder::create_with(parent, name, access)
+            .map_err(|error| error.of_option(option))?;
+        let filled = fill(&folder);
+        if filled.is_err() {
+            // If this fails too, only the first error is reported.
+            let _ = fs::remove_dir_all(&folder.path);
+        }
+        filled
+    }
+
+    /// Creates the folder `name` in `parent`. If `parent` does not exist, it is created too.
+    pub fn create(parent: &Path, name: &str) -> Result<Self, WriteError> {
+        NewFolder::create_with(parent, name, Access::Umask)
+    }
+
+    pub fn create_with(parent: &Path, name: &str, access: Access) -> Result<Self, WriteError> {
+        let name = checked(name)?;
+        fs::create_dir_all(parent).map_err(failed(parent))?;
+        let path = parent.join(name);
+        access.create_dir(&path).map_err(failed(&path))?;
+        Ok(NewFolder { path, access })
+    }
+
+    /// Creates the folder `name` in `parent` with everything that `fill` writes. If this fails, nothing stays.
+    pub fn create_filled(
+        parent: &Path,
+        name: &str,
+        fill: impl FnOnce(&NewFolder) -> Result<(), WriteError>,
+    ) -> Result<(), WriteError> {
+        let path = parent.join(checked(name)?);
+        let folder = NewFolder::create(parent, &format!(".{name}.{}", std::process::id()))?;
+        let filled =
+            fill(&folder).and_then(|()| fs::rename(&folder.path, &path).map_err(failed(&path)));
+        if filled.is_err() {
+            // If this fails too, only the first error is reported.
+            let _ = fs::remove_dir_all(&folder.path);
+        }
+        filled
+    }
+
+    /// Where it is.
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// Creates a folder inside it, with its parents.
+    pub fn folder(&self, name: &str) -> Result<(), WriteError> {
+        let mut path = self.path.clone();
+        for part in checked(name)?.split('/') {
+            path.push(part);
+            match self.access.create_dir(&path) {
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                    let found = fs::symlink_metadata(&path).map_err(failed(&path))?;
+                    if !found.is_dir() {
+                        return Err(WriteError::Exists { path });
+                    }
+                }
+                made => made.map_err(failed(&path))?,
+            }
+        }
+        Ok(())
+    }
+
+    /// Creates a new file inside it, with its parent folders.
+    pub fn file(&self, name: &str, content: &[u8]) -> Result<(), WriteError> {
+        let name = checked(name)?;
+        match path::parent(&name) {
+            "" => {}
+            parent => self.folder(parent)?,
+        }
+        let path = self.path.join(&name);
+        let file = self.access.create_file(&path);
+        file.and_then(|mut file| file.write_all(content))
+            .map_err(failed(&path))
+    }
+
+    /// Copies everything below `from` on a disk to the folder `name`.
+    pub fn copy(&self, disk: &mut dyn Disk, from: &str, name: &str) -> Result<(), WriteError> {
+        self.folder(name)?;
+        for entry in disk.list(from)? {
+            let (source, target) = (path::join(from, &entry.name), path::join(name, &entry.name));
+            match entry.kind {
+                EntryKind::Directory => self.copy(disk, &source, &target)?,
+                EntryKind::File { .. } => self.file(&target, &disk.read(&source)?)?,
+                EntryKind::Special(special) => {
+                    let error = io::Error::other(special.to_string());
+                    return Err(failed(Path::new(&source))(error));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    #[test]
+    fn everything_goes_below_and_nothing_is_overwritten() {
+        let temp = tempfile::tempdir().unwrap();
+        let root = temp.path();
+        fs::write(root.join("outside"), "kept").unwrap();
+        let folder = NewFolder::create(&root.join("a/b"), "new").unwrap();
+        folder.file("d/f", b"x").unwrap();
+        assert_eq!(fs::read(root.join("a/b/new/d/f")).unwrap(), b"x");
+        for name in ["../up", "d/../../../outside", "/etc/x", "", "n\0"] {
+            assert!(
+                matches!(folder.file(name, b"y"), Err(WriteError::Name { .. })),
+                "{name:?}"
+            );
+            assert!(folder.folder(name).is_err(), "{name:?}");
+        }
+        assert!(matches!(
+            folder.file("d/f", b"y"),
+            Err(WriteError::Exists { .. })
+        ));
+        assert!(matches!(
+            NewFolder::create(&root.join("a/b"), "new"),
+            Err(WriteError::Exists { .. })
+        ));
+        symlink(root, folder.path().join("link")).unwrap();
+        assert!(folder.file("link/outside", b"y").is_err());
+        assert!(folder.file("link/fresh", b"y").is_err());
+        symlink("nowhere", root.join("dangling")).unwrap();
+        assert!(NewFolder::create(root, "dangling").is_err());
+        assert!(NewFolder::create(root, "..").is_err());
+        assert!(NewFolder::create_filled(root, "all", |folder| folder.file("..", b"y")).is_err());
+        let names = |dir| fs::read_dir(dir).unwrap().count();
+        assert_eq!(names(root), 3, "a folder that was not filled is gone");
+        NewFolder::create_filled(root, "all", |folder| folder.file("f", b"y")).unwrap();
+        assert!(NewFolder::create_filled(root, "all", |folder| folder.file("f", b"z")).is_err());
+        assert_eq!(fs::read(root.join("all/f")).unwrap(), b"y");
+        assert_eq!(fs::read(root.join("outside")).unwrap(), b"kept");
+        assert!(!root.join("fresh").exists());
+    }
+
+    #[test]
+    fn a_full_disk_leaves_nothing_and_is_named() {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path().join("new");
+        let told = NewFolder::for_option(&dir, "--write", |folder| {
+            folder.file("1.scenario", b"x").unwrap();
+            let error = io::ErrorKind::StorageFull.into();
+            let path = folder.path().join("2.scenario");
+            Err(WriteError::Io { path, error }.of_option("--write"))
+        });
+        let told = told.unwrap_err().to_string();
+        assert!(
+            told.contains("hint:     the disk is full: free some space"),
+            "{told}"
+        );
+        assert!(!told.contains("does not exist yet"), "{told}");
+        assert!(!dir.exists());
+    }
+}

@@ -1,0 +1,36 @@
+//! A scenario for commands that run it many times.
+
+use std::path::Path;
+
+use scenario::action::{Action, DiskAction};
+use scenario::command::Command;
+use scenario::{Problem, Scenario, parse};
+use search::Given;
+
+use super::loader::Loader;
+use super::problems::LocatedProblem;
+use super::scenarios::ScenarioText;
+
+/// The parsed scenario, and the files that its `load` commands name. They are read only once.
+pub fn with_files(source: &ScenarioText) -> Result<(Scenario, Given), LocatedProblem> {
+    let said = |problem| LocatedProblem::new(source, problem);
+    let scenario = parse(&source.text).map_err(said)?;
+    let given = given(&scenario, &source.path).map_err(said)?;
+    Ok((scenario, given))
+}
+
+fn given(scenario: &Scenario, path: &Path) -> Result<Given, Problem> {
+    let mut loader = Loader::beside(path);
+    let mut given = Given::new();
+    for statement in scenario.all_statements() {
+        if let Command::Action(Action::Disk(DiskAction::Load { path, .. })) =
+            &statement.command.value
+        {
+            let files = loader.load(&path.value).map_err(|error| {
+                Problem::new(path.span.clone(), format!("cannot load: {error}"))
+            })?;
+            given.insert(path.value.clone(), files);
+        }
+    }
+    Ok(given)
+}

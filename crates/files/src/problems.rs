@@ -1,0 +1,67 @@
+//! Formats an error in the text of a scenario: the line, a mark, the description and a suggestion.
+
+use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use engine::describe::visible;
+use scenario::Problem;
+
+use super::scenarios::ScenarioText;
+use terminal::Style;
+
+/// An error together with the text of the scenario.
+pub struct LocatedProblem {
+    name: String,
+    text: String,
+    problem: Box<Problem>,
+}
+
+impl LocatedProblem {
+    pub fn new(source: &ScenarioText, mut problem: Problem) -> Self {
+        let text = source.shown();
+        // The message may repeat the wrong word, and this word may be a part of a password.
+        if let (Some(word), Some(shown)) = (
+            source.text.get(problem.span.clone()),
+            text.get(problem.span.clone()),
+        ) && word != shown
+        {
+            problem.message = problem.message.replace(word, shown);
+        }
+        LocatedProblem {
+            name: source.name.clone(),
+            text,
+            problem: Box::new(problem),
+        }
+    }
+
+    /// The formatted error, with a line end.
+    pub fn rendered(&self, style: Style) -> String {
+        rendered(&self.name, &self.text, &self.problem, style)
+    }
+}
+
+/// Formats an error for a terminal or a file, with a line end.
+pub fn rendered(name: &str, text: &str, problem: &Problem, style: Style) -> String {
+    let length = text.len();
+    let span = problem.span.start.min(length)..problem.span.end.min(length);
+    let mark = AnnotationKind::Primary.span(span);
+    let snippet = Snippet::source(text)
+        .line_start(1)
+        .path(visible(name))
+        .annotation(mark);
+    let mut report = vec![
+        Level::ERROR
+            .primary_title(visible(&problem.message).into_owned())
+            .element(snippet),
+    ];
+    if let Some(suggestion) = &problem.suggestion {
+        report.push(Group::with_title(
+            Level::HELP.secondary_title(visible(suggestion).into_owned()),
+        ));
+    }
+    let renderer = match style {
+        Style::Plain => Renderer::plain(),
+        Style::Colour => Renderer::styled(),
+    };
+    let mut out = renderer.render(&report);
+    out.push('\n');
+    out
+}

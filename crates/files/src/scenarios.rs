@@ -1,0 +1,169 @@
+//! Finds the scenario files for the given paths.
+
+use std::fs;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+
+use disk::tree::{Budget, Candidate, Want, read_tree};
+use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via};
+
+use scenario::{parse, without_secrets};
+
+use crate::limits::MOST_SCENARIO_BYTES;
+use crate::new_folder::{Access, not_completed};
+use terminal::Diagnosis;
+
+/// The suffix of scenario files.
+const SUFFIX: &str = "scenario";
+
+/// The text of a scenario with its path.
+pub struct ScenarioText {
+    pub path: PathBuf,
+    /// The path for messages.
+    pub name: String,
+    pub text: String,
+}
+
+impl ScenarioText {
+    /// The text with hidden secrets. All positions stay the same.
+    pub fn shown(&self) -> String {
+        without_secrets(&self.text)
+    }
+}
+
+/// The given files, and all scenarios below the given directories. Each file appears once. The order is that of the
+/// arguments, and alphabetical within a directory.
+pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
+    let mut found = Vec::new();
+    for path in paths {
+        if path.is_dir() {
+            found.extend(below(path)?);
+        } else {
+            found.push(path.clone());
+        }
+    }
+    let mut sources: Vec<ScenarioText> = Vec::new();
+    for path in found {
+        if sources.iter().any(|known| known.path == path) {
+            continue;
+        }
+        let text = text(&path).map_err(|error| cannot_read(&path).found(error))?;
+        sources.push(ScenarioText {
+            name: path.display().to_string(),
+            path,
+            text,
+        });
+    }
+    Ok(sources)
+}
+
+/// The only scenario at a path, for commands that take a single one.
+pub fn one(path: &Path) -> Result<ScenarioText, Diagnosis> {
+    let mut sources = find(&[path.to_owned()])?;
+    match (sources.pop(), sources.len()) {
+        (Some(source), 0) => Ok(source),
+        (_, others) => Err(Diagnosis::new("this command takes one scenario at a time")
+            .at(path.display().to_string())
+            .found(format!("{} scenarios", others + 1))),
+    }
+}
+
+/// Who may read a file with this scenario.
+pub fn access_for(text: &str) -> Access {
+    let mut commands = text
+        .lines()
+        .filter(|line| !line.trim_start().starts_with(['#', '|']) && !line.starts_with("title "));
+    if commands.any(|line| without_secrets(line) != line) {
+        Access::OwnerOnly
+    } else {
+        Access::Umask
+    }
+}
+
+/// Writes a scenario for an option such as `--write`. A file that exists already is not changed.
+pub fn write_new(path: &Path, text: &str, option: &str) -> Result<(), Diagnosis> {
+    let written = access_for(text)
+        .new_file(path, option)?
+        .write_all(text.as_bytes());
+    written.map_err(|error| not_completed(path, &error))
+}
+
+/// The text of a scenario that was in the file `from`, for the file `to`: its `load` commands find the same data from there.
+pub fn moved(text: &str, from: &Path, to: &Path) -> Result<String, Diagnosis> {
+    let scenario = parse(text).expect("this text has just been run");
+    let way = way(folder_of(from), folder_of(to))?;
+    Ok(scenario.with_paths(text, |path| {
+        let way = if Path::new(path).is_absolute() {
+            ""
+        } else {
+            &way
+        };
+        format!("{way}{path}")
+    }))
+}
+
+/// The folder in which a file lies.
+pub(crate) fn folder_of(file: &Path) -> &Path {
+    match file.parent() {
+        Some(parent) if parent != Path::new("") => parent,
+        _ => Path::new("."),
+    }
+}
+
+/// The prefix with which paths that are relative to the folder `to` can be used from the folder `from`.
+fn way(to: &Path, from: &Path) -> Result<String, Diagnosis> {
+    let real = |folder: &Path| {
+        fs::canonicalize(folder).map_err(|error| {
+            Diagnosis::new(format!("the folder cannot be used: {error}"))
+                .at(folder.display().to_string())
+        })
+    };
+    let way = pathdiff::diff_paths(real(to)?, real(from)?).unwrap_or_default();
+    match way.to_str() {
+        Some("") => Ok(String::new()),
+        Some(way) => Ok(format!("{way}/")),
+        None => Err(Diagnosis::new("a scenario cannot name this folder")
+            .at(way.display().to_string())
+            .found("a name that is not UTF-8")),
+    }
+}
+
+fn text(path: &Path) -> Result<String, String> {
+    crate::text_file::read(path, MOST_SCENARIO_BYTES)
+}
+
+fn below(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
+    let root = dir
+        .to_str()
+        .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
+    let mut disk = ReadOnlyDisk::new(StdDisk::new());
+    let reading = read_tree(&mut disk, root, &mut Budget::default(), &mut want)
+        .map_err(|error| cannot_read(dir).found(error.to_string()))?;
+    let files = reading
+        .whole()
+        .map_err(|not_read| cannot_read(dir).found_each(&not_read))?;
+    if files.is_empty() {
+        return Err(Diagnosis::new("there is no scenario in this directory")
+            .at(dir.display().to_string())
+            .advice(format!("scenarios are files whose names end in .{SUFFIX}")));
+    }
+    Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
+}
+
+fn want(found: &Candidate) -> Want {
+    let named = Path::new(found.path)
+        .extension()
+        .is_some_and(|extension| extension == SUFFIX);
+    match (found.kind, found.via) {
+        (EntryKind::Directory, Via::Name) => Want::Whole,
+        (EntryKind::Directory, Via::Link) => {
+            Want::Refused("a symbolic link to a directory, which is not followed")
+        }
+        (EntryKind::File { .. } | EntryKind::Special(_), _) if named => Want::Name,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) => Want::Nothing,
+    }
+}
+
+fn cannot_read(path: &Path) -> Diagnosis {
+    Diagnosis::new("scenarios cannot be read").at(path.display().to_string())
+}

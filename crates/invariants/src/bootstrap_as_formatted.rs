@@ -1,0 +1,312 @@
+//! BOOT-3.
+
+use std::collections::BTreeMap;
+
+use records::metadata::MetadataRecord;
+use records::metadata::VersionedRecord;
+
+use super::content::sets_metadata_version;
+use super::logs::Logs;
+use super::{Breach, Checker, ExpectedBootstrap, Observation, Observed, ObservedActivation};
+use crate::SourceKind;
+
+/// The committed bootstrap records must be those that the leader's disk and release prescribe. They must be committed only
+/// once, and either all or none of them.
+#[derive(Clone, Debug, Default)]
+pub struct BootstrapAsFormatted {
+    /// Epoch and start offset of the open bootstrap transaction.
+    open: Option<(i32, i64)>,
+    /// The committed records of this transaction.
+    in_transaction: Vec<VersionedRecord>,
+    /// Offset of the valid bootstrap records.
+    done_at: Option<i64>,
+    /// Epochs in which an activation wrote bootstrap records without a transaction, and their number.
+    wrote: Vec<(i32, usize)>,
+    /// What the activation of each epoch had to write.
+    expected: BTreeMap<i32, ExpectedBootstrap>,
+}
+
+/// The controller's name for its bootstrap transaction.
+const TRANSACTION: &str = "Bootstrap records";
+
+impl Checker for BootstrapAsFormatted {
+    fn id(&self) -> &'static str {
+        "BOOT-3"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
+                those that the release adds; they are committed only once, and all of them or none."
+    }
+
+    fn source(&self) -> &'static str {
+        "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java"
+    }
+
+    #[inline]
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+        match seen.what {
+            Observed::Activated(activation) => self.activated(activation),
+            Observed::Committed(batch) if !batch.is_control() => {
+                let epoch = batch.leader_epoch();
+                self.is_whole(epoch, batch.base_offset(), batch.metadata())?;
+                batch
+                    .with_offsets()
+                    .try_for_each(|(offset, record)| self.committed(epoch, offset, record))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl BootstrapAsFormatted {
+    fn activated(&mut self, activation: &ObservedActivation) -> Result<(), Breach> {
+        if activation.source == SourceKind::None {
+            return Ok(());
+        }
+        let begins =
+            |record: &VersionedRecord| matches!(record.record, MetadataRecord::BeginTransaction(_));
+        if !activation.written.iter().any(begins) {
+            self.wrote
+                .push((activation.epoch, activation.written.len()));
+        }
+        let (epoch, used) = (activation.epoch, activation.source);
+        let Some(expected) = activation.expected.iter().find(|one| one.source == used) else {
+            // A second activation in one epoch violates CB-1, and cannot append anything.
+            if self.expected.contains_key(&epoch) {
+                return Ok(());
+            }
+            let expected = activation
+                .expected
+                .first()
+                .map_or(SourceKind::None, |one| one.source);
+            return Err(Breach::OtherBootstrapSource {
+                epoch,
+                used,
+                expected,
+            });
+        };
+        self.expected.insert(epoch, expected.clone());
+        let written = activation
+            .written
+            .iter()
+            .filter(|record| !is_marker(record));
+        self.compare(epoch, &written.cloned().collect::<Vec<_>>())
+    }
+
+    fn compare(&self, epoch: i32, written: &[VersionedRecord]) -> Result<(), Breach> {
+        match self.expected.get(&epoch) {
+            Some(expected) if expected.records != written => Err(Breach::OtherBootstrapRecords {
+                epoch,
+                source: expected.source,
+                written: written.len(),
+                expected: expected.records.len(),
+            }),
+            _ => Ok(()),
+        }
+    }
+
+    /// Without a transaction, only one batch can be committed as a whole.
+    fn is_whole(&self, epoch: i32, offset: i64, records: &[VersionedRecord]) -> Result<(), Breach> {
+        let mut wrote = self.wrote.iter();
+        let written = wrote.find(|(wrote, _)| *wrote == epoch);
+        match written.filter(|_| self.open.is_none() && records.iter().any(sets_metadata_version)) {
+            Some((_, count)) if records.len() < *count => Err(Breach::BootstrapSplit {
+                written: *count,
+                offset,
+                in_batch: records.len(),
+            }),
+            Some((_, count)) => self.compare(epoch, &records[..*count]),
+            None => Ok(()),
+        }
+    }
+
+    fn committed(
+        &mut self,
+        epoch: i32,
+        offset: i64,
+        record: &VersionedRecord,
+    ) -> Result<(), Breach> {
+        match &record.record {
+            MetadataRecord::BeginTransaction(begin) => {
+                let bootstrap = begin.name.as_deref() == Some(TRANSACTION);
+                self.open = bootstrap.then_some((epoch, offset));
+                self.in_transaction.clear();
+                Ok(())
+            }
+            MetadataRecord::AbortTransaction(_) => {
+                self.open = None;
+                Ok(())
+            }
+            MetadataRecord::EndTransaction(_) => match self.open.take() {
+                Some((began_in, began)) => {
+                    self.done(began)?;
+                    self.compare(began_in, &self.in_transaction)
+                }
+                None => Ok(()),
+            },
+            _ => self.inside(epoch, offset, record),
+        }
+    }
+
+    /// Handles a record that is not a transaction record.
+    fn inside(&mut self, epoch: i32, offset: i64, record: &VersionedRecord) -> Result<(), Breach> {
+        if let Some((began_in, began)) = self.open.filter(|(began_in, _)| *began_in != epoch) {
+            return Err(Breach::BootstrapLeftOpen {
+                began,
+                began_in,
+                offset,
+                epoch,
+            });
+        }
+        if self.open.is_some() {
+            self.in_transaction.push(record.clone());
+        }
+        // Without a transaction, the batch must belong to an activation that wrote its records in one atomic batch.
+        let atomic = self.open.is_none() && sets_metadata_version(record);
+        if atomic && self.wrote.iter().any(|(wrote, _)| *wrote == epoch) {
+            self.wrote.retain(|(wrote, _)| *wrote != epoch);
+            return self.done(offset);
+        }
+        Ok(())
+    }
+
+    fn done(&mut self, at: i64) -> Result<(), Breach> {
+        match self.done_at.replace(at) {
+            Some(first) => Err(Breach::BootstrapTwice { first, second: at }),
+            None => Ok(()),
+        }
+    }
+}
+
+fn is_marker(record: &VersionedRecord) -> bool {
+    matches!(
+        record.record,
+        MetadataRecord::BeginTransaction(_)
+            | MetadataRecord::EndTransaction(_)
+            | MetadataRecord::AbortTransaction(_)
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::testing::{Bench, abort, begin, data, end, metadata_version, no_op};
+    use super::{
+        BootstrapAsFormatted, ExpectedBootstrap, Observed, ObservedActivation, SourceKind,
+        VersionedRecord,
+    };
+
+    fn activation(
+        formatted: &[VersionedRecord],
+        written: &[VersionedRecord],
+    ) -> ObservedActivation {
+        ObservedActivation {
+            epoch: 1,
+            source: SourceKind::LegacyFile,
+            expected: vec![ExpectedBootstrap {
+                source: SourceKind::LegacyFile,
+                records: formatted.to_vec(),
+            }],
+            formatted: formatted.to_vec(),
+            written: written.to_vec(),
+            end_offset: 9,
+        }
+    }
+
+    fn commits(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
+        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let mut at = 0;
+        for (epoch, records) in batches {
+            let batch = data(at, *epoch, records);
+            at = batch.next_offset();
+            bench.see(1, Observed::Appended(&batch))?;
+        }
+        bench.see(1, Observed::HighWatermark(at))
+    }
+
+    #[test]
+    fn written_is_what_was_formatted() {
+        let formatted = [metadata_version(20), metadata_version(21)];
+        let [first, second] = formatted.clone();
+        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let mut see = |written: &[VersionedRecord]| {
+            bench.see(1, Observed::Activated(&activation(&formatted, written)))
+        };
+        assert_eq!(
+            see(&[begin(), first.clone(), second.clone(), end()]),
+            Ok(())
+        );
+        assert_eq!(see(&[first.clone(), second.clone()]), Ok(()));
+        assert!(
+            see(&[begin(), first.clone(), end()]).is_err(),
+            "one is missing"
+        );
+        assert!(
+            see(&[begin(), second, first, end()]).is_err(),
+            "another order"
+        );
+        let mut default = activation(&formatted, &formatted);
+        (default.source, default.epoch) = (SourceKind::Default, 2);
+        assert!(
+            bench.see(1, Observed::Activated(&default)).is_err(),
+            "another source"
+        );
+    }
+
+    #[test]
+    fn the_log_counts_and_not_the_report_of_the_controller() {
+        let reported = [begin(), metadata_version(20), end()];
+        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let wrote = activation(&[metadata_version(20)], &reported);
+        assert_eq!(bench.see(1, Observed::Activated(&wrote)), Ok(()));
+        let batch = data(0, 1, &[begin(), metadata_version(21), end()]);
+        assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+        assert!(bench.see(1, Observed::HighWatermark(3)).is_err());
+    }
+
+    #[test]
+    fn once() {
+        let bootstrap = [begin(), metadata_version(20), end()];
+        assert_eq!(commits(&[(1, &bootstrap)]), Ok(()));
+        assert!(commits(&[(1, &bootstrap), (2, &bootstrap)]).is_err());
+        let cut = [begin(), metadata_version(20)];
+        assert_eq!(
+            commits(&[(1, &cut), (2, &[abort()]), (2, &bootstrap)]),
+            Ok(())
+        );
+    }
+
+    #[test]
+    fn an_upgrade_later_on_is_no_bootstrap() {
+        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let written = [begin(), metadata_version(20), end()];
+        let wrote = activation(&[metadata_version(20)], &written);
+        assert_eq!(bench.see(1, Observed::Activated(&wrote)), Ok(()));
+        let batches = [data(0, 1, &written), data(3, 1, &[metadata_version(21)])];
+        for batch in &batches {
+            assert_eq!(bench.see(1, Observed::Appended(batch)), Ok(()));
+        }
+        assert_eq!(bench.see(1, Observed::HighWatermark(4)), Ok(()));
+    }
+
+    #[test]
+    fn all_or_nothing() {
+        let cut = [begin(), metadata_version(20)];
+        assert!(commits(&[(1, &cut), (2, &[no_op()])]).is_err());
+    }
+
+    #[test]
+    fn an_atomic_batch_counts_too() {
+        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let version = [metadata_version(7)];
+        for epoch in [1, 2] {
+            let mut wrote = activation(&version, &version);
+            wrote.epoch = epoch;
+            assert_eq!(bench.see(1, Observed::Activated(&wrote)), Ok(()));
+            let batch = data(i64::from(epoch) - 1, epoch, &version);
+            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+        }
+        assert_eq!(bench.see(1, Observed::HighWatermark(1)), Ok(()));
+        assert!(bench.see(1, Observed::HighWatermark(2)).is_err());
+    }
+}

@@ -1,0 +1,342 @@
+//! All invariants of a run. Each of them receives all observations.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use records::NodeId;
+
+use super::breach::Breach;
+use super::invariant::{Invariant, OwnInvariant};
+use super::judged::JUDGED;
+use super::logs::Logs;
+use super::observation::{Observation, Observed};
+use super::shared_batches::SharedBatches;
+use super::violation::Violation;
+use super::{
+    acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, callback_contract,
+    checkpoint_voters, checkpoints, committed_is_kept, formatted_as_asked, image_ladder,
+    leader_is_heard, log_matching, majority_holds, memory_is_stored, metadata_version_first,
+    monotonic_epoch, one_voter_change, single_leader, told_features, versions_allowed,
+};
+
+/// The invariants of one run, with their violations.
+#[derive(Clone, Debug, Default)]
+pub struct Invariants {
+    logs: Logs,
+    checkers: Checkers,
+    own: Vec<Own>,
+    violations: Vec<Violation>,
+    /// Nodes that have run with their current disks, and nodes whose disks were replaced since then.
+    nodes: BTreeSet<NodeId>,
+    replaced: BTreeSet<NodeId>,
+}
+
+/// An invariant of the caller's.
+#[derive(Clone, Debug)]
+struct Own {
+    /// As it was before it saw anything.
+    fresh: Box<dyn OwnInvariant>,
+    now: Box<dyn OwnInvariant>,
+}
+
+/// Declares the built-in invariants, in the order in which they receive an observation.
+macro_rules! checkers {
+    ($($name:ident: $kind:ty,)*) => {
+        #[derive(Clone, Debug, Default)]
+        struct Checkers {
+            $($name: $kind,)*
+        }
+
+        impl Checkers {
+            fn all(&self) -> Vec<&dyn Invariant> {
+                vec![$(&self.$name,)*]
+            }
+
+            /// Each invariant ignores most observations. With direct calls, the compiler removes that work.
+            fn observe(&mut self, logs: &Logs, seen: &Observation<'_>, broken: &mut dyn FnMut(&dyn Invariant, Breach)) {
+                $(if let Err(what) = super::Checker::check(&mut self.$name, logs, seen) {
+                    broken(&self.$name, what);
+                })*
+            }
+        }
+    };
+}
+
+checkers! {
+    metadata_version_first: metadata_version_first::MetadataVersionFirst,
+    stable_memory: image_ladder::ImageLadder<2>,
+    bootstrap_as_formatted: bootstrap_as_formatted::BootstrapAsFormatted,
+    load: callback_contract::CallbackContract<1>,
+    while_active: callback_contract::CallbackContract<2>,
+    activates: callback_contract::CallbackContract<3>,
+    acknowledged_is_durable: acknowledged_is_durable::AcknowledgedIsDurable,
+    memory_is_stored: memory_is_stored::MemoryIsStored,
+    versions_allowed: versions_allowed::VersionsAllowed,
+    told_features: told_features::ToldFeatures,
+    formatted_as_asked: formatted_as_asked::FormattedAsAsked,
+    single_leader: single_leader::SingleLeader,
+    monotonic_epoch: monotonic_epoch::MonotonicEpoch,
+    leader_is_heard: leader_is_heard::LeaderIsHeard,
+    answers_are_true: answers_are_true::AnswersAreTrue,
+    committed_is_kept: committed_is_kept::CommittedIsKept,
+    log_matching: log_matching::LogMatching,
+    majority_holds: majority_holds::MajorityHolds,
+    one_voter_change: one_voter_change::OneVoterChange,
+    checkpoint_of_committed: checkpoints::CheckpointOfCommitted,
+    checkpoint_at_log_start: checkpoints::CheckpointAtLogStart,
+    checkpoint_voters: checkpoint_voters::CheckpointVoters,
+    images_agree: image_ladder::ImageLadder<3>,
+    transactions_hidden: image_ladder::ImageLadder<1>,
+}
+
+impl Invariants {
+    pub fn new() -> Self {
+        Invariants::default()
+    }
+
+    /// From now on this must hold, too.
+    pub fn add(&mut self, invariant: impl OwnInvariant + 'static) {
+        self.own.push(Own {
+            fresh: invariant.copied(),
+            now: Box::new(invariant),
+        });
+    }
+
+    /// Handles an observation at `now`, and returns the number of new violations. Each invariant is reported once.
+    pub fn observe(&mut self, now: Time, seen: &Observation<'_>) -> usize {
+        let before = self.violations.len();
+        self.follow_disks(seen);
+        let known = self.logs.observe(seen);
+        let node = seen.node;
+        let mut broken = |invariant: &dyn Invariant, what| {
+            record(&mut self.violations, now, node, invariant, what);
+        };
+        let mut tell = |seen: &Observation<'_>| {
+            self.checkers.observe(&self.logs, seen, &mut broken);
+            for own in &mut self.own {
+                if let Err(what) = own.now.observe(&self.logs, seen) {
+                    broken(&*own.now, Breach::Own { what });
+                }
+            }
+        };
+        tell(seen);
+        for batch in &self.logs.committed()[known..] {
+            let what = Observed::Committed(batch);
+            tell(&Observation { node, what });
+        }
+        self.violations.len() - before
+    }
+
+    /// Has the effect of an [`Observed::Appended`] for each of the batches. Returns the number of new violations.
+    pub fn observe_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) -> usize {
+        // It is unknown which batches an invariant of the caller needs.
+        if !self.own.is_empty() {
+            let observe = |batch| {
+                self.observe(
+                    now,
+                    &Observation {
+                        node,
+                        what: Observed::Appended(&batch),
+                    },
+                )
+            };
+            return batches.scan().map(observe).sum();
+        }
+        let before = self.violations.len();
+        self.logs.append_shared(node, batches);
+        // No other built-in invariant looks at appended batches.
+        let Checkers {
+            log_matching,
+            one_voter_change,
+            ..
+        } = &mut self.checkers;
+        if let Err(what) = log_matching.observe_shared(&self.logs, node) {
+            record(&mut self.violations, now, node, log_matching, what);
+        }
+        for what in batches.quorum_changes().map(Observed::Appended) {
+            if let Err(what) =
+                super::Checker::check(one_voter_change, &self.logs, &Observation { node, what })
+            {
+                record(&mut self.violations, now, node, one_voter_change, what);
+            }
+        }
+        self.violations.len() - before
+    }
+
+    /// Whether any invariant can look at the records of an [`Observed::CheckpointContent`].
+    pub fn needs_checkpoint_records(&self) -> bool {
+        !self.own.is_empty() || self.logs.begins_at_zero()
+    }
+
+    /// If the content of every disk was replaced from outside, all earlier promises are void. A new cluster begins,
+    /// and its observations begin again too.
+    fn follow_disks(&mut self, seen: &Observation<'_>) {
+        match seen.what {
+            Observed::Started => {
+                self.nodes.insert(seen.node);
+                self.replaced.remove(&seen.node);
+            }
+            Observed::DiskReplaced => {
+                self.replaced.insert(seen.node);
+                if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced) {
+                    self.logs = Logs::default();
+                    self.checkers = Checkers::default();
+                    for own in &mut self.own {
+                        own.now = own.fresh.clone();
+                    }
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Records the violation of an invariant that is checked by waiting. Returns whether the violation is new.
+    pub fn judge(&mut self, now: Time, id: &str, what: String) -> bool {
+        self.judge_as(now, id, Breach::NoProgress { unmet: what })
+    }
+
+    pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
+        let judged = JUDGED.iter().find(|judged| judged.id == id);
+        let judged = judged.expect("only invariants that waiting judges are named so");
+        let is_new = self.violations.iter().all(|known| known.id != judged.id);
+        if is_new {
+            self.violations.push(Violation {
+                id: judged.id,
+                at: now,
+                node: None,
+                what: breach.to_string(),
+                breach,
+                sentence: judged.sentence,
+                source: judged.source,
+            });
+        }
+        is_new
+    }
+
+    /// The violations so far, in order, with at most one for each invariant.
+    pub fn violations(&self) -> &[Violation] {
+        &self.violations
+    }
+
+    /// The logs according to the observations.
+    pub fn logs(&self) -> &Logs {
+        &self.logs
+    }
+
+    /// The ids of the invariants for `id`: the invariant itself, or those whose source contains the KAFKA id of a
+    /// bug.
+    pub fn named(id: &str) -> Vec<&'static str> {
+        let is_bug = id.starts_with("KAFKA-");
+        let names = |source: &str| {
+            let mut words = source.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+            words.any(|word| word == id)
+        };
+        let meant = Self::catalogue().into_iter();
+        let meant = meant.filter(|(known, _, source)| *known == id || (is_bug && names(source)));
+        meant.map(|(known, ..)| known).collect()
+    }
+
+    /// Id, description and source of all invariants, sorted by id.
+    pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
+        let checkers = Checkers::default();
+        let watching = checkers.all().into_iter();
+        let watching = watching.map(|one| (one.id(), one.sentence(), one.source()));
+        let judged = JUDGED.map(|one| (one.id, one.sentence, one.source));
+        let mut all: Vec<_> = watching.chain(judged).collect();
+        all.sort_unstable();
+        all
+    }
+}
+
+/// Adds a violation, if it is the first of its invariant.
+fn record(
+    violations: &mut Vec<Violation>,
+    at: Time,
+    node: NodeId,
+    invariant: &dyn Invariant,
+    breach: Breach,
+) {
+    let id = invariant.id();
+    if violations.iter().all(|known| known.id != id) {
+        violations.push(Violation {
+            id,
+            at,
+            node: Some(node),
+            what: breach.to_string(),
+            breach,
+            sentence: invariant.sentence(),
+            source: invariant.source(),
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::testing::{data, no_op};
+    use super::{Invariants, NodeId, Observation, Observed, Time};
+
+    fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
+        invariants.observe(
+            Time::ZERO,
+            &Observation {
+                node: NodeId(node),
+                what,
+            },
+        )
+    }
+
+    fn leader_of_a_committed_log(invariants: &mut Invariants) {
+        for node in [1, 2] {
+            see(invariants, node, Observed::Started);
+            see(
+                invariants,
+                node,
+                Observed::Appended(&data(0, 1, &[no_op()])),
+            );
+        }
+        see(invariants, 1, Observed::HighWatermark(1));
+    }
+
+    #[test]
+    fn a_violation_is_reported_once() {
+        let mut invariants = Invariants::new();
+        assert_eq!(see(&mut invariants, 1, Observed::Leads(1)), 0);
+        assert_eq!(see(&mut invariants, 2, Observed::Leads(1)), 1);
+        assert_eq!(see(&mut invariants, 3, Observed::Leads(1)), 0);
+        assert_eq!(invariants.violations().len(), 1);
+    }
+
+    #[test]
+    fn one_replaced_disk_voids_nothing_and_all_of_them_everything() {
+        let mut invariants = Invariants::new();
+        leader_of_a_committed_log(&mut invariants);
+        let before = invariants.violations().len();
+        see(&mut invariants, 2, Observed::DiskReplaced);
+        see(&mut invariants, 2, Observed::Started);
+        see(&mut invariants, 2, Observed::Leads(2));
+        assert_eq!(
+            invariants.violations().len(),
+            before + 1,
+            "a leader without what is committed"
+        );
+
+        let mut invariants = Invariants::new();
+        leader_of_a_committed_log(&mut invariants);
+        let before = invariants.violations().len();
+        see(&mut invariants, 1, Observed::DiskReplaced);
+        see(&mut invariants, 2, Observed::DiskReplaced);
+        see(&mut invariants, 2, Observed::Started);
+        see(&mut invariants, 2, Observed::Leads(1));
+        assert_eq!(invariants.violations().len(), before);
+    }
+
+    #[test]
+    fn every_invariant_explains_itself() {
+        let catalogue = Invariants::catalogue();
+        assert!(catalogue.iter().all(|(id, sentence, source)| {
+            id.contains('-') && sentence.ends_with('.') && !source.is_empty()
+        }));
+        let ids: std::collections::BTreeSet<_> = catalogue.iter().map(|(id, ..)| id).collect();
+        assert_eq!(ids.len(), catalogue.len());
+    }
+}

@@ -1,0 +1,87 @@
+//! The content of batches.
+
+use std::ops::Deref;
+use std::sync::Arc;
+
+use determinism::Digest;
+use raft_log::batch::{Batch, partition_point_near_end};
+use records::feature::METADATA_VERSION;
+use records::metadata::{MetadataRecord, VersionedRecord};
+
+/// A committed batch. Its records are decoded once for all invariants.
+#[derive(Clone, Debug)]
+pub struct CommittedBatch {
+    batch: Batch,
+    metadata: Arc<[VersionedRecord]>,
+}
+
+impl CommittedBatch {
+    /// A batch shares its records with the one `before` it if they are equal, as in a row of no-op records.
+    pub(super) fn new(batch: Batch, before: Option<&CommittedBatch>) -> Self {
+        let records = if batch.is_control() {
+            Vec::new()
+        } else {
+            records(&batch)
+        };
+        let same = before.filter(|before| *before.metadata == *records);
+        let metadata = same.map_or_else(|| records.into(), |same| same.metadata.clone());
+        CommittedBatch { batch, metadata }
+    }
+
+    /// The metadata records up to the first unreadable one. A control batch has none.
+    pub fn metadata(&self) -> &[VersionedRecord] {
+        &self.metadata
+    }
+
+    /// The same records, each with its offset.
+    pub fn with_offsets(&self) -> impl Iterator<Item = (i64, &VersionedRecord)> {
+        (self.base_offset()..).zip(self.metadata())
+    }
+}
+
+impl Deref for CommittedBatch {
+    type Target = Batch;
+
+    fn deref(&self) -> &Batch {
+        &self.batch
+    }
+}
+
+/// The batches that end at `offset` or later.
+pub(super) fn from_offset(log: &[CommittedBatch], offset: i64) -> &[CommittedBatch] {
+    &log[partition_point_near_end(log, |batch| batch.last_offset() < offset)..]
+}
+
+/// The records of a data batch. If a record cannot be read, it and all later ones are left out.
+pub fn records(batch: &Batch) -> Vec<VersionedRecord> {
+    decoded(batch).collect()
+}
+
+fn decoded(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
+    let values = batch
+        .records()
+        .map_while(Result::ok)
+        .filter_map(|record| record.value);
+    values.map_while(|value| VersionedRecord::decode(&value).ok())
+}
+
+/// Whether a record sets metadata.version.
+pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
+    matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.name == METADATA_VERSION)
+}
+
+/// Whether a batch contains only no-op records.
+pub fn is_no_op(batch: &Batch) -> bool {
+    let mut no_ops = decoded(batch).map(|one| matches!(one.record, MetadataRecord::NoOp(_)));
+    !batch.is_control() && no_ops.next() == Some(true) && no_ops.all(|no_op| no_op)
+}
+
+/// A hash of the position, the epoch and the content of a batch. Equal batches have the same value.
+pub fn identity(batch: &Batch) -> u64 {
+    let mut digest = Digest::new();
+    digest.write_i64(batch.base_offset());
+    digest.write_i64(batch.last_offset());
+    digest.write_i64(i64::from(batch.leader_epoch()));
+    digest.write_u64(u64::from(batch.stored_checksum()));
+    digest.value()
+}

@@ -1,0 +1,154 @@
+//! LDR-4.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use records::NodeId;
+
+use super::logs::Logs;
+use super::observation::{Answer, Leadership, Wish};
+use super::{Breach, Checker, Observation, Observed};
+
+/// A leader must resign if no majority of the voters fetches from it any more, and if an administrator removed it from the
+/// voters.
+///
+/// The leader resets its timer when a majority has fetched since the last reset. Two rounds of this timer can therefore
+/// pass before it resigns. A process that was paused needs a moment until it notices.
+#[derive(Clone, Debug, Default)]
+pub struct LeaderIsHeard {
+    /// How often each leader was seen too late, with its epoch.
+    overdue: BTreeMap<NodeId, (i32, u32)>,
+    /// Requests to remove a voter.
+    removals: BTreeMap<u32, NodeId>,
+    /// Nodes whose removal was confirmed. If a request times out and its change is committed later, Kafka's leader
+    /// stays.
+    removed: BTreeSet<NodeId>,
+}
+
+/// So many observations in a row must be too late. There is at most one in [`LOOK_MS`].
+const PATIENCE: u32 = 4;
+/// The time between two observations of a leader.
+pub const LOOK_MS: u64 = 500;
+
+impl Checker for LeaderIsHeard {
+    fn id(&self) -> &'static str {
+        "LDR-4"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
+                removed from the voters."
+    }
+
+    fn source(&self) -> &'static str {
+        "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java"
+    }
+
+    #[inline]
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+        let leadership = match seen.what {
+            Observed::Leading(leadership) => leadership,
+            Observed::Asked { number, wish } => {
+                if let Wish::RemoveVoter(key) = wish {
+                    self.removals.insert(number, key.id);
+                }
+                return Ok(());
+            }
+            Observed::Answered { number, answer } => {
+                let removal = self.removals.remove(&number);
+                let confirmed = removal.filter(|_| answer == Answer::Confirmed);
+                self.removed.extend(confirmed);
+                return Ok(());
+            }
+            _ => return Ok(()),
+        };
+        let Leadership {
+            epoch,
+            unheard_for,
+            limit,
+            is_voter,
+        } = leadership;
+        if is_voter {
+            self.removed.remove(&seen.node);
+        }
+        let is_removed = self.removed.contains(&seen.node);
+        if unheard_for <= limit && !is_removed {
+            self.overdue.remove(&seen.node);
+            return Ok(());
+        }
+        let before = self.overdue.get(&seen.node);
+        let count = before.filter(|(known, _)| *known == epoch);
+        let count = count.map_or(1, |(_, count)| count + 1);
+        self.overdue.insert(seen.node, (epoch, count));
+        if count < PATIENCE {
+            return Ok(());
+        }
+        if is_removed {
+            return Err(Breach::RemovedLeaderStays { epoch });
+        }
+        Err(Breach::UnheardLeaderStays {
+            epoch,
+            millis: unheard_for.as_millis(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use determinism::Time;
+    use records::ReplicaKey;
+
+    use super::super::testing::Bench;
+    use super::{Answer, LeaderIsHeard, Leadership, NodeId, Observed, PATIENCE, Wish};
+
+    #[test]
+    fn a_leader_that_stays_alone() {
+        let mut bench = Bench::<LeaderIsHeard>::new();
+        let mut see = |epoch, seconds| {
+            let leadership = Leadership {
+                epoch,
+                unheard_for: Time::from_secs(seconds),
+                limit: Time::from_secs(6),
+                is_voter: true,
+            };
+            bench.see(1, Observed::Leading(leadership))
+        };
+        for _ in 1..PATIENCE {
+            assert_eq!(see(1, 7), Ok(()));
+        }
+        assert_eq!(see(1, 2), Ok(()), "a majority is back");
+        for _ in 1..PATIENCE {
+            assert_eq!(see(1, 7), Ok(()));
+        }
+        assert_eq!(see(2, 7), Ok(()), "another epoch");
+        for _ in 2..PATIENCE {
+            assert_eq!(see(2, 7), Ok(()));
+        }
+        assert!(see(2, 7).is_err());
+    }
+
+    #[test]
+    fn a_removed_leader_that_stays() {
+        let mut bench = Bench::<LeaderIsHeard>::new();
+        let leading = |is_voter| {
+            Observed::Leading(Leadership {
+                epoch: 1,
+                unheard_for: Time::ZERO,
+                limit: Time::from_secs(6),
+                is_voter,
+            })
+        };
+        let wish = &Wish::RemoveVoter(ReplicaKey::of_node(NodeId(1)));
+        let number = 5;
+        for _ in 0..PATIENCE {
+            assert_eq!(bench.see(1, leading(false)), Ok(()), "nobody confirmed it");
+        }
+        assert_eq!(bench.see(1, Observed::Asked { number, wish }), Ok(()));
+        let answer = Answer::Confirmed;
+        assert_eq!(bench.see(1, Observed::Answered { number, answer }), Ok(()));
+        for _ in 1..PATIENCE {
+            assert_eq!(bench.see(1, leading(false)), Ok(()));
+        }
+        assert!(bench.see(1, leading(false)).is_err());
+        assert_eq!(bench.see(1, leading(true)), Ok(()), "it was added again");
+    }
+}

@@ -1,0 +1,87 @@
+//! The invariants. They must hold in every simulated world, and are checked after every event.
+//!
+//! The observer reports the events of the world as [`Observation`]s, one by one. Each invariant receives all of them,
+//! stores the data that it needs, and returns a [`Violation`] or nothing. The work is proportional to the number of
+//! events, not to the size of the world.
+//!
+//! | id | file | also known as |
+//! |---|---|---|
+//! | BOOT-1 | [`metadata_version_first`] | |
+//! | BOOT-2 | [`image_ladder`] | |
+//! | BOOT-3 | [`bootstrap_as_formatted`] | |
+//! | CB-1, CB-2, CB-3 | [`callback_contract`] | `LeaderNeverLoadSnapshot` (CB-2) |
+//! | DUR-1 | [`acknowledged_is_durable`] | `CommittedIsDurable` |
+//! | DUR-2 | [`memory_is_stored`] | |
+//! | FEAT-1 | [`told_features`] | |
+//! | FEAT-2 | [`versions_allowed`] | |
+//! | LDR-1 | [`single_leader`] | `SingleLeader`, `ElectionSafety`, `NeverTwoLeadersInSameEpoch` |
+//! | LDR-2 | [`monotonic_epoch`] | `MonotonicEpoch` |
+//! | LDR-4 | [`leader_is_heard`] | |
+//! | LIN-1 | [`answers_are_true`] | |
+//! | LOG-1 | [`committed_is_kept`] | `MonotonicHighWatermark`, `LeaderHasAllAckedValues`, `LeaderCompleteness` |
+//! | LOG-2 | [`log_matching`] | `LogMatching`, `NoLogDivergence` |
+//! | LOG-3 | [`majority_holds`] | `MajorityReachedHighWatermark` |
+//! | Q-1 | [`one_voter_change`] | |
+//! | SNAP-1, SNAP-2 | [`checkpoints`] | `SnapshotAtLogStart` (SNAP-2) |
+//! | SNAP-3 | [`image_ladder`] | `ConsistentCommittedData` |
+//! | SNAP-4 | [`checkpoint_voters`] | |
+//! | TOOL-1 | [`formatted_as_asked`] | |
+//! | TXN-1 | [`image_ladder`] | |
+//!
+//! No single event can violate LDR-3 and LIVE-1. An agent that waits for something checks them ([`JUDGED`]).
+//!
+//! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous
+//! process may have died between the write and the sync of a batch. The recovery reads the batch without syncing it
+//! (`4.4:storage/…/log/LogSegment.java`, `recover`), and the next fetch tells the leader that the batch is there.
+//! `simulations/quorum/unsynced-tail-*` shows the effect of a power loss in this situation.
+//!
+//! Reading order: [`observation`] (the possible observations), [`logs`] (the logs of all replicas and the committed
+//! batches), `shared_batches` (a long given log as one observation), and then one file for each invariant.
+
+pub mod acknowledged_is_durable;
+pub mod answers_are_true;
+pub mod bootstrap_as_formatted;
+mod breach;
+mod by_offset;
+pub mod callback_contract;
+mod checkers;
+pub mod checkpoint_voters;
+pub mod checkpoints;
+pub mod committed_is_kept;
+mod content;
+pub mod formatted_as_asked;
+pub mod image_ladder;
+mod invariant;
+mod judged;
+mod ladders;
+pub mod leader_is_heard;
+pub mod log_matching;
+pub mod logs;
+pub mod majority_holds;
+pub mod memory_is_stored;
+pub mod metadata_version_first;
+pub mod monotonic_epoch;
+pub mod observation;
+pub mod one_voter_change;
+mod plain_state;
+mod replica_log;
+mod shared_batches;
+pub mod single_leader;
+mod source_kind;
+#[cfg(test)]
+mod testing;
+pub mod told_features;
+pub mod versions_allowed;
+mod violation;
+
+pub use breach::{Breach, Symptom};
+pub use checkers::Invariants;
+pub use content::CommittedBatch;
+pub use content::{is_no_op, records, sets_metadata_version};
+use invariant::Checker;
+pub use invariant::{Invariant, OwnInvariant};
+pub use judged::{JUDGED, Judged};
+pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
+pub use shared_batches::SharedBatches;
+pub use source_kind::SourceKind;
+pub use violation::Violation;

@@ -1,0 +1,277 @@
+//! BOOT-1.
+
+use std::collections::BTreeMap;
+
+use records::NodeId;
+use records::metadata::MetadataRecord;
+use records::metadata::VersionedRecord;
+
+use super::content::{CommittedBatch, from_offset, sets_metadata_version};
+use super::logs::Logs;
+use super::observation::SnapshotContent;
+use super::{Breach, Checker, Observation, Observed};
+
+/// The first committed metadata record must set metadata.version.
+///
+/// This follows the committed records, to know the records of an open transaction, and whether metadata.version has
+/// been set. An activation is checked when all its records are committed.
+#[derive(Clone, Debug, Default)]
+pub struct MetadataVersionFirst {
+    known: bool,
+    /// The committed log does not begin at offset 0: a checkpoint stands for what came before.
+    begins_later: bool,
+    open: Option<Open>,
+    /// The offset after the last committed batch that was followed.
+    told: i64,
+    /// Nodes whose controllers loaded a snapshot, with the information whether it sets metadata.version.
+    by_snapshot: BTreeMap<NodeId, SnapshotContent>,
+    /// Nodes whose activation is not checked yet: the epoch, and the log end offset after the activation.
+    waiting: BTreeMap<NodeId, (i32, i64)>,
+}
+
+/// The effects of an open transaction.
+#[derive(Clone, Debug, Default)]
+struct Open {
+    known: bool,
+    problem: Option<Breach>,
+}
+
+impl Checker for MetadataVersionFirst {
+    fn id(&self) -> &'static str {
+        "BOOT-1"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "Once a controller is active and its first write is committed, the committed log or snapshot \
+                contains a metadata.version record, and no other data record comes before it."
+    }
+
+    fn source(&self) -> &'static str {
+        "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839"
+    }
+
+    #[inline]
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+        match seen.what {
+            Observed::Started => {
+                self.by_snapshot.remove(&seen.node);
+                self.waiting.remove(&seen.node);
+                Ok(())
+            }
+            Observed::SnapshotLoaded(content) => {
+                self.by_snapshot.insert(seen.node, content);
+                Ok(())
+            }
+            Observed::Activated(activation) => {
+                self.waiting
+                    .insert(seen.node, (activation.epoch, activation.end_offset));
+                self.judge(logs, seen.node)
+            }
+            Observed::Committed(batch) => self.committed(seen.node, batch),
+            Observed::HighWatermark(_) => self.judge(logs, seen.node),
+            Observed::Truncated(_) => {
+                // The node has lost the records of its activation, or will lose them. A later write is not its first
+                // one any more.
+                self.waiting.remove(&seen.node);
+                Ok(())
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+impl MetadataVersionFirst {
+    fn knows(&self, node: NodeId) -> bool {
+        self.known
+            || match self.by_snapshot.get(&node) {
+                Some(content) => *content == SnapshotContent::WithMetadataVersion,
+                None => self.begins_later,
+            }
+    }
+
+    /// Checks the activation of a node as soon as its own high watermark has passed it.
+    fn judge(&mut self, logs: &Logs, node: NodeId) -> Result<(), Breach> {
+        let Some((epoch, end_offset)) = self.waiting.get(&node).copied() else {
+            return Ok(());
+        };
+        let high_watermark = logs
+            .of(node)
+            .and_then(super::logs::ReplicaLog::high_watermark);
+        if high_watermark.is_none_or(|high_watermark| high_watermark < end_offset) {
+            return Ok(());
+        }
+        // The batches below this high watermark are observed immediately after it.
+        let untold = from_offset(logs.committed(), self.told);
+        let open = self.open.as_ref().is_some_and(|open| open.known);
+        let untold = untold
+            .iter()
+            .any(|batch| tells(batch) || open && ends(batch));
+        self.waiting.remove(&node);
+        if untold || self.knows(node) {
+            return Ok(());
+        }
+        Err(Breach::ActiveWithoutVersion { epoch, end_offset })
+    }
+
+    fn committed(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), Breach> {
+        self.begins_later |= self.told == 0 && batch.base_offset() > 0;
+        self.told = batch.next_offset();
+        batch
+            .with_offsets()
+            .try_for_each(|(offset, record)| self.record(node, offset, record))
+    }
+
+    fn record(
+        &mut self,
+        node: NodeId,
+        offset: i64,
+        record: &VersionedRecord,
+    ) -> Result<(), Breach> {
+        match &record.record {
+            MetadataRecord::BeginTransaction(_) => self.open = Some(Open::default()),
+            MetadataRecord::AbortTransaction(_) => self.open = None,
+            MetadataRecord::EndTransaction(_) => {
+                let open = self.open.take().unwrap_or_default();
+                self.known |= open.known;
+                return open.problem.map_or(Ok(()), Err);
+            }
+            other => {
+                let known = self.knows(node) || self.open.as_ref().is_some_and(|open| open.known);
+                let sets = sets_metadata_version(record);
+                let problem = (!known && !sets).then(|| {
+                    let record = other.kind().name();
+                    Breach::RecordBeforeVersion { record, offset }
+                });
+                if let Some(open) = &mut self.open {
+                    open.known |= sets;
+                    open.problem = open.problem.take().or(problem);
+                } else {
+                    self.known |= sets;
+                    return problem.map_or(Ok(()), Err);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether a batch sets metadata.version.
+fn tells(batch: &CommittedBatch) -> bool {
+    batch.metadata().iter().any(sets_metadata_version)
+}
+
+/// Whether a batch commits a transaction.
+fn ends(batch: &CommittedBatch) -> bool {
+    let is_end =
+        |record: &VersionedRecord| matches!(record.record, MetadataRecord::EndTransaction(_));
+    batch.metadata().iter().any(is_end)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::testing::{Bench, abort, begin, data, end, metadata_version, no_op};
+    use super::super::{Observed, ObservedActivation};
+    use super::{MetadataVersionFirst, SnapshotContent};
+    use crate::SourceKind;
+    use records::metadata::VersionedRecord;
+
+    fn active(end_offset: i64) -> ObservedActivation {
+        ObservedActivation {
+            epoch: 1,
+            source: SourceKind::None,
+            expected: Vec::new(),
+            formatted: Vec::new(),
+            written: Vec::new(),
+            end_offset,
+        }
+    }
+
+    /// One node appends and commits these batches.
+    fn committed(
+        batches: &[&[VersionedRecord]],
+    ) -> (Bench<MetadataVersionFirst>, Result<(), String>) {
+        let mut bench = Bench::new();
+        let mut at = 0;
+        for records in batches {
+            let batch = data(at, 1, records);
+            at = batch.next_offset();
+            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+        }
+        let outcome = bench.see(1, Observed::HighWatermark(at));
+        (bench, outcome)
+    }
+
+    #[test]
+    fn active_over_a_log_without_metadata_version() {
+        let (mut bench, outcome) = committed(&[]);
+        assert_eq!(outcome, Ok(()));
+        assert!(bench.see(1, Observed::Activated(&active(0))).is_err());
+    }
+
+    #[test]
+    fn not_judged_before_its_first_write_is_committed() {
+        let mut bench = Bench::<MetadataVersionFirst>::new();
+        let batch = data(0, 1, &[metadata_version(20)]);
+        assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+        assert_eq!(bench.see(1, Observed::Activated(&active(1))), Ok(()));
+        assert_eq!(bench.see(1, Observed::HighWatermark(0)), Ok(()));
+        assert_eq!(bench.see(1, Observed::HighWatermark(1)), Ok(()));
+    }
+
+    #[test]
+    fn another_record_comes_first() {
+        assert!(committed(&[&[no_op()]]).1.is_err());
+        assert!(
+            committed(&[&[begin(), no_op(), metadata_version(20), end()]])
+                .1
+                .is_err()
+        );
+        let cut = committed(&[
+            &[begin(), no_op(), abort()],
+            &[metadata_version(20), no_op()],
+        ]);
+        assert_eq!(
+            cut.1,
+            Ok(()),
+            "what an aborted transaction held does not count"
+        );
+    }
+
+    /// Only the checkpoint knows what came before such a log.
+    #[test]
+    fn a_log_whose_beginning_was_deleted() {
+        for (content, holds) in [
+            (SnapshotContent::WithMetadataVersion, true),
+            (SnapshotContent::WithoutMetadataVersion, false),
+        ] {
+            let mut bench = Bench::<MetadataVersionFirst>::new();
+            let batch = data(80, 1, &[no_op()]);
+            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+            assert_eq!(bench.see(1, Observed::HighWatermark(81)), Ok(()));
+            assert_eq!(bench.see(1, Observed::SnapshotLoaded(content)), Ok(()));
+            let judged = bench.see(1, Observed::Activated(&active(81)));
+            assert_eq!(judged.is_ok(), holds, "{judged:?}");
+        }
+    }
+
+    #[test]
+    fn an_aborted_transaction_sets_nothing() {
+        let (mut bench, outcome) = committed(&[&[begin(), metadata_version(20), abort()]]);
+        assert_eq!(outcome, Ok(()));
+        assert!(bench.see(1, Observed::HighWatermark(3)).is_ok());
+        assert!(
+            committed(&[&[begin(), metadata_version(20), abort()], &[no_op()]])
+                .1
+                .is_err()
+        );
+    }
+
+    #[test]
+    fn a_snapshot_may_hold_it() {
+        let mut bench = Bench::<MetadataVersionFirst>::new();
+        let with = SnapshotContent::WithMetadataVersion;
+        assert_eq!(bench.see(1, Observed::SnapshotLoaded(with)), Ok(()));
+        assert_eq!(bench.see(1, Observed::HighWatermark(0)), Ok(()));
+        assert_eq!(bench.see(1, Observed::Activated(&active(0))), Ok(()));
+    }
+}

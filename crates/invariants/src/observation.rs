@@ -1,0 +1,276 @@
+//! The events and state changes that an observer can see.
+
+use listener::BrokenContract;
+use raft::message::ApiKey;
+use raft_log::batch::Batch;
+use records::control::VotersRecord;
+use records::metadata::VersionedRecord;
+use std::collections::BTreeMap;
+use std::fmt;
+
+use determinism::Time;
+use image::MetadataImage;
+use records::{NodeId, OffsetAndEpoch, ReplicaKey};
+use releases::Rules;
+use releases::raft::SnapshotAlignment;
+
+use super::content::CommittedBatch;
+use super::source_kind::SourceKind;
+
+/// An event or a state change on one node.
+#[derive(Clone, Copy, Debug)]
+pub struct Observation<'a> {
+    pub node: NodeId,
+    pub what: Observed<'a>,
+}
+
+/// The content of an observation.
+#[derive(Clone, Copy, Debug)]
+pub enum Observed<'a> {
+    /// A process started. The content of its disk is reported next, as if it had just been written.
+    Started,
+    /// The disk got other content from outside, so all earlier promises of this node are void.
+    DiskReplaced,
+    /// The epoch of the replica changed.
+    Epoch(i32),
+    /// The content of `quorum-state` changed.
+    Election {
+        epoch: i32,
+        /// The node that received the vote.
+        voted: Option<NodeId>,
+    },
+    /// The replica became the leader of this epoch.
+    Leads(i32),
+    /// A batch was appended to the log.
+    Appended(&'a Batch),
+    /// The log was truncated to this end offset.
+    Truncated(i64),
+    /// The log now begins at this offset.
+    LogStart(i64),
+    /// The high watermark changed.
+    HighWatermark(i64),
+    /// A batch was committed: a high watermark covers it for the first time. Batches are reported in the order of
+    /// their offsets.
+    Committed(&'a CommittedBatch),
+    /// A controller completed its activation.
+    Activated(&'a ObservedActivation),
+    /// The controller loaded a snapshot of committed records. The value says whether it sets metadata.version.
+    SnapshotLoaded(SnapshotContent),
+    /// A snapshot that counts as committed contained records that are in no log.
+    RecordsFromZeroCheckpoint,
+    /// The high watermark of a leader changed.
+    Commits {
+        /// The new high watermark.
+        offset: i64,
+        /// The current voter set of the leader.
+        voters: Voters<'a>,
+    },
+    /// What a process believes, or what its durable files say, has changed.
+    Beliefs {
+        /// According to the memory of the process.
+        memory: Beliefs,
+        /// According to `quorum-state` and the log on disk.
+        files: Beliefs,
+    },
+    /// A replica leads. This is reported from time to time.
+    Leading(Leadership),
+    /// A process received a request of raft in this version for the first time.
+    Request {
+        api: ApiKey,
+        version: i16,
+        /// The rules of the release that received it.
+        receiver: &'a Rules,
+    },
+    /// An administrator asked for a change.
+    Asked {
+        /// The number of the request.
+        number: u32,
+        wish: &'a Wish,
+    },
+    /// An administrator received the answer to this request.
+    Answered {
+        /// The number of the request.
+        number: u32,
+        answer: Answer,
+    },
+    /// A client received the finalized features from a node.
+    ToldFeatures {
+        /// The offset up to which the node knew the metadata; `None` if it did not know them.
+        epoch: Option<i64>,
+        /// The levels without kraft.version.
+        levels: &'a BTreeMap<String, i16>,
+    },
+    /// The storage tool has formatted the disk.
+    Formatted(FormattedDisk<'a>),
+    /// A process continued although this data was written but not durable.
+    NotDurable(&'static str),
+    /// There is a new checkpoint since the start of the process.
+    Checkpoint {
+        /// End offset and epoch.
+        id: OffsetAndEpoch,
+        /// The offsets at which the release allows checkpoints to end.
+        alignment: SnapshotAlignment,
+    },
+    /// The content of a new checkpoint.
+    CheckpointContent {
+        /// End offset and epoch.
+        id: OffsetAndEpoch,
+        /// The voter set, if there is one.
+        voters: Option<&'a VotersRecord>,
+        /// The metadata records up to the first unreadable one.
+        records: &'a [VersionedRecord],
+    },
+    /// The log start offset or the latest checkpoint changed.
+    LogBegins(LogBegin),
+    /// The metadata loader published an image.
+    Image(KnownUpTo<'a>),
+    /// The stable state of the controller changed.
+    Stable(KnownUpTo<'a>),
+    /// The contract of a listener was violated.
+    Contract(BrokenContract),
+}
+
+/// The election state of a replica, and the end of its log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Beliefs {
+    pub epoch: i32,
+    pub leader: Option<NodeId>,
+    /// The replica that received the vote of this epoch.
+    pub voted: Option<ReplicaKey>,
+    /// Log end offset.
+    pub log_end: i64,
+}
+
+/// The contact of a leader to its voters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Leadership {
+    /// The epoch in which the replica leads.
+    pub epoch: i32,
+    /// The time since a majority has fetched, the leader included if it is a voter.
+    pub unheard_for: Time,
+    /// The longest time after which the leader must resign.
+    pub limit: Time,
+    /// Whether the leader is one of the voters.
+    pub is_voter: bool,
+}
+
+/// What the storage tool was asked for, and what it wrote.
+#[derive(Clone, Copy, Debug)]
+pub struct FormattedDisk<'a> {
+    /// The voters of the new quorum.
+    pub given_voters: &'a [NodeId],
+    /// The voters on the disk, if there are any.
+    pub voters: Option<&'a VotersRecord>,
+    /// The features with a level above 0, except kraft.version and those whose level was given.
+    pub levels: &'a [(&'a str, i16)],
+    /// The bootstrap records on the disk.
+    pub records: &'a [VersionedRecord],
+}
+
+/// A change for which an administrator asks.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Wish {
+    AddVoter(ReplicaKey),
+    RemoveVoter(ReplicaKey),
+    /// The name of the feature, and its new level.
+    SetFeature(String, i16),
+    CreateTopic(String),
+    DeleteTopic(String),
+    /// The name of the topic, the key and the new value.
+    SetTopicConfig(String, String, String),
+}
+
+impl fmt::Display for Wish {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Wish::AddVoter(key) => write!(f, "add voter {key}"),
+            Wish::RemoveVoter(key) => write!(f, "remove voter {key}"),
+            Wish::SetFeature(name, level) => write!(f, "{name} {level}"),
+            Wish::CreateTopic(name) => write!(f, "create topic {name}"),
+            Wish::DeleteTopic(name) => write!(f, "delete topic {name}"),
+            Wish::SetTopicConfig(name, key, value) => write!(f, "{key}={value} of topic {name}"),
+        }
+    }
+}
+
+/// What an answer says about the requested change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// It is done.
+    Confirmed,
+    /// It will not happen.
+    Refused,
+    /// It may happen or not.
+    SaysNothing,
+}
+
+/// The relevant content of a loaded snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SnapshotContent {
+    /// The snapshot sets metadata.version.
+    WithMetadataVersion,
+    /// The snapshot does not set metadata.version.
+    WithoutMetadataVersion,
+}
+
+/// The voters that a leader counts.
+#[derive(Clone, Copy, Debug)]
+pub struct Voters<'a> {
+    /// Number of voters.
+    pub count: usize,
+    /// The voters whose machines have the directory id from the voter set. In a static quorum these are all voters.
+    pub at_home: &'a [NodeId],
+}
+
+/// The start of a log, and its latest checkpoint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LogBegin {
+    /// The log start offset.
+    pub start: i64,
+    /// The durable checkpoint with the highest id.
+    pub latest: Option<OffsetAndEpoch>,
+}
+
+/// The metadata that a node knows, and the offset up to which it knows them.
+#[derive(Clone, Copy, Debug)]
+pub struct KnownUpTo<'a> {
+    /// Offset of the last included record; −1 if there is none.
+    pub offset: i64,
+    /// The hash of the image.
+    pub hash: u64,
+    pub image: &'a MetadataImage,
+    /// The rules of the release that computed the image.
+    pub rules: &'a Rules,
+}
+
+/// The result of one activation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ObservedActivation {
+    /// The epoch in which the controller became active.
+    pub epoch: i32,
+    /// The source of the bootstrap records.
+    pub source: SourceKind,
+    /// What the node's disk and its release prescribe. If the disk does not decide it, there are several.
+    pub expected: Vec<ExpectedBootstrap>,
+    /// The records that the formatter wrote to this source on the node's disk; empty for a default.
+    pub formatted: Vec<VersionedRecord>,
+    /// All records of the activation, in order.
+    pub written: Vec<VersionedRecord>,
+    /// The log end offset after the activation.
+    pub end_offset: i64,
+}
+
+/// The records that an activation must write into an empty log, without the markers of its transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ExpectedBootstrap {
+    pub source: SourceKind,
+    pub records: Vec<VersionedRecord>,
+}
+
+impl ExpectedBootstrap {
+    /// These records, read from this source.
+    pub fn new(source: SourceKind, records: Vec<VersionedRecord>) -> Self {
+        ExpectedBootstrap { source, records }
+    }
+}

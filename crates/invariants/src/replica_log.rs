@@ -1,0 +1,214 @@
+//! [`ReplicaLog`]: the log of one replica according to the observations.
+
+use std::fmt;
+use std::sync::{Arc, OnceLock};
+
+use raft_log::batch::{Batch, partition_point_near_end};
+
+use super::content::identity;
+use super::shared_batches::{CHUNK_BATCHES, SharedBatches};
+
+/// A batch in the log of a replica.
+#[derive(Clone, Debug)]
+pub struct Held {
+    /// The batch. It shares its bytes with the disk.
+    pub batch: Batch,
+    /// Digest of this batch and of all earlier ones in the log.
+    pub prefix: u64,
+}
+
+/// Shared batches in the log of a replica.
+#[derive(Clone)]
+pub(super) struct HeldRange {
+    pub(super) batches: SharedBatches,
+    /// The difference between the prefix of a batch in this log and in its file.
+    shift: u64,
+    /// The batches of the file that were asked for, by chunk.
+    chunks: Arc<Vec<OnceLock<Vec<Held>>>>,
+}
+
+impl HeldRange {
+    fn new(batches: SharedBatches, prefix_before: u64) -> Self {
+        let shift = prefix_before.wrapping_sub(batches.sum_in_file(batches.in_file().start));
+        let count = batches.whole_file().count().div_ceil(CHUNK_BATCHES);
+        let chunks = batches
+            .memo()
+            .get_or_compute(shift, || vec![OnceLock::new(); count]);
+        HeldRange {
+            batches,
+            shift,
+            chunks,
+        }
+    }
+
+    fn held(&self, index: usize) -> &Held {
+        let index = self.batches.in_file().start + index;
+        let chunk = self.chunks[index / CHUNK_BATCHES].get_or_init(|| {
+            let (file, first) = (self.batches.whole_file(), index - index % CHUNK_BATCHES);
+            let mut prefix = self.shift.wrapping_add(self.batches.sum_in_file(first));
+            let held = |index| {
+                let batch = file.batch(index).clone();
+                prefix = prefix.wrapping_add(identity(&batch));
+                Held { batch, prefix }
+            };
+            (first..file.count().min(first + CHUNK_BATCHES))
+                .map(held)
+                .collect()
+        });
+        &chunk[index % CHUNK_BATCHES]
+    }
+
+    pub(super) fn batch_at(&self, offset: i64) -> Option<&Held> {
+        Some(self.held(self.batches.find(offset)?))
+    }
+
+    /// Whether both are the same batches of the same file, after the same prefix.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.chunks, &other.chunks)
+            && self.batches.in_file() == other.batches.in_file()
+    }
+}
+
+impl fmt::Debug for HeldRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.batches.fmt(f)
+    }
+}
+
+/// The part of a replica's log that invariants need.
+#[derive(Clone, Debug, Default)]
+pub struct ReplicaLog {
+    start: i64,
+    /// The batches that were observed one by one.
+    pub(super) held: Vec<Held>,
+    /// The other batches. The two lists can interleave.
+    pub(super) ranges: Vec<HeldRange>,
+    pub(super) high_watermark: Option<i64>,
+    /// The end of the latest durable checkpoint, or 0; `None` if no process has opened the log.
+    pub(super) checkpoint_end: Option<i64>,
+    pub(super) forgotten_before: i64,
+}
+
+impl ReplicaLog {
+    /// The offset after the last batch.
+    pub fn end_offset(&self) -> i64 {
+        self.last()
+            .map_or(self.start, |held| held.batch.next_offset())
+    }
+
+    /// The start offset. A checkpoint covers the earlier records.
+    pub fn start_offset(&self) -> i64 {
+        self.start
+    }
+
+    /// The batch that contains `offset`. See also [`super::logs::Logs::forgotten_before`].
+    pub fn batch_at(&self, offset: i64) -> Option<&Held> {
+        let at = partition_point_near_end(&self.held, |held| held.batch.last_offset() < offset);
+        let single = self
+            .held
+            .get(at)
+            .filter(|held| held.batch.base_offset() <= offset);
+        single.or_else(|| self.range_at(offset)?.batch_at(offset))
+    }
+
+    fn range_at(&self, offset: i64) -> Option<&HeldRange> {
+        self.ranges.get(
+            self.ranges
+                .partition_point(|range| range.batches.last().last_offset() < offset),
+        )
+    }
+
+    /// An offset up to which this log is known to agree with `batches`, from `offset` on.
+    pub fn common_end(&self, batches: &SharedBatches, offset: i64) -> Option<i64> {
+        self.range_at(offset)?.batches.common_end(batches, offset)
+    }
+
+    /// The offset after the last batch for which `is_one` returns false.
+    pub fn end_before(&self, is_one: impl Fn(&Batch) -> bool) -> i64 {
+        let last = self.held.iter().rev().find(|held| !is_one(&held.batch));
+        let end = last.map_or(self.start, |held| held.batch.next_offset());
+        let shared = self.ranges.iter().flat_map(|range| range.batches.batches());
+        let mut later = shared.rev().take_while(|batch| batch.next_offset() > end);
+        later
+            .find(|batch| !is_one(batch))
+            .map_or(end, Batch::next_offset)
+    }
+
+    /// Whether the log contains offset 0.
+    pub(super) fn is_whole(&self) -> bool {
+        self.held
+            .first()
+            .is_some_and(|first| first.batch.base_offset() == 0)
+            || self
+                .ranges
+                .first()
+                .is_some_and(|range| range.batches.first().base_offset() == 0)
+    }
+
+    /// The last batch.
+    pub fn last(&self) -> Option<&Held> {
+        let Some(range) = self.ranges.last() else {
+            return self.held.last();
+        };
+        let shared = range.held(range.batches.count() - 1);
+        let single = self
+            .held
+            .last()
+            .filter(|held| held.batch.base_offset() > shared.batch.base_offset());
+        single.or(Some(shared))
+    }
+
+    /// The high watermark of the process.
+    pub fn high_watermark(&self) -> Option<i64> {
+        self.high_watermark
+    }
+
+    /// The prefix before a new batch. It is a sum of identities, which contain offsets, so that a range adds to it in one step.
+    fn begin_append(&mut self, batch: &Batch) -> u64 {
+        if let Some(last) = self.last() {
+            return last.prefix;
+        }
+        self.start = batch.base_offset();
+        0
+    }
+
+    pub(super) fn append(&mut self, batch: &Batch) {
+        let prefix = self.begin_append(batch).wrapping_add(identity(batch));
+        self.held.push(Held {
+            batch: batch.clone(),
+            prefix,
+        });
+    }
+
+    pub(super) fn append_shared(&mut self, batches: &SharedBatches) {
+        let prefix = self.begin_append(batches.first());
+        self.ranges.push(HeldRange::new(batches.clone(), prefix));
+    }
+
+    pub(super) fn truncate(&mut self, end: i64) {
+        let keep = self
+            .held
+            .partition_point(|held| held.batch.last_offset() < end);
+        self.held.truncate(keep);
+        self.narrow_ranges(|batches| batches.prefix(end));
+    }
+
+    pub(super) fn advance_start(&mut self, start: i64) {
+        let gone = self
+            .held
+            .partition_point(|held| held.batch.last_offset() < start);
+        self.held.drain(..gone);
+        self.narrow_ranges(|batches| batches.suffix(start));
+        self.start = start;
+    }
+
+    fn narrow_ranges(&mut self, part: impl Fn(&SharedBatches) -> Option<SharedBatches>) {
+        let narrowed = |range: HeldRange| {
+            Some(HeldRange {
+                batches: part(&range.batches)?,
+                ..range
+            })
+        };
+        self.ranges = self.ranges.drain(..).filter_map(narrowed).collect();
+    }
+}

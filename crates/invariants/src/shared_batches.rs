@@ -1,0 +1,247 @@
+//! [`SharedBatches`]: many batches of a given segment, which are observed and compared as a whole.
+
+use std::fmt;
+use std::ops::{Deref, Range};
+use std::sync::{Arc, OnceLock};
+
+use raft_log::batch::{Batch, BatchRange};
+use records::metadata::{MetadataRecord, VersionedRecord};
+
+use super::content::{CommittedBatch, identity, records, sets_metadata_version};
+
+/// Number of batches for each stored sum.
+pub(super) const CHUNK_BATCHES: usize = 64;
+
+/// A range of batches with the summary of their file.
+#[derive(Clone)]
+pub struct SharedBatches {
+    range: BatchRange,
+    file: BatchRange,
+    summary: Arc<Summary>,
+}
+
+/// The result of decoding a segment once. The lists hold indexes of batches in ascending order.
+#[derive(Default)]
+struct Summary {
+    /// The sum of the identities of all batches before each chunk.
+    sums: Vec<u64>,
+    without_no_ops: Vec<usize>,
+    quorum_changes: Vec<usize>,
+    significant: Vec<usize>,
+    /// The records of the `significant` batches.
+    decoded: Vec<OnceLock<CommittedBatch>>,
+}
+
+impl Summary {
+    fn of(file: &BatchRange) -> Self {
+        let mut summary = Summary {
+            sums: vec![0],
+            ..Summary::default()
+        };
+        let mut sum = 0_u64;
+        // The epochs, kinds and versions of the records since the last one that changes how they are judged.
+        let mut forms = Vec::new();
+        for (index, batch) in file.scan().enumerate() {
+            sum = sum.wrapping_add(identity(&batch));
+            if (index + 1) % CHUNK_BATCHES == 0 {
+                summary.sums.push(sum);
+            }
+            let records = if batch.is_control() {
+                Vec::new()
+            } else {
+                records(&batch)
+            };
+            let only = |is_one: fn(&MetadataRecord) -> bool| {
+                !records.is_empty() && records.iter().all(|record| is_one(&record.record))
+            };
+            if !only(|record| matches!(record, MetadataRecord::NoOp(_))) {
+                summary.without_no_ops.push(index);
+            }
+            if batch.is_control() || records.iter().any(sets_metadata_version) {
+                summary.quorum_changes.push(index);
+            }
+            let is_routine = only(|record| {
+                matches!(
+                    record,
+                    MetadataRecord::NoOp(_) | MetadataRecord::PartitionChange(_)
+                )
+            });
+            let known = forms.len();
+            for VersionedRecord { record, version } in &records {
+                let form = (batch.leader_epoch(), record.kind(), *version);
+                if !forms.iter().rev().any(|known| *known == form) {
+                    forms.push(form);
+                }
+            }
+            if !is_routine || forms.len() > known {
+                summary.significant.push(index);
+                summary.decoded.push(OnceLock::new());
+            }
+            if records.iter().any(changes_context) {
+                forms.clear();
+            }
+        }
+        summary
+    }
+}
+
+/// Whether invariants may judge the same routine record differently after this record.
+fn changes_context(record: &VersionedRecord) -> bool {
+    matches!(
+        record.record,
+        MetadataRecord::FeatureLevel(_)
+            | MetadataRecord::BeginTransaction(_)
+            | MetadataRecord::EndTransaction(_)
+            | MetadataRecord::AbortTransaction(_)
+    )
+}
+
+impl SharedBatches {
+    pub fn new(range: BatchRange) -> Self {
+        let file = range.whole_file();
+        let summary = file.memo().get_or_compute((), || Summary::of(&file));
+        SharedBatches {
+            range,
+            file,
+            summary,
+        }
+    }
+
+    /// The batches with these indexes; `None` if there are none.
+    pub fn slice(&self, indexes: Range<usize>) -> Option<Self> {
+        Some(SharedBatches {
+            range: self.range.slice(indexes)?,
+            file: self.file.clone(),
+            summary: self.summary.clone(),
+        })
+    }
+
+    /// The batches that end at `offset` or later.
+    pub fn suffix(&self, offset: i64) -> Option<Self> {
+        self.slice(self.index_at(offset)..self.count())
+    }
+
+    /// The batches that end before `offset`.
+    pub fn prefix(&self, offset: i64) -> Option<Self> {
+        self.slice(0..self.index_at(offset))
+    }
+
+    /// The index of the batch that contains `offset`.
+    pub fn find(&self, offset: i64) -> Option<usize> {
+        let index = self.index_at(offset);
+        (index < self.count() && self.batch(index).base_offset() <= offset).then_some(index)
+    }
+
+    /// The sum of the identities of the first `count` batches.
+    pub fn sum(&self, count: usize) -> u64 {
+        let start = self.in_file().start;
+        self.sum_in_file(start + count)
+            .wrapping_sub(self.sum_in_file(start))
+    }
+
+    /// The sum of the identities of the first `count` batches of the file.
+    pub(super) fn sum_in_file(&self, count: usize) -> u64 {
+        let chunk = count / CHUNK_BATCHES;
+        let rest = (chunk * CHUNK_BATCHES..count).map(|index| identity(self.file.batch(index)));
+        rest.fold(self.summary.sums[chunk], u64::wrapping_add)
+    }
+
+    /// The offset after the batches that both have, from the one that contains `offset` up to the first difference; `None` if they
+    /// do not have the same batch there.
+    pub fn common_end(&self, other: &Self, offset: i64) -> Option<i64> {
+        let own = self.slice(self.find(offset)?..self.count())?;
+        let other = other.slice(other.find(offset)?..other.count())?;
+        let (mut equal, mut most) = (0, own.count().min(other.count()));
+        // Logs usually agree, so all batches are tried first.
+        let mut count = most;
+        while equal < most {
+            if own.sum(count) == other.sum(count) {
+                equal = count;
+            } else {
+                most = count - 1;
+            }
+            count = (equal + most).div_ceil(2);
+        }
+        Some(own.batch(equal.checked_sub(1)?).next_offset())
+    }
+
+    /// The batches that have something other than no-op records.
+    pub fn without_no_ops(&self) -> impl DoubleEndedIterator<Item = &Batch> {
+        self.listed(&self.summary.without_no_ops, 0)
+    }
+
+    /// The first batch of [`Self::without_no_ops`] that ends at `offset` or later.
+    pub fn next_without_no_ops(&self, offset: i64) -> Option<&Batch> {
+        self.listed(&self.summary.without_no_ops, self.index_at(offset))
+            .next()
+    }
+
+    /// The control batches, and the batches that set metadata.version.
+    pub fn quorum_changes(&self) -> impl Iterator<Item = &Batch> {
+        self.listed(&self.summary.quorum_changes, 0)
+    }
+
+    /// The batches that the built-in invariants must see when the range is committed: the first, the last, and all that are not
+    /// routine.
+    ///
+    /// A routine batch has only no-op records and partition changes. Apart from the replay into an image, invariants look only at
+    /// the epoch, the kind and the version of these. Repetitions are therefore left out, until [`changes_context`].
+    pub(super) fn significant(&self) -> Vec<CommittedBatch> {
+        let Summary {
+            significant,
+            decoded,
+            ..
+        } = &*self.summary;
+        let decode = |batch: &Batch| CommittedBatch::new(batch.clone(), None);
+        let cached = |at: usize| {
+            decoded[at]
+                .get_or_init(|| decode(self.file.batch(significant[at])))
+                .clone()
+        };
+        let mut batches: Vec<_> = self.within(significant, 0).map(cached).collect();
+        if batches
+            .first()
+            .is_none_or(|first| first.base_offset() != self.first().base_offset())
+        {
+            batches.insert(0, decode(self.first()));
+        }
+        if batches
+            .last()
+            .is_none_or(|last| last.base_offset() != self.last().base_offset())
+        {
+            batches.push(decode(self.last()));
+        }
+        batches
+    }
+
+    fn listed<'a>(
+        &'a self,
+        list: &'a [usize],
+        from: usize,
+    ) -> impl DoubleEndedIterator<Item = &'a Batch> {
+        list[self.within(list, from)]
+            .iter()
+            .map(|index| self.file.batch(*index))
+    }
+
+    /// The part of a list of the summary that concerns this range, from the batch `from` on.
+    fn within(&self, list: &[usize], from: usize) -> Range<usize> {
+        let Range { start, end } = self.in_file();
+        list.partition_point(|index| *index < start + from)
+            ..list.partition_point(|index| *index < end)
+    }
+}
+
+impl Deref for SharedBatches {
+    type Target = BatchRange;
+
+    fn deref(&self) -> &BatchRange {
+        &self.range
+    }
+}
+
+impl fmt::Debug for SharedBatches {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.range.fmt(f)
+    }
+}

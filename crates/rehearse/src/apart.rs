@@ -1,0 +1,92 @@
+//! How the logs of found directories stand to each other.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use raft_log::batch::Batch;
+use records::NodeId;
+
+use super::inventory::{Inventory, Source};
+use super::loss::matters;
+use super::plan::Plan;
+use engine::describe::nodes;
+
+/// [`Inventory::differences`] of the plan's directories.
+pub fn differences(plan: &Plan) -> Vec<String> {
+    Inventory::of(plan).differences()
+}
+
+impl Inventory {
+    /// What some of the logs hold and others do not, a sentence each, as the directories were found; nothing where all hold the
+    /// same but for what every start writes again.
+    pub fn differences(&self) -> Vec<String> {
+        let Some(longest) = self
+            .configured()
+            .max_by_key(|log| (content_end(log), Reverse(log.node)))
+        else {
+            return Vec::new();
+        };
+        let mut sentences = Vec::new();
+        let mut holders = vec![longest.node];
+        let mut behind: BTreeMap<i64, Vec<NodeId>> = BTreeMap::new();
+        for log in self.configured().filter(|log| log.node != longest.node) {
+            let common_end = log.conflict(longest).unwrap_or(log.end);
+            if let Some(own) = first_that_matters(log, common_end) {
+                let both = nodes(&[longest.node, log.node]);
+                sentences.push(format!("the logs of {both} are apart from offset {own} on"));
+            } else if first_that_matters(longest, common_end).is_some() {
+                behind.entry(common_end).or_default().push(log.node);
+            } else {
+                holders.push(log.node);
+            }
+        }
+        let last = content_end(longest) - 1;
+        for (end, ids) in &behind {
+            let (verb, them) = if ids.len() == 1 {
+                ("is", "its log")
+            } else {
+                ("are", "their logs")
+            };
+            let place = if behind.keys().any(|other| other > end) {
+                format!("are not in {them}")
+            } else {
+                format!("stand only in the log of {}", nodes(&holders))
+            };
+            sentences.push(format!(
+                "{} {verb} behind: offsets {end} to {last} {place}",
+                nodes(ids)
+            ));
+        }
+        sentences
+    }
+
+    /// The nodes whose logs lack records of the most recent log.
+    pub fn behind(&self) -> Vec<NodeId> {
+        let Some(best) = self.configured().max_by_key(|log| log.position()) else {
+            return Vec::new();
+        };
+        let lacks = |log: &&Source| {
+            first_that_matters(best, log.conflict(best).unwrap_or(log.end)).is_some()
+        };
+        self.configured()
+            .filter(lacks)
+            .map(|log| log.node)
+            .collect()
+    }
+}
+
+/// One after the last offset that holds more than a no-op record.
+fn content_end(log: &Source) -> i64 {
+    log.content
+        .values()
+        .next_back()
+        .map_or(log.start(), Batch::next_offset)
+}
+
+fn first_that_matters(log: &Source, from: i64) -> Option<i64> {
+    if from < log.start() {
+        return Some(from);
+    }
+    let found = log.content.range(from..).find(|(_, batch)| matters(batch));
+    found.map(|(offset, _)| *offset)
+}

@@ -1,0 +1,42 @@
+//! Where a process can be killed on a plan's way.
+
+use super::journey::Journey;
+use super::plan::{CrashPoint, Plan, Step};
+use engine::observer::Happening;
+use world::{Detail, Machine, Sight};
+
+/// Every disk operation of a plan's way, and every moment at which messages arrive, as far as the cluster is not quiet.
+pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
+    let mut journey = Journey::new(plan);
+    journey.cluster.run.keep_sights(Detail {
+        messages: true,
+        ..Detail::default()
+    });
+    let mut busy = Vec::new();
+    let steps = plan.steps.iter().map(Some);
+    for step in std::iter::once(None::<&Step>).chain(steps) {
+        let began = journey.run().now();
+        journey.go(step);
+        busy.push(began..=journey.quiet_since);
+    }
+    let run = journey.run();
+    let disk = run.world().machines().flat_map(|machine: &Machine| {
+        let (node, count) = (machine.id(), machine.disk().operations());
+        let count = u32::try_from(count).unwrap_or(u32::MAX);
+        (1..=count).map(move |nth| CrashPoint::Disk { node, nth })
+    });
+    let mut points: Vec<CrashPoint> = disk.collect();
+    let journal = run.observer().journal().iter();
+    let mut arrivals: Vec<CrashPoint> = journal
+        .filter(|entry| matches!(entry.what, Happening::Saw(Sight::Arrived { .. })))
+        .filter(|entry| busy.iter().any(|span| span.contains(&entry.at)))
+        .filter_map(|entry| {
+            let (node, at) = (entry.node?, entry.at);
+            Some(CrashPoint::Message { node, at })
+        })
+        .collect();
+    arrivals.sort_unstable();
+    arrivals.dedup();
+    points.extend(arrivals);
+    points
+}

@@ -1,0 +1,217 @@
+//! What the directories show before any start. Kafka's recovery removes much of this evidence.
+
+use std::collections::BTreeSet;
+
+use config::{ProcessRole, meta_properties};
+use disk::path;
+use raft_log::FileKind;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+
+use super::cause::Cause;
+use super::directories::{log_elsewhere, resync, set};
+use super::facts::{Place, Position};
+use super::finding::{Finding, WayOut};
+use super::leaderless::joining;
+use super::logs::{copied, differing};
+use super::quorum::Quorum;
+use super::remedies::{move_away, newest_release};
+use crate::inventory::{DamageKind, Inventory, Source, original_segment};
+use crate::journey::Journey;
+use crate::plan::{Edit, Plan, PlannedNode};
+use engine::describe::nodes;
+use world::Machine;
+
+/// Corrupt files, mixed clusters, and logs or partitions in directories where no node looks for them.
+pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    let suspects = inventory.sources().iter();
+    let suspects: Vec<&Source> = suspects
+        .filter(|log| log.is_corrupt() || !log.is_configured)
+        .collect();
+    let mut findings: Vec<Finding> = plan
+        .nodes
+        .iter()
+        .filter_map(|node| partitions_elsewhere(inventory, node))
+        .collect();
+    let clusters: BTreeSet<&String> = inventory
+        .configured()
+        .flat_map(|log| &log.cluster_id)
+        .collect();
+    if suspects.is_empty() && clusters.len() < 2 {
+        return findings;
+    }
+    let journey = Journey::new(plan);
+    let quorum = Quorum::of(journey.run().world());
+    findings.extend(
+        clusters
+            .iter()
+            .filter_map(|cluster| strangers(&quorum, inventory, cluster)),
+    );
+    for log in suspects {
+        let Some(machine) = quorum.world.machine(log.node) else {
+            continue;
+        };
+        findings.extend(corrupt(inventory, machine, log));
+        if log.name != METADATA_LOG_DIR_NAME {
+            findings.extend(renamed(inventory, machine, log));
+        } else if !log.is_configured {
+            let fact = format!(
+                "has a metadata log in {}, but looks for it in {}",
+                log.dir,
+                machine.metadata_dir()
+            );
+            let finding = Finding::of(Cause::LogElsewhere, log.node, &fact)
+                .seen_at(Some(whole(log.folder())));
+            findings.push(
+                finding
+                    .ways(log_elsewhere(&quorum, machine, &log.dir))
+                    .ways(leftover(inventory, log)),
+            );
+        }
+    }
+    findings
+}
+
+/// A copy that the node's log continues is only a backup.
+fn renamed(inventory: &Inventory, machine: &Machine, log: &Source) -> Option<Finding> {
+    let (node, from) = (log.node, log.folder());
+    let to = path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
+    let fact = format!("has a metadata log under the name {}", log.name);
+    let way = WayOut::new(
+        format!("rename {from} of node {node} to {to}"),
+        vec![Edit::Move { node, from, to }],
+    );
+    leftover(inventory, log)
+        .is_none()
+        .then(|| Finding::of(Cause::LogElsewhere, node, &fact).ways([way]))
+}
+
+/// The cluster with the metadata need not be the one of most nodes.
+fn strangers(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> Option<Finding> {
+    let formatted = inventory
+        .configured()
+        .filter(|log| log.cluster_id.is_some());
+    let (own, others): (Vec<&Source>, Vec<&Source>) =
+        formatted.partition(|log| log.cluster_id.as_deref() == Some(cluster));
+    let best = own
+        .into_iter()
+        .filter(|log| log.end > 0)
+        .max_by_key(|log| log.position())?;
+    let others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
+    let each = others
+        .iter()
+        .filter_map(|id| joining(quorum.world.machine(*id)?, Some(cluster)));
+    let way = each
+        .reduce(|all, one| all.and(&one))?
+        .and(&copied(best.node, &others));
+    let sentence = format!(
+        "node {} has the metadata of cluster {cluster}, which is not the cluster of {}",
+        best.node,
+        nodes(&others)
+    );
+    Some(Finding::new(Cause::OtherClusterId, sentence).ways([way]))
+}
+
+fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
+    let (id, server) = (node.config.node_id(), node.config.server());
+    let mut unread = inventory.partition_dirs(id);
+    unread.retain(|dir| server.log_dirs.iter().all(|one| path::clean(one) != *dir));
+    let first = unread
+        .first()
+        .filter(|_| server.has_role(ProcessRole::Broker))?;
+    let fact = format!("has partition folders in {first}, which is not in log.dirs");
+    let is_formatted = |dir: &&str| {
+        node.disk
+            .look(&path::join(dir, meta_properties::FILE_NAME))
+            .is_some()
+    };
+    let kept = server
+        .log_dirs
+        .iter()
+        .map(String::as_str)
+        .filter(is_formatted);
+    let value = kept.chain(unread).collect::<Vec<_>>().join(",");
+    let words = format!("set log.dirs={value} in the configuration of node {id}");
+    Some(
+        Finding::of(Cause::PartitionsElsewhere, id, &fact)
+            .ways([WayOut::new(words, vec![set(id, "log.dirs", Some(value))])]),
+    )
+}
+
+fn whole(file: String) -> Place {
+    Place {
+        file,
+        at: Position::Whole,
+    }
+}
+
+/// A log that was copied to its new place, not moved.
+fn leftover(inventory: &Inventory, log: &Source) -> Option<WayOut> {
+    let own = inventory.configured().find(|own| own.node == log.node)?;
+    let why = format!("the log in {} holds all of it", own.dir);
+    (own.end >= log.end && own.conflict(log).is_none())
+        .then(|| move_away(log.node, &log.folder(), &why))
+}
+
+fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Finding> {
+    let sound = inventory
+        .configured()
+        .filter(|other| !other.is_corrupt() && other.end > 0);
+    let best = sound
+        .max_by_key(|other| other.position())
+        .filter(|_| log.is_configured);
+    let damage = log
+        .damage
+        .iter()
+        .filter(|one| one.kind == DamageKind::Corrupt);
+    let findings = damage.map(|damage| {
+        let kind = FileKind::of_name(path::file_name(&damage.file));
+        let is_snapshot = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
+        let aside = is_snapshot.then(|| {
+            move_away(
+                log.node,
+                &damage.file,
+                "the node starts from its other files",
+            )
+        });
+        let replaced = best.filter(|_| kind != FileKind::Legacy);
+        let replaced = replaced.map(|best| [copied(best.node, &[log.node]), resync(machine)]);
+        let renamed = original_segment(path::file_name(&damage.file)).map(|name| {
+            let (node, from, to) = (
+                log.node,
+                damage.file.clone(),
+                path::join(&log.folder(), name),
+            );
+            WayOut::new(
+                format!("rename {from} of node {node} to {name}"),
+                vec![Edit::Move { node, from, to }],
+            )
+        });
+        Finding::new(Cause::DamagedFile, damage.to_string())
+            .seen_at(Some(whole(damage.file.clone())))
+            .ways(renamed)
+            .ways(aside)
+            .ways(replaced.into_iter().flatten())
+    });
+    findings.collect()
+}
+
+/// What can explain a loss although every node starts: logs that differ, or bootstrap records that the leader does not read.
+pub fn causes_of_loss(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    if inventory.is_new_cluster() {
+        let sentence = "no metadata log has content yet, and the first active controller appends only the records of its own bootstrap file, if its release reads that file";
+        let release = plan.nodes.iter().map(|node| node.release).min();
+        return vec![
+            Finding::new(Cause::EmptyLog, sentence).ways(release.and_then(newest_release)),
+        ];
+    }
+    let has_no_broker = |node: &&PlannedNode| {
+        !node.config.server().has_role(ProcessRole::Broker)
+            && !inventory.partition_dirs(node.config.node_id()).is_empty()
+    };
+    let fact = "has partition folders, but process.roles does not contain broker";
+    let unread = plan.nodes.iter().filter(has_no_broker);
+    let unread =
+        unread.map(|node| Finding::of(Cause::PartitionsElsewhere, node.config.node_id(), fact));
+    unread.chain(differing(inventory)).collect()
+}

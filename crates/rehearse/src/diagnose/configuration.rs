@@ -1,0 +1,31 @@
+//! What the configurations alone decide.
+
+use config::preflight::{Effect, Fix};
+use records::NodeId;
+
+use super::cause::Cause;
+use super::directories::set;
+use super::finding::{Finding, WayOut};
+use world::World;
+
+/// The findings, and the nodes whose exit they explain.
+pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
+    let problems = world.configuration_problems();
+    let findings = problems.iter().map(|problem| {
+        let finding = Finding::new(Cause::Configuration, format!("{problem}; {}", problem.fix));
+        let Fix::Change(changes) = &problem.fix else {
+            return finding;
+        };
+        let edits = changes
+            .iter()
+            .map(|change| set(change.node, &change.key, change.value.clone()));
+        finding.ways([WayOut::new(problem.fix.to_string(), edits.collect())])
+    });
+    let exits = problems
+        .iter()
+        .filter(|problem| problem.effect() == Effect::Exits);
+    (
+        findings.collect(),
+        exits.flat_map(|problem| problem.nodes.clone()).collect(),
+    )
+}

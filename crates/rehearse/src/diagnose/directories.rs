@@ -1,0 +1,283 @@
+//! Recovery procedures for log directories that do not fit the configuration. None of them changes a partition folder.
+
+use std::collections::BTreeMap;
+
+use config::ProcessRole;
+use config::meta_properties::FILE_NAME as META;
+use determinism::Rng;
+use disk::path;
+use raft_log::legacy;
+use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
+use records::feature::METADATA_VERSION;
+use records::{NodeId, Uuid};
+
+use super::finding::WayOut;
+
+use super::quorum::{Quorum, formatted_level, stored, stored_in};
+use super::remedies::supports;
+use crate::edits::NODE_ID;
+use crate::facts::level_name;
+use crate::plan::{Edit, Step};
+use engine::describe::nodes;
+use scenario::action::{Format, FormatVoters, Formatted};
+use world::Machine;
+
+pub(super) const METADATA_LOG_DIR: &str = "metadata.log.dir";
+pub(super) const VOTERS: &str = "controller.quorum.voters";
+pub(super) const LOG_DIRS: &str = "log.dirs";
+
+pub(super) fn set(node: NodeId, key: &str, value: Option<String>) -> Edit {
+    let key = key.to_owned();
+    Edit::Set { node, key, value }
+}
+
+fn aside(node: NodeId, dir: &str, name: &str) -> Edit {
+    let file = path::join(dir, name);
+    Edit::Remove { node, file }
+}
+
+/// A directory id that differs between nodes: the controller refuses a broker with another broker's directory id.
+pub fn new_directory_id(node: NodeId) -> Uuid {
+    let mut rng = Rng::from_seed(node.0 as u64).fork("new directory");
+    loop {
+        if let Some(id) = Uuid::generate_from(rng.bytes16()) {
+            return id;
+        }
+    }
+}
+
+/// The node id in a node's directories, if the configuration has another.
+pub(super) fn other_node_id(machine: &Machine) -> Option<NodeId> {
+    let id = NodeId(stored(machine, NODE_ID)?.parse().ok()?);
+    (id != machine.id()).then_some(id)
+}
+
+/// Every node gets the id of its directories again, once with the voters as they are listed, and once with their ids changed alike.
+pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<WayOut> {
+    let machines = || quorum.world.machines();
+    let old = machines().filter_map(|machine| Some((machine.id(), other_node_id(machine)?)));
+    let old: BTreeMap<NodeId, NodeId> = old.collect();
+    let (mut ids, mut lists) = (Vec::new(), Vec::new());
+    for machine in machines() {
+        let (node, server) = (machine.id(), machine.config().server());
+        if let Some(id) = old.get(&node) {
+            let keys = [NODE_ID, "broker.id"].into_iter();
+            let keys = keys.filter(|key| *key == NODE_ID || server.lines.contains_key(*key));
+            ids.extend(keys.map(|key| set(node, key, Some(id.to_string()))));
+        }
+        if server
+            .quorum_voters
+            .iter()
+            .any(|(id, _)| old.contains_key(id))
+        {
+            let voters = server.quorum_voters.iter();
+            let voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
+            lists.push(set(
+                node,
+                VOTERS,
+                Some(voters.collect::<Vec<_>>().join(",")),
+            ));
+        }
+    }
+    let each = old
+        .iter()
+        .map(|(now, old)| format!("to {old} in the configuration that has {now}"));
+    let words = format!("set {NODE_ID} back {}", each.collect::<Vec<_>>().join(", "));
+    let with_lists = (!lists.is_empty()).then(|| {
+        WayOut::new(
+            format!("{words}, also in {VOTERS}, where the brokers need the same list"),
+            [ids.clone(), lists].concat(),
+        )
+    });
+    [WayOut::new(words, ids)]
+        .into_iter()
+        .chain(with_lists)
+        .collect()
+}
+
+/// For a metadata log in `dir`, where the node does not look for it.
+pub(super) fn log_elsewhere(quorum: &Quorum<'_>, machine: &Machine, dir: &str) -> Vec<WayOut> {
+    let (node, server) = (machine.id(), machine.config().server());
+    let place = server
+        .log_dirs
+        .iter()
+        .position(|one| path::clean(one) == dir);
+    let undo = |key: &str, value: Option<&str>| {
+        let words = match value {
+            Some(value) => format!("set {key}={value} in the configuration of node {node}"),
+            None => format!("undo the setting: remove {key} from the configuration of node {node}"),
+        };
+        WayOut::new(words, vec![set(node, key, value.map(str::to_owned))])
+    };
+    let mut ways = vec![match place {
+        Some(0) => undo(METADATA_LOG_DIR, None),
+        None if !server.lines.contains_key(METADATA_LOG_DIR) => undo(LOG_DIRS, Some(dir)),
+        _ => undo(METADATA_LOG_DIR, Some(dir)),
+    }];
+    if place.is_none() && !server.lines.contains_key(METADATA_LOG_DIR) {
+        ways.push(undo(METADATA_LOG_DIR, Some(dir)));
+    }
+    // A voter of a dynamic quorum is known by its directory id. So are the partitions in a broker's directory, which must keep it.
+    let holds_partitions = place.is_some() && server.has_role(ProcessRole::Broker);
+    let takes_id = !quorum.is_static(node) && !holds_partitions;
+    let names = [Some(LOG), takes_id.then_some(META)].into_iter().flatten();
+    let to = machine.metadata_dir();
+    let words = format!(
+        "move {} of node {node} from {dir} into {to}, and run kafka-storage format --ignore-formatted",
+        names.clone().collect::<Vec<_>>().join(" and ")
+    );
+    let moves = names.map(|name| Edit::Move {
+        node,
+        from: path::join(dir, name),
+        to: path::join(to, name),
+    });
+    let format = Format {
+        cluster_id: stored_in(machine, dir, "cluster.id"),
+        ..format_of(quorum, machine)
+    };
+    ways.push(WayOut::new(
+        words,
+        moves.chain([Edit::Format(format)]).collect(),
+    ));
+    ways
+}
+
+/// Formats the directories without `meta.properties` for the cluster as it is. A newer level in their bootstrap files would
+/// prevent a rollback.
+pub(super) fn format_of(quorum: &Quorum<'_>, machine: &Machine) -> Format {
+    let (id, release) = (machine.id(), machine.rules().release);
+    let levels = quorum.longest().into_iter().chain(quorum.facts.values());
+    let mut levels = levels
+        .flat_map(|facts| &facts.metadata_versions)
+        .map(|(_, level)| *level);
+    let level = levels.next().or_else(|| formatted_level(machine));
+    let can_format = |level: &i16| {
+        supports(release, *level) && *level >= machine.rules().features.minimum_bootstrap.0
+    };
+    let voters = (!quorum.is_static(id)).then_some(FormatVoters::NoInitialControllers);
+    Format {
+        formatted: Some(Formatted::IgnoreFormatted),
+        cluster_id: stored(machine, "cluster.id")
+            .or_else(|| quorum.cluster_id().map(str::to_owned)),
+        metadata_version: level
+            .filter(can_format)
+            .map(|level| level_name(METADATA_VERSION, level)),
+        ..Format::plain([id], Some(release), voters)
+    }
+}
+
+/// Takes directories out of `log.dirs`, if others remain.
+pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<WayOut> {
+    let (id, all) = (
+        machine.id(),
+        machine.config().server().log_dirs.iter().cloned(),
+    );
+    let (removed, kept): (Vec<String>, Vec<String>) = all.partition(|dir| dirs.contains(dir));
+    let words = format!(
+        "undo the setting: remove {} from {LOG_DIRS} of node {id}",
+        removed.join(" and ")
+    );
+    (!removed.is_empty() && !kept.is_empty())
+        .then(|| WayOut::new(words, vec![set(id, LOG_DIRS, Some(kept.join(",")))]))
+}
+
+/// For configured directories without `meta.properties`.
+pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<WayOut> {
+    let (id, server) = (machine.id(), machine.config().server());
+    let is_new = |dir: &String| machine.disk().look(&path::join(dir, META)).is_none();
+    let new: Vec<String> = server
+        .all_directories()
+        .into_iter()
+        .filter(is_new)
+        .collect();
+    if new.is_empty() {
+        return Vec::new();
+    }
+    let named = new.join(" and ");
+    let mut ways: Vec<WayOut> = without_dirs(machine, &new).into_iter().collect();
+    let words = format!("format {named} of node {id} with kafka-storage format --ignore-formatted");
+    let mut format = WayOut::new(words, vec![Edit::Format(format_of(quorum, machine))]);
+    let others_have_a_log = quorum
+        .facts
+        .values()
+        .any(|facts| facts.node != id && facts.log.1 > 0);
+    if is_new(&server.metadata_log_dir) && others_have_a_log {
+        format = format.and(&start_last(id));
+        if quorum.voter_directory(id).is_some() {
+            format = format.and(&replace_voter(id));
+        }
+    }
+    ways.push(format);
+    let is_empty = |dir: &String| {
+        machine
+            .disk()
+            .files_in(dir)
+            .all(|file| !file.name.contains('/'))
+    };
+    if new.iter().any(is_empty) {
+        let condition = format!(
+            "{named} of node {id} is meant to be empty, and is not a wrong path or a volume that failed to mount"
+        );
+        ways = ways
+            .into_iter()
+            .map(|way| way.only_if(&condition))
+            .collect();
+    }
+    ways
+}
+
+/// Before the others have a leader, a node with a short log could help to elect one that lacks committed records.
+pub(super) fn start_last(id: NodeId) -> WayOut {
+    let words = format!("start node {id} once the other nodes have a leader");
+    WayOut::new(words, vec![Edit::StartLast(id)])
+}
+
+/// The voters get the directory id that the node has now.
+pub(super) fn replace_voter(id: NodeId) -> WayOut {
+    let words = format!("remove voter {id} with its old directory id, and add node {id} again");
+    WayOut::new(words, Vec::new())
+        .then(Step::RemoveVoter(id))
+        .then(Step::AddVoter(id))
+}
+
+/// The node keeps its ids, and fetches the log again.
+pub(super) fn resync(machine: &Machine) -> WayOut {
+    let (id, dir) = (machine.id(), machine.metadata_dir());
+    let words = format!(
+        "move {} of node {id} aside, so that it fetches the log again",
+        path::join(dir, LOG)
+    );
+    WayOut::new(words, vec![aside(id, dir, LOG)]).and(&start_last(id))
+}
+
+/// A new, empty metadata log for the whole cluster. With only a part of the controllers, that would make a second cluster.
+pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<WayOut> {
+    let ids = quorum.ids();
+    let mut edits = Vec::new();
+    for machine in quorum.world.machines() {
+        let (id, server) = (machine.id(), machine.config().server());
+        let is_whole = quorum.facts[&id]
+            .voter_ids()
+            .iter()
+            .all(|voter| ids.contains(voter))
+            && server.quorum_bootstrap_servers.len() <= ids.len();
+        if !is_whole || other_node_id(machine).is_some() {
+            return None;
+        }
+        let mut format = format_of(quorum, machine);
+        format.voters = format.voters.map(|_| match ids.len() {
+            1 => FormatVoters::Standalone,
+            _ => FormatVoters::InitialControllers,
+        });
+        edits.extend(
+            [LOG, legacy::FILE_NAME, META].map(|name| aside(id, machine.metadata_dir(), name)),
+        );
+        edits.push(Edit::Format(format));
+    }
+    let words = format!(
+        "move the metadata files of {} aside, and format a new, empty cluster",
+        nodes(&ids)
+    );
+    let condition = format!("no backup, broker or other directory has a copy of {LOG}");
+    Some(WayOut::new(words, edits).only_if(condition))
+}

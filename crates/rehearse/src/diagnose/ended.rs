@@ -1,0 +1,219 @@
+//! Processes that ended by themselves, did not start, or hang.
+
+use config::ProcessRole;
+use disk::path;
+use node::{DirectoryRefusal, StartRefusal};
+use raft_log::checkpoint::{parse_name, snapshot_file_name};
+use raft_log::{FileKind, legacy};
+use records::feature::METADATA_VERSION;
+
+use super::cause::Cause;
+use super::directories::{
+    new_directory_id, other_node_id, reformat, restore_node_ids, resync, start_last, unformatted,
+    without_dirs,
+};
+use super::facts::{NodeFacts, Place};
+use super::finding::{Finding, WayOut};
+use super::quorum::{Quorum, stored, stored_in};
+use super::remedies::{meta_properties, move_away, newer_release, raise_before, without_version};
+use crate::facts::unsupported;
+use world::{Down, Machine};
+
+/// Why a machine's process is down, if nobody stopped it.
+pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding> {
+    let down = machine
+        .down()
+        .filter(|down| down.by_itself() || down.hangs())?;
+    let facts = &quorum.facts[&machine.id()];
+    let (id, release) = (machine.id(), machine.rules().release);
+    let verb = if down.hangs() { "hangs" } else { "ends" };
+    let because =
+        |cause: Cause, why: &str| Finding::of(cause, id, &format!("{verb} on {release}: {why}"));
+    if let Down::Refused(StartRefusal::Directories(refusal)) = down {
+        let said = down.to_string();
+        match refusal {
+            // `before_start` has the procedures: it also finds logs that Kafka does not notice.
+            DirectoryRefusal::MetadataLogElsewhere { .. } => {
+                return Some(because(Cause::LogElsewhere, &said));
+            }
+            DirectoryRefusal::OtherNode { dir, found, .. } => {
+                let why = format!(
+                    "its configuration has node.id={id}, but {dir} belongs to node {found}{}",
+                    if quorum.facts.contains_key(found) {
+                        "; if the disks were swapped, swap them back"
+                    } else {
+                        ""
+                    }
+                );
+                let finding = because(Cause::OtherNodeId, &why).ways(restore_node_ids(quorum));
+                return Some(finding.ways(identity(quorum, machine)));
+            }
+            DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
+                return Some(
+                    because(Cause::NotFormatted, &said).ways(unformatted(quorum, machine)),
+                );
+            }
+            DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
+                let ways = [second, first]
+                    .into_iter()
+                    .filter_map(|dir| without_dirs(machine, std::slice::from_ref(dir)));
+                return Some(because(Cause::OwnWords, &said).ways(ways));
+            }
+            DirectoryRefusal::OtherCluster { dir, .. } => {
+                let finding = because(Cause::OtherClusterId, &said);
+                return Some(finding.ways(without_dirs(machine, std::slice::from_ref(dir))));
+            }
+            _ => {}
+        }
+    }
+    let finding = match reason(quorum, machine, facts, down) {
+        Reason::Damage(place, why) => {
+            let file = path::file_name(&place.file);
+            because(Cause::DamagedFile, &format!("{file} cannot be used: {why}")).seen_at(Some(place.clone()))
+        }
+        Reason::Level(place, _, why) => {
+            let file = path::file_name(&place.file);
+            because(Cause::UnsupportedMetadataVersion, &format!("{file} has {why}")).seen_at(Some(place.clone()))
+        }
+        Reason::TooEarly => because(
+            Cause::StartedTooEarly,
+            "its log is empty, and it was told of a leader before it knew the voters: it has to start after the others",
+),
+        Reason::NoMetadataVersion => because(
+            Cause::NoMetadataVersion,
+            "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation",
+)
+        .seen_at(Some(facts.log_place())),
+        Reason::Other => because(Cause::OwnWords, &down.to_string()),
+    };
+    Some(finding.ways(ways_out(quorum, machine, facts, down)))
+}
+
+enum Reason<'a> {
+    /// The process named this file.
+    Damage(&'a Place, String),
+    /// A level that the release does not support, and why not.
+    Level(&'a Place, i16, String),
+    /// An empty log, and others that lead already.
+    TooEarly,
+    /// Metadata without the record that has to come first.
+    NoMetadataVersion,
+    Other,
+}
+
+fn reason<'a>(
+    quorum: &Quorum<'_>,
+    machine: &Machine,
+    facts: &'a NodeFacts,
+    down: &Down,
+) -> Reason<'a> {
+    let said = down.to_string();
+    let named = |place: &Place| said.contains(path::file_name(&place.file));
+    let is_checkpoint = |place: &Place| place.file.ends_with(".checkpoint");
+    let damage = |is_meant: &dyn Fn(&Place) -> bool| {
+        let mut damage = facts.damage.iter();
+        let found = damage.find(|(place, _)| is_meant(place));
+        found.map(|(place, why)| Reason::Damage(place, why.clone()))
+    };
+    let mut levels = facts.metadata_versions.iter();
+    let strange = levels.find_map(|(place, level)| {
+        let why = unsupported(METADATA_VERSION, *level, machine.rules())?;
+        Some(Reason::Level(place, *level, why))
+    });
+    let is_new = facts.batches.is_empty() && matches!(down, Down::Ended(_));
+    let too_early = is_new && quorum.has_leader();
+    damage(&named)
+        .or(strange)
+        .or(too_early.then_some(Reason::TooEarly))
+        .or_else(|| damage(&is_checkpoint))
+        .unwrap_or(
+            if facts.log.0 == 0 && facts.holds_metadata && facts.finalized().is_none() {
+                Reason::NoMetadataVersion
+            } else {
+                Reason::Other
+            },
+        )
+}
+
+/// From what changes least to what loses most.
+fn ways_out(quorum: &Quorum<'_>, machine: &Machine, facts: &NodeFacts, down: &Down) -> Vec<WayOut> {
+    let (id, release) = (machine.id(), machine.rules().release);
+    let mut ways = Vec::new();
+    if let Reason::Level(_, level, _) = reason(quorum, machine, facts, down) {
+        ways.extend(newer_release(release, level));
+        ways.extend(raise_before(quorum, release, level));
+    }
+    for (place, _) in &facts.damage {
+        ways.extend(without(facts, place));
+    }
+    if matches!(down, Down::Refused(StartRefusal::Directories(_))) {
+        ways.extend(unformatted(quorum, machine));
+        ways.extend(identity(quorum, machine));
+    }
+    let file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
+    if machine.disk().look(&file).is_some() {
+        let why = if facts.finalized().is_some() {
+            "the log has a metadata.version of its own"
+        } else {
+            "a controller then begins with the metadata.version of its release"
+        };
+        ways.push(move_away(id, &file, why));
+    }
+    if facts.holds_metadata && facts.finalized().is_none() {
+        ways.extend(without_version(quorum, release));
+    }
+    if quorum.facts.len() > 1 {
+        ways.insert(0, start_last(id));
+        ways.push(resync(machine));
+    }
+    ways.extend(reformat(quorum));
+    ways
+}
+
+/// A new `meta.properties` for the metadata directory, with the ids that are still known.
+fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<WayOut> {
+    let (id, dir) = (machine.id(), machine.metadata_dir());
+    // Under another id, a broker's partitions become stray, and the controller refuses its registration.
+    let is_broker = machine.config().server().has_role(ProcessRole::Broker);
+    // An empty directory is formatted: with its old ids, it would vote as if it still had its log.
+    let is_empty = machine
+        .disk()
+        .files_in(dir)
+        .all(|file| file.name.starts_with('.'));
+    if is_empty || (is_broker && other_node_id(machine).is_some()) {
+        return None;
+    }
+    let own = stored_in(machine, dir, "directory.id").and_then(|text| text.parse().ok());
+    let own = own.filter(|own: &records::Uuid| !own.is_reserved());
+    let directory = quorum
+        .voter_directory(id)
+        .or(own)
+        .unwrap_or_else(|| new_directory_id(id));
+    let cluster = stored(machine, "cluster.id");
+    Some(meta_properties(
+        id,
+        dir,
+        cluster.as_deref().or(quorum.cluster_id()),
+        directory,
+    ))
+}
+
+/// What stands in the way moved out of it, where the node can do without.
+fn without(facts: &NodeFacts, place: &Place) -> Option<WayOut> {
+    let name = path::file_name(&place.file);
+    let why = match FileKind::of_name(name) {
+        FileKind::QuorumState => "the node forgets for whom it voted last",
+        FileKind::Checkpoint if !is_checkpoint(name) => "no controller wrote it",
+        FileKind::Checkpoint if facts.log.0 == 0 => "the log holds the same from its beginning",
+        FileKind::Segment => "the log goes on where it ended before",
+        FileKind::Unknown => "no controller needs it",
+        _ => return None,
+    };
+    Some(move_away(facts.node, &place.file, why))
+}
+
+/// Whether Kafka gives this name to a checkpoint.
+fn is_checkpoint(name: &str) -> bool {
+    let parsed = parse_name(name).ok().flatten();
+    parsed.is_some_and(|parsed| snapshot_file_name(parsed.id) == name)
+}

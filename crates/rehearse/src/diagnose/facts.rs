@@ -1,0 +1,342 @@
+//! What a node's disk says, without starting a process on it.
+
+use config::meta_properties::{self, MetaProperties};
+use config::properties::Properties;
+use disk::{Disk, path};
+use node::NodeConfig;
+use raft_log::batch::{Batch, read_batches};
+use raft_log::checkpoint::{parse_name, snapshot_file_name};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::quorum_state::{self, QuorumStateFile};
+use raft_log::{Corrupt, legacy};
+use records::control::{ControlRecord, Voter};
+use records::feature::METADATA_VERSION;
+use records::metadata::MetadataRecord;
+use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
+
+use crate::plan::PlannedNode;
+use engine::observer::LogBatches;
+use invariants::records;
+use world::{Machine, SimDisk};
+
+/// What the files of one node say.
+#[derive(Clone, Debug, Default)]
+pub struct NodeFacts {
+    pub node: NodeId,
+    /// Where `meta.properties` stands.
+    pub metadata_dir: String,
+    /// Of `meta.properties`.
+    pub cluster_id: Option<String>,
+    pub directory_id: Option<Uuid>,
+    /// The last level in the log, else in the newest checkpoint.
+    pub kraft_version: i16,
+    /// The last voters record, with the place where it stands; `None` where there is none.
+    pub voters: Option<(Place, Vec<Voter>)>,
+    /// Of `controller.quorum.voters`.
+    pub configured_voters: Vec<NodeId>,
+    /// Whom the last leader had as voters.
+    pub led_voters: Vec<NodeId>,
+    /// The first offset of the log, and one after the last.
+    pub log: (i64, i64),
+    /// The epoch of the last batch.
+    pub last_epoch: Option<i32>,
+    /// For whom it voted last, and in which epoch.
+    pub vote: Option<(ReplicaKey, i32)>,
+    /// Each place that sets metadata.version, those that count most first: the log, checkpoints, `bootstrap.checkpoint`.
+    pub metadata_versions: Vec<(Place, i16)>,
+    /// Whether the log holds metadata records.
+    pub holds_metadata: bool,
+    /// Files that a controller cannot use, with the reason.
+    pub damage: Vec<(Place, String)>,
+    pub(super) batches: LogBatches,
+}
+
+/// A place on a disk.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Place {
+    pub file: String,
+    pub at: Position,
+}
+
+/// A place in a file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Position {
+    #[default]
+    Whole,
+    Byte(u64),
+    Offset(i64),
+}
+
+impl std::fmt::Display for Place {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.file)?;
+        match self.at {
+            Position::Whole => Ok(()),
+            Position::Byte(byte) => write!(f, ", byte {byte}"),
+            Position::Offset(offset) => write!(f, ", offset {offset}"),
+        }
+    }
+}
+
+impl NodeFacts {
+    /// Reads a machine's disk.
+    pub fn of(machine: &Machine) -> Self {
+        Self::read(machine.config(), machine.disk())
+    }
+
+    /// Reads the disk of a node before its start.
+    pub fn of_planned(node: &PlannedNode) -> Self {
+        Self::read(&node.config, &node.disk)
+    }
+
+    /// The voters as a start reads them: those of the log from kraft.version 1 on, else those of the configuration.
+    pub fn voter_ids(&self) -> Vec<NodeId> {
+        match &self.voters {
+            Some((_, voters)) if self.kraft_version > 0 => {
+                voters.iter().map(|voter| NodeId(voter.voter_id)).collect()
+            }
+            _ => self.configured_voters.clone(),
+        }
+    }
+
+    fn read(config: &NodeConfig, disk: &SimDisk) -> Self {
+        let metadata_dir = config.server().metadata_log_dir.clone();
+        let partition = path::join(&metadata_dir, METADATA_LOG_DIR_NAME);
+        let mut facts = NodeFacts {
+            node: config.node_id(),
+            configured_voters: config
+                .server()
+                .quorum_voters
+                .iter()
+                .map(|(id, _)| *id)
+                .collect(),
+            ..NodeFacts::default()
+        };
+        facts.read_meta_properties(disk, &path::join(&metadata_dir, meta_properties::FILE_NAME));
+        facts.checkpoints(disk, &partition);
+        facts.segments(disk, &partition);
+        facts.quorum_state(disk, &path::join(&partition, quorum_state::FILE_NAME));
+        // Of several places, the one that was written last counts; the file of the format comes after all of them.
+        facts.metadata_versions.reverse();
+        facts.legacy(disk, &path::join(&metadata_dir, legacy::FILE_NAME));
+        facts.metadata_dir = metadata_dir;
+        facts
+    }
+
+    /// Where the node's ids stand.
+    pub(super) fn meta_properties(&self) -> Place {
+        Place {
+            file: path::join(&self.metadata_dir, meta_properties::FILE_NAME),
+            at: Position::Whole,
+        }
+    }
+
+    /// The directory of the metadata log.
+    pub(super) fn log_place(&self) -> Place {
+        Place {
+            file: path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME),
+            at: Position::Whole,
+        }
+    }
+
+    /// The level that the log and its checkpoints have in force. A zero checkpoint counts for an empty log only.
+    pub fn finalized(&self) -> Option<&(Place, i16)> {
+        let zero = snapshot_file_name(OffsetAndEpoch::new(0, 0));
+        let counts = |place: &Place| {
+            let is_zero = place.file.ends_with(&zero);
+            !is_legacy(place) && (!is_zero || !self.holds_metadata)
+        };
+        let mut versions = self.metadata_versions.iter();
+        versions.find(|(place, _)| counts(place))
+    }
+
+    fn corrupt(&mut self, corrupt: &Corrupt) {
+        let why = format!("expected {}, found {}", corrupt.expected, corrupt.found);
+        self.damaged(&corrupt.file, Position::Byte(corrupt.position), why);
+    }
+
+    fn damaged(&mut self, file: &str, at: Position, why: impl Into<String>) {
+        let place = Place {
+            file: file.to_owned(),
+            at,
+        };
+        self.damage.push((place, why.into()));
+    }
+
+    fn read_meta_properties(&mut self, disk: &SimDisk, file: &str) {
+        let Some(bytes) = disk.look(file) else {
+            return self.damaged(file, Position::Whole, "no such file");
+        };
+        match MetaProperties::parse(file, &bytes) {
+            Ok(meta) => {
+                self.cluster_id = meta.cluster_id;
+                self.directory_id = meta.directory_id;
+            }
+            Err(corrupt) => {
+                // The rest of the file may still tell whose it is.
+                let properties = Properties::parse(file, &bytes).ok();
+                let id = properties.as_ref().and_then(|all| all.get("cluster.id"));
+                self.cluster_id = id.map(str::to_owned);
+                self.corrupt(&corrupt);
+            }
+        }
+    }
+
+    fn quorum_state(&mut self, disk: &SimDisk, file: &str) {
+        let Some(bytes) = disk.look(file) else {
+            return;
+        };
+        match QuorumStateFile::parse(file, &bytes) {
+            Ok(state) => self.vote = state.voted_key().map(|key| (key, state.leader_epoch)),
+            Err(corrupt) => self.corrupt(&corrupt),
+        }
+    }
+
+    /// Checkpoints in the order of their names, which is that of their offsets.
+    fn checkpoints(&mut self, disk: &SimDisk, partition: &str) {
+        for sight in disk.files_in(partition) {
+            let (name, file) = (sight.name, path::join(partition, sight.name));
+            if name.rsplit('.').next() == Some("swap") {
+                let why =
+                    "a log that was compacted leaves such a file, and a start uses it as a segment";
+                self.damaged(&file, Position::Whole, why);
+            }
+            if name.rsplit('.').next() != Some("checkpoint") {
+                continue;
+            }
+            match parse_name(name) {
+                Ok(Some(parsed)) if snapshot_file_name(parsed.id) == name => {
+                    let bytes = sight.content();
+                    self.checkpoint(disk, &file, &bytes);
+                }
+                Ok(_) => self.damaged(&file, Position::Whole, "its name is no checkpoint's, but begins like one, and a start takes it for one"),
+                Err(error) => self.damaged(&file, Position::Whole, error.to_string()),
+            }
+        }
+    }
+
+    fn segments(&mut self, disk: &SimDisk, partition: &str) {
+        let segments = disk.files_in(partition).filter_map(|file| {
+            let base: i64 = file.name.strip_suffix(".log")?.parse().ok()?;
+            Some((base, path::join(partition, file.name)))
+        });
+        let mut segments: Vec<(i64, String)> = segments.collect();
+        segments.sort();
+        if let Some((first, _)) = segments.first() {
+            self.log = (*first, *first);
+        }
+        for (base, file) in segments {
+            if base != self.log.1 {
+                let why = format!(
+                    "it begins at offset {base}, and the log before it ends at {}",
+                    self.log.1
+                );
+                self.damaged(&file, Position::Whole, why);
+                continue;
+            }
+            self.segment(disk, &file);
+        }
+    }
+
+    fn legacy(&mut self, disk: &SimDisk, file: &str) {
+        if let Some(bytes) = disk.look(file) {
+            self.checkpoint(disk, file, &bytes);
+        }
+    }
+
+    fn segment(&mut self, disk: &SimDisk, file: &str) {
+        let mut batches = LogBatches::default();
+        if let Some(corrupt) = disk.file(file).and_then(|file| batches.push_segment(&file)) {
+            self.corrupt(&Corrupt {
+                file: file.to_owned(),
+                ..corrupt
+            });
+        }
+        if let Some(last) = batches.last() {
+            self.log.1 = last.next_offset();
+            self.last_epoch = Some(last.leader_epoch());
+        }
+        self.holds_metadata |= batches
+            .scan()
+            .any(|batch| !batch.is_control() && !records(&batch).is_empty());
+        let mut changes = QuorumChanges::default();
+        batches
+            .quorum_changes()
+            .for_each(|batch| changes.add(batch));
+        self.apply(file, &changes);
+        self.batches.append(batches);
+    }
+
+    fn checkpoint(&mut self, disk: &SimDisk, file: &str, bytes: &bytes::Bytes) {
+        let read = disk.shared_files().cached(bytes, (), || {
+            let mut changes = QuorumChanges::default();
+            let damage = read_batches("", bytes, 0)
+                .try_for_each(|batch| batch.map(|batch| changes.add(&batch)))
+                .err();
+            (changes, damage)
+        });
+        let (changes, damage) = &*read;
+        self.apply(file, changes);
+        if let Some(corrupt) = damage {
+            self.corrupt(&Corrupt {
+                file: file.to_owned(),
+                ..corrupt.clone()
+            });
+        }
+    }
+
+    fn apply(&mut self, file: &str, changes: &QuorumChanges) {
+        let place = |offset: i64| Place {
+            file: file.to_owned(),
+            at: Position::Offset(offset),
+        };
+        for (offset, record) in &changes.control {
+            match record {
+                ControlRecord::LeaderChange(change) => {
+                    let voters = change.voters.iter();
+                    self.led_voters = voters.map(|voter| NodeId(voter.voter_id)).collect();
+                }
+                ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
+                ControlRecord::KRaftVoters(voters) => {
+                    self.voters = Some((place(*offset), voters.voters.clone()));
+                }
+                _ => {}
+            }
+        }
+        let versions = changes.metadata_versions.iter();
+        self.metadata_versions
+            .extend(versions.map(|(offset, level)| (place(*offset), *level)));
+    }
+}
+
+/// Whether a place is in the file that only an empty log begins with.
+pub(super) fn is_legacy(place: &Place) -> bool {
+    path::file_name(&place.file) == legacy::FILE_NAME
+}
+
+/// The records of a file that concern the facts.
+#[derive(Default)]
+struct QuorumChanges {
+    /// Each with the base offset of its batch.
+    control: Vec<(i64, ControlRecord)>,
+    /// The offsets and the levels.
+    metadata_versions: Vec<(i64, i16)>,
+}
+
+impl QuorumChanges {
+    fn add(&mut self, batch: &Batch) {
+        if batch.is_control() {
+            let records = batch.control_records().unwrap_or_default().into_iter();
+            return self
+                .control
+                .extend(records.map(|record| (batch.base_offset(), record)));
+        }
+        for (offset, record) in (batch.base_offset()..).zip(records(batch)) {
+            if let MetadataRecord::FeatureLevel(level) = &record.record
+                && level.name == METADATA_VERSION
+            {
+                self.metadata_versions.push((offset, level.feature_level));
+            }
+        }
+    }
+}

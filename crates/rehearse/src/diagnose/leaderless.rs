@@ -1,0 +1,353 @@
+//! Nodes that run and know no leader.
+
+use std::collections::BTreeSet;
+
+use node::{Node, Reach};
+use raft::VoterNode;
+use records::feature::KRAFT_VERSION;
+use records::{NodeId, Uuid};
+use releases::Release;
+use releases::raft::KRaftVersionUpgrade;
+
+use super::cause::Cause;
+use super::created::moved;
+use super::directories::{VOTERS, reformat, replace_voter, resync, set, start_last};
+use super::finding::{Finding, WayOut, restart_with};
+use super::logs::copied;
+use super::lost_voters::made_anew;
+use super::quorum::{Quorum, is_led, key_of, stored_in};
+use super::remedies::{meta_properties, published};
+use crate::plan::{Edit, Exchange, Step};
+use engine::describe::nodes;
+use scenario::action::Change;
+use world::{Machine, World};
+
+pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
+    let lost = quorum
+        .live
+        .iter()
+        .filter(|node| !is_led(quorum.world, node));
+    lost.flat_map(|node| of_node(quorum, node)).collect()
+}
+
+/// Nodes that follow the leader, but only as observers: the voter with their id has another directory id.
+pub(super) fn replaced(world: &World) -> Vec<Finding> {
+    let nodes = || world.machines().filter_map(Machine::node);
+    let voters = nodes()
+        .filter(|node| node.is_active())
+        .flat_map(|leader| leader.replica().voters().iter());
+    let is_replaced = |voter: &&VoterNode| {
+        nodes().any(|node| node.id() == voter.voter_key.id && !voter.is_voter(key_of(node)))
+    };
+    let findings = voters.filter(is_replaced).map(|voter| {
+        let id = voter.voter_key.id;
+        let fact = "is no voter any more: the voters contain its old directory id. Remove that voter (kafka-metadata-quorum remove-controller), and add the node (add-controller)";
+        Finding::of(Cause::OtherDirectoryId, id, fact).ways([replace_voter(id)])
+    });
+    findings.collect()
+}
+
+fn of_node(quorum: &Quorum<'_>, node: &Node) -> Vec<Finding> {
+    let mut findings: Vec<Finding> = other_cluster(quorum, node).into_iter().collect();
+    let voters = node.replica().voters();
+    if voters.is_empty() {
+        findings.push(no_voter(quorum, node));
+        return findings;
+    }
+    for voter in voters.iter() {
+        findings.extend(not_where_it_is_sought(quorum, node, voter));
+        findings.extend(other_directory(quorum, voter));
+    }
+    let there = voters.iter().filter(|voter| quorum.is_there(voter)).count();
+    let (all, needed) = (voters.len(), voters.len() / 2 + 1);
+    if there < needed {
+        findings.push(too_few(quorum, node, (there, all, needed)));
+    }
+    findings
+}
+
+/// Kafka answers a request with another cluster id by `INCONSISTENT_CLUSTER_ID`.
+fn other_cluster(quorum: &Quorum<'_>, node: &Node) -> Option<Finding> {
+    let (id, own) = (node.id(), &node.replica().config().cluster_id);
+    let others = quorum.live.iter();
+    let others = others.filter(|one| one.replica().config().cluster_id != *own);
+    let others: Vec<NodeId> = others.map(|one| one.id()).collect();
+    if others.is_empty() {
+        return None;
+    }
+    let sentence = format!(
+        "node {id} has no leader, because its cluster id differs from that of {}",
+        nodes(&others)
+    );
+    let facts = &quorum.facts[&id];
+    let finding = Finding::new(Cause::OtherClusterId, sentence);
+    let finding = finding.seen_at(Some(facts.meta_properties()));
+    let is_the_odd_one = quorum.cluster_id() != Some(own);
+    let machine = quorum.world.machine(id)?;
+    let join = joining(machine, quorum.cluster_id()).filter(|_| is_the_odd_one);
+    let ways = join.map(|join| [join.clone(), join.and(&resync(machine))]);
+    Some(finding.ways(ways.into_iter().flatten()))
+}
+
+/// The directories become those of this cluster.
+pub(super) fn joining(machine: &Machine, cluster: Option<&str>) -> Option<WayOut> {
+    let dirs = machine.config().server().all_directories();
+    let each = dirs.iter().filter_map(|dir| {
+        let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
+        Some(meta_properties(machine.id(), dir, cluster, directory))
+    });
+    each.reduce(|all, one| all.and(&one))
+}
+
+fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
+    let id = node.id();
+    let log = quorum.facts[&id].log_place();
+    if node.replica().log_end_offset() == 0 {
+        let fact =
+            "knows no voter: its log is empty, and no controller that it can reach told it of one";
+        let ways = (quorum.facts.len() > 1).then(|| start_last(id));
+        let finding = Finding::of(Cause::NoVoterKnown, id, fact);
+        return finding.seen_at(Some(log)).ways(ways).ways(reformat(quorum));
+    }
+    let fact = format!(
+        "knows no voter: kraft.version is {}, and {VOTERS} is not set",
+        node.replica().log_kraft_version()
+    );
+    let mut voters = quorum.facts[&id].led_voters.clone();
+    // Retention removes the last leader change from a long epoch.
+    if voters.is_empty()
+        && node.config().server().quorum_bootstrap_servers.len() == quorum.facts.len()
+    {
+        voters = quorum.ids();
+    }
+    let put_back = list(quorum, node, &voters);
+    let ways = put_back.map(|back| [back.clone(), raised(quorum, &back)]);
+    let finding = Finding::of(Cause::NoVoterKnown, id, &fact).seen_at(Some(log));
+    finding.ways(ways.into_iter().flatten())
+}
+
+/// `controller.quorum.voters` on these voters, with the addresses at which the given nodes are reached; `None` if one of the
+/// voters has no known address.
+fn list(quorum: &Quorum<'_>, node: &Node, voters: &[NodeId]) -> Option<WayOut> {
+    let known = node.replica().voters();
+    let address = |id: &NodeId| {
+        let given = quorum.world.machine(*id).map(|machine| {
+            let mut endpoints = machine.config().endpoints().iter();
+            endpoints.next().map(|(_, at)| at.to_string())
+        });
+        let told = known.iter().find(|voter| voter.voter_key.id == *id);
+        let told = told.and_then(|voter| {
+            voter
+                .listeners
+                .address(&node.config().controller_listener())
+        });
+        let at = given.flatten().or_else(|| told.map(ToString::to_string))?;
+        Some(format!("{id}@{at}"))
+    };
+    let each: Option<Vec<String>> = voters.iter().map(address).collect();
+    let value = each.filter(|each| !each.is_empty())?.join(",");
+    // A controller that is not in its own list exits, and with its old list it could join a second quorum.
+    let (listed, others): (Vec<NodeId>, Vec<NodeId>) =
+        quorum.ids().into_iter().partition(|id| voters.contains(id));
+    let edits = listed
+        .iter()
+        .map(|id| set(*id, VOTERS, Some(value.clone())));
+    let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
+    let rest = others
+        .first()
+        .map(|_| format!(" only, and keep {} stopped", nodes(&others)));
+    let words = format!(
+        "set {VOTERS}={value} on {}{}",
+        nodes(&listed),
+        rest.unwrap_or_default()
+    );
+    Some(WayOut::new(words, edits.collect()))
+}
+
+/// The list for as long as it takes to put the voters into the log.
+fn raised(quorum: &Quorum<'_>, put_back: &WayOut) -> WayOut {
+    // Before 4.1, the change is granted and does nothing.
+    let really = |release: &Release| {
+        release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Online
+    };
+    let runs = quorum.releases().into_values().max();
+    let mut later = published().skip_while(|release| Some(*release) != runs);
+    let first = later.find(really).filter(|first| Some(*first) != runs);
+    let start = first.map_or_else(String::new, |first| {
+        format!(" and start all nodes on {first}")
+    });
+    let words = format!(
+        "{}{start}, raise kraft.version with `kafka-features upgrade --feature {KRAFT_VERSION}=1`, and restart the nodes without \
+         the list: from then on controller.quorum.bootstrap.servers is enough",
+        put_back.words
+    );
+    let raise = Step::UpdateFeature {
+        feature: KRAFT_VERSION.to_owned(),
+        level: 1,
+        change: Change::Upgrade,
+    };
+    let configs = quorum.world.machines();
+    let configs = configs.map(|machine| (machine.id(), machine.config().clone()));
+    let way = WayOut::new(words, put_back.edits.clone()).then(raise);
+    let way = match first {
+        Some(first) => way.on(first),
+        None => way,
+    };
+    way.then(restart_with(Exchange {
+        configs: configs.collect(),
+        ..Exchange::default()
+    }))
+}
+
+fn not_where_it_is_sought(quorum: &Quorum<'_>, node: &Node, voter: &VoterNode) -> Option<Finding> {
+    let id = voter.voter_key.id;
+    let address = voter
+        .listeners
+        .address(&node.config().controller_listener())?;
+    let own = quorum.world.machine(id);
+    if own.is_some_and(|own| own.config().reached_at(address) != Reach::No) {
+        return None;
+    }
+    let instead = match (own, quorum.listening_at(address)) {
+        (_, Some(other)) => format!("where node {} listens", other.id()),
+        (Some(_), None) => "and no configuration given listens there".to_owned(),
+        // A voter that is not given may well be there.
+        (None, None) => return None,
+    };
+    let sentence = format!("voter {id} is looked for at {address}, {instead}");
+    let finding = Finding::new(Cause::OtherAddress, sentence);
+    if quorum.is_static(node.id()) {
+        return Some(finding.ways(list(quorum, node, &meant_voters(quorum, node))));
+    }
+    let record = quorum.facts[&node.id()].voters.as_ref();
+    let place = record.map(|(place, _)| place.clone());
+    Some(finding.seen_at(place).ways(listen_there(quorum, node)))
+}
+
+/// The voters that a list means: where it names a stranger, the node that listens there.
+fn meant_voters(quorum: &Quorum<'_>, node: &Node) -> Vec<NodeId> {
+    let listener = node.config().controller_listener();
+    let voters = node.replica().voters();
+    let meant = voters.iter().map(|voter| {
+        let id = voter.voter_key.id;
+        let address = voter.listeners.address(&listener);
+        let other = address.and_then(|address| quorum.listening_at(address));
+        let other = other.filter(|_| quorum.world.machine(id).is_none());
+        other.map_or(id, Machine::id)
+    });
+    let ids: BTreeSet<NodeId> = meant.collect();
+    ids.into_iter().collect()
+}
+
+/// Each voter that is looked for in vain moves its controller listener to where it is looked for.
+fn listen_there(quorum: &Quorum<'_>, node: &Node) -> Option<WayOut> {
+    let (mut edits, mut words) = (Vec::new(), Vec::new());
+    for voter in node.replica().voters().iter() {
+        let address = voter
+            .listeners
+            .address(&node.config().controller_listener())?;
+        let Some(machine) = quorum.world.machine(voter.voter_key.id) else {
+            continue;
+        };
+        let id = machine.id();
+        if machine.config().reached_at(address) == Reach::No {
+            let (server, at) = (machine.config().server(), address.to_string());
+            words.push(format!("node {id} at {address}"));
+            for key in ["listeners", "advertised.listeners"] {
+                edits.extend(moved(server, key, &at).map(|value| set(id, key, Some(value))));
+            }
+        }
+    }
+    let words = words.join(", ");
+    let way = format!(
+        "let the controllers be reached where the voters record says, by listeners or by DNS: {words}"
+    );
+    Some(WayOut::new(way, edits))
+}
+
+fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
+    let id = voter.voter_key.id;
+    let found = quorum.live.iter().find(|one| one.id() == id)?;
+    let found = key_of(found);
+    if voter.is_voter(found) {
+        return None;
+    }
+    let sentence = format!(
+        "voter {id} is known under another directory id, {}, than node {id} has now, {}",
+        shown(voter.voter_key.directory_id),
+        shown(found.directory_id)
+    );
+    let facts = &quorum.facts[&id];
+    let finding = Finding::new(Cause::OtherDirectoryId, sentence);
+    let finding = finding.seen_at(Some(facts.meta_properties()));
+    let way = meta_properties(
+        id,
+        &facts.metadata_dir,
+        facts.cluster_id.as_deref(),
+        voter.voter_key.directory_id?,
+    );
+    let way = if facts.log.1 == 0 && voter_count(quorum) > 1 {
+        // Two empty logs could elect one of them.
+        let source = quorum.longest().filter(|source| source.log.1 > 0);
+        let way = source.map_or(way.clone(), |source| way.and(&copied(source.node, &[id])));
+        way.only_if(format!(
+            "no disk that is not given holds newer metadata, since the log of node {id} is gone"
+        ))
+    } else {
+        way
+    };
+    Some(finding.ways([way]))
+}
+
+fn voter_count(quorum: &Quorum<'_>) -> usize {
+    let counts = quorum.live.iter().map(|node| node.replica().voters().len());
+    counts.max().unwrap_or(0)
+}
+
+fn too_few(
+    quorum: &Quorum<'_>,
+    node: &Node,
+    (there, all, needed): (usize, usize, usize),
+) -> Finding {
+    let is = |count: usize| if count == 1 { "is" } else { "are" };
+    let missing = node.replica().voters().iter();
+    let missing = missing.filter(|voter| !quorum.is_there(voter));
+    let missing: Vec<NodeId> = missing.map(|voter| voter.voter_key.id).collect();
+    let state = |id: &NodeId| match quorum.world.machine(*id) {
+        None => "missing",
+        Some(machine) if machine.node().is_none() => "given, but not running",
+        Some(_) => "running under another directory id",
+    };
+    let states: BTreeSet<&str> = missing.iter().map(state).collect();
+    let states = states.into_iter().map(|one| {
+        let ids: Vec<NodeId> = missing
+            .iter()
+            .copied()
+            .filter(|id| state(id) == one)
+            .collect();
+        format!("{} {} {one}", nodes(&ids), is(ids.len()))
+    });
+    let sentence = format!(
+        "{there} of {all} voters {} given and running, and {needed} are needed: {}",
+        is(there),
+        states.collect::<Vec<_>>().join("; ")
+    );
+    let finding = Finding::new(Cause::TooFewVoters, sentence);
+    if !quorum.is_static(node.id()) {
+        return finding.ways(made_anew(quorum, node, &missing));
+    }
+    let voters = node.replica().voters();
+    let there = voters.iter().filter(|voter| quorum.is_there(voter));
+    let there: Vec<NodeId> = there.map(|voter| voter.voter_key.id).collect();
+    let way = list(quorum, node, &there);
+    let way = way.map(|way| {
+        way.only_if(
+            "the other voters never start with their present directories and configurations again",
+        )
+    });
+    finding.ways(way)
+}
+
+fn shown(id: Option<Uuid>) -> String {
+    id.map_or_else(|| "none".to_owned(), |id| id.to_string())
+}

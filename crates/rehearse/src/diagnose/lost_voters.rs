@@ -1,0 +1,74 @@
+use disk::path;
+use node::Node;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::quorum_state;
+use records::NodeId;
+
+use super::created::CreatedNode;
+use super::directories::format_of;
+use super::finding::WayOut;
+use super::quorum::Quorum;
+use crate::plan::Edit;
+use engine::describe::nodes;
+use scenario::action::{Format, Nodes};
+
+/// The voters that are not given, with new disks under their old ids, and with the longest log that is there.
+pub(super) fn made_anew(quorum: &Quorum<'_>, node: &Node, missing: &[NodeId]) -> Option<WayOut> {
+    let source = quorum.longest()?;
+    let strangers = missing.iter();
+    let strangers = strangers.filter(|id| quorum.world.machine(**id).is_none());
+    let strangers: Vec<NodeId> = strangers.copied().collect();
+    let voters = node.replica().voters();
+    let created = strangers.iter().map(|id| {
+        let voter = voters.iter().find(|voter| voter.voter_key.id == *id)?;
+        let address = voter
+            .listeners
+            .address(&node.config().controller_listener())?;
+        Some(CreatedNode {
+            node: *id,
+            directory: voter.voter_key.directory_id?,
+            cluster_id: source.cluster_id.clone()?,
+            address: address.to_string(),
+            like: node.id(),
+        })
+    });
+    let created: Vec<CreatedNode> = created.collect::<Option<_>>()?;
+    let (first, _) = created.split_first()?;
+    let ids = created.iter();
+    let ids = ids.map(|one| {
+        format!(
+            "node.id={} and directory.id={} at {}",
+            one.node, one.directory, one.address
+        )
+    });
+    let words = format!(
+        "make {} anew under the old ids, each with a meta.properties of version=1 and cluster.id={} ({}), and with a copy of \
+         {METADATA_LOG_DIR_NAME} of node {}; before any of them starts, move {} of all nodes aside",
+        nodes(&strangers),
+        first.cluster_id,
+        ids.collect::<Vec<_>>().join("; "),
+        source.node,
+        quorum_state::FILE_NAME
+    );
+    let copy = |to: &NodeId| Edit::CopyLog {
+        from: source.node,
+        to: *to,
+    };
+    // A node that led before, and does not know it any more, ends when another one tells it so.
+    let forget = quorum.facts.values().map(|facts| Edit::Remove {
+        node: facts.node,
+        file: path::join(&facts.log_place().file, quorum_state::FILE_NAME),
+    });
+    let mut way = WayOut::new(words, strangers.iter().map(copy).chain(forget).collect());
+    if node.config().server().all_directories().len() > 1 {
+        way.edits.push(Edit::Format(Format {
+            nodes: Nodes::some(strangers.iter().copied()),
+            ..format_of(quorum, quorum.world.machine(node.id())?)
+        }));
+    }
+    way.created = created;
+    Some(way.only_if(format!(
+        "the disks of {} are gone for good",
+        nodes(&strangers)
+    )))
+}

@@ -1,0 +1,193 @@
+//! How destructive a recovery procedure is, and which nodes it changes.
+
+use std::collections::BTreeSet;
+
+use config::meta_properties;
+use disk::path;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+
+use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
+use super::finding::WayOut;
+use crate::plan::{Beat, Edit, Plan, StartOrder, Step};
+use scenario::action::{Format, NodeSelector};
+
+/// Nine nodes have 126 majorities.
+const MAX_PERMUTED_NODES: usize = 9;
+
+/// The kinds of recovery procedures, from the least destructive to the most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum ProcedureKind {
+    ChangeConfig,
+    StartLater,
+    ChangeRelease,
+    MoveDirectory,
+    /// `kafka-storage format --ignore-formatted`
+    FormatMissing,
+    RewriteMetaProperties,
+    MoveAside,
+    CopyLog,
+    /// A finalized level has no rollback.
+    RaiseFeature,
+    /// A node gives up its log and its votes, and fetches the log from the leader.
+    Resync,
+    ShrinkQuorum,
+    RecreateVoters,
+    /// The cluster begins again with an empty log.
+    Reformat,
+}
+
+impl ProcedureKind {
+    /// Its name in `--json`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::ChangeConfig => "change-config",
+            Self::StartLater => "start-later",
+            Self::ChangeRelease => "change-release",
+            Self::MoveDirectory => "move-directory",
+            Self::FormatMissing => "format-missing",
+            Self::RewriteMetaProperties => "rewrite-meta-properties",
+            Self::MoveAside => "move-aside",
+            Self::CopyLog => "copy-log",
+            Self::RaiseFeature => "raise-feature",
+            Self::Resync => "resync",
+            Self::ShrinkQuorum => "shrink-quorum",
+            Self::RecreateVoters => "recreate-voters",
+            Self::Reformat => "reformat",
+        }
+    }
+}
+
+impl Edit {
+    /// The nodes whose configurations, disks or starts it changes.
+    pub fn nodes(&self) -> Vec<NodeId> {
+        match self {
+            Edit::Set { node, .. }
+            | Edit::Put { node, .. }
+            | Edit::CopyLog { to: node, .. }
+            | Edit::Remove { node, .. }
+            | Edit::Move { node, .. }
+            | Edit::StartLast(node)
+            | Edit::KeepStopped(node) => vec![*node],
+            Edit::Format(Format { nodes, .. }) => {
+                let numbers = nodes.0.iter().filter_map(|node| match node.value {
+                    NodeSelector::Number(id) => Some(id),
+                    _ => None,
+                });
+                numbers.collect()
+            }
+        }
+    }
+}
+
+impl WayOut {
+    /// The kind of its most destructive part.
+    pub fn kind(&self) -> ProcedureKind {
+        use ProcedureKind as Kind;
+        let moves = self
+            .edits
+            .iter()
+            .any(|edit| matches!(edit, Edit::Move { .. }));
+        let edits = self.edits.iter().map(|edit| match edit {
+            Edit::Set { key, .. } if key == VOTERS && self.only_if.is_some() => Kind::ShrinkQuorum,
+            Edit::Set { .. } => Kind::ChangeConfig,
+            Edit::KeepStopped(_) => Kind::ShrinkQuorum,
+            Edit::StartLast(_) => Kind::StartLater,
+            Edit::Format(_) if !moves => Kind::FormatMissing,
+            Edit::Move { .. } | Edit::Format(_) => Kind::MoveDirectory,
+            Edit::Put { .. } => Kind::RewriteMetaProperties,
+            Edit::CopyLog { .. } => Kind::CopyLog,
+            Edit::Remove { file, .. } => match path::file_name(file) {
+                meta_properties::FILE_NAME => Kind::Reformat,
+                METADATA_LOG_DIR_NAME => Kind::Resync,
+                _ => Kind::MoveAside,
+            },
+        });
+        let raises = self
+            .steps
+            .iter()
+            .any(|step| matches!(step, Step::UpdateFeature { .. }));
+        let others = [
+            self.first.map(|_| Kind::ChangeRelease),
+            raises.then_some(Kind::RaiseFeature),
+            self.created.first().map(|_| Kind::RecreateVoters),
+        ];
+        edits
+            .chain(others.into_iter().flatten())
+            .max()
+            .unwrap_or(Kind::ChangeConfig)
+    }
+
+    /// The nodes that it changes, by the ids that they have afterwards.
+    pub fn touched(&self, plan: &Plan) -> BTreeSet<NodeId> {
+        let plan = self.tried_on(plan);
+        let all = plan.nodes.iter().map(|node| node.config.node_id());
+        let edited = self.edits.iter().flat_map(Edit::nodes);
+        let ids = all.filter(|_| self.first.is_some()).chain(edited);
+        ids.map(|id| plan.renumbered(id)).collect()
+    }
+
+    /// Whether a node takes part in the first election with the log that it has now.
+    pub fn lets_vote_as_it_is(&self, id: NodeId) -> bool {
+        let mut own = self.edits.iter().filter(|edit| edit.nodes().contains(&id));
+        own.all(|edit| match edit {
+            Edit::Set { key, .. } => key != LOG_DIRS && key != METADATA_LOG_DIR,
+            Edit::Put { .. } | Edit::Remove { .. } | Edit::Format(_) => true,
+            Edit::CopyLog { .. }
+            | Edit::Move { .. }
+            | Edit::StartLast(_)
+            | Edit::KeepStopped(_) => false,
+        })
+    }
+
+    /// The procedure once for each largest minority of the nodes, which starts after the others have had time for an election.
+    /// Random timings can miss the one majority that lacks records.
+    pub fn with_each_majority_first(&self, plan: &Plan) -> Vec<Plan> {
+        let plan = self.tried_on(plan);
+        let ids: Vec<NodeId> = plan
+            .configured()
+            .nodes
+            .iter()
+            .map(|node| node.config.node_id())
+            .collect();
+        let sets = (0..1_u32 << ids.len().min(MAX_PERMUTED_NODES))
+            .filter(|late| late.count_ones() as usize == ids.len().saturating_sub(1) / 2);
+        let orders = sets.map(|late| {
+            let first = (0..)
+                .zip(&ids)
+                .filter(|(at, _)| late.unbounded_shr(*at) & 1 == 0);
+            first
+                .map(|(_, id)| Beat::Start(*id))
+                .chain([Beat::Wait(plan.phase_limit)])
+                .collect()
+        });
+        orders
+            .map(|beats| Plan {
+                order: StartOrder::Given(beats),
+                ..plan.clone()
+            })
+            .collect()
+    }
+
+    /// Whether every release accepts its edited configuration, and no part of the procedure contradicts another.
+    pub fn is_possible_on(&self, plan: &Plan) -> bool {
+        let plan = self.tried_on(plan);
+        let given = || plan.nodes.iter().map(|node| node.config.node_id());
+        let ids: BTreeSet<NodeId> = given().map(|id| plan.renumbered(id)).collect();
+        let stays = |id: &NodeId| {
+            given().any(|one| one == *id) && !self.edits.contains(&Edit::KeepStopped(*id))
+        };
+        ids.len() == plan.nodes.len()
+            && (self.steps.is_empty() || given().all(|id| plan.renumbered(id) == id))
+            && plan
+                .nodes
+                .iter()
+                .all(|node| plan.edited_config(node).is_some())
+            && self.edits.iter().all(|edit| match edit {
+                Edit::Set { node, .. } | Edit::KeepStopped(node) => given().any(|id| id == *node),
+                Edit::CopyLog { from, to } => stays(from) && stays(to),
+                _ => edit.nodes().iter().all(stays),
+            })
+    }
+}

@@ -1,0 +1,148 @@
+use std::collections::BTreeMap;
+
+use config::meta_properties;
+use config::properties::Properties;
+use disk::path;
+use node::{Node, Reach};
+use raft::{Address, Role, VoterNode};
+use raft_log::legacy::{self, LegacyFile};
+use records::feature::METADATA_VERSION;
+use records::metadata::MetadataRecord;
+use records::{NodeId, ReplicaKey, Uuid};
+use releases::Release;
+
+use super::facts::NodeFacts;
+use world::{Machine, World};
+
+/// All nodes side by side.
+pub(super) struct Quorum<'a> {
+    pub(super) world: &'a World,
+    /// The processes that run.
+    pub(super) live: Vec<&'a Node>,
+    /// What each node's files say, whether it runs or not.
+    pub(super) facts: BTreeMap<NodeId, NodeFacts>,
+}
+
+impl<'a> Quorum<'a> {
+    pub(super) fn of(world: &'a World) -> Self {
+        let facts = world.machines();
+        Quorum {
+            world,
+            live: world.machines().filter_map(Machine::node).collect(),
+            facts: facts
+                .map(|machine| (machine.id(), NodeFacts::of(machine)))
+                .collect(),
+        }
+    }
+
+    pub(super) fn ids(&self) -> Vec<NodeId> {
+        self.facts.keys().copied().collect()
+    }
+
+    /// What each node runs.
+    pub(super) fn releases(&self) -> BTreeMap<NodeId, Release> {
+        let machines = self.world.machines();
+        machines
+            .map(|machine| (machine.id(), machine.rules().release))
+            .collect()
+    }
+
+    /// Whether some node leads.
+    pub(super) fn has_leader(&self) -> bool {
+        self.live.iter().any(|node| is_led(self.world, node))
+    }
+
+    /// Whose log ends last.
+    pub(super) fn longest(&self) -> Option<&NodeFacts> {
+        let facts = self.facts.values();
+        facts.max_by_key(|facts| (facts.last_epoch, facts.log.1))
+    }
+
+    /// The node that listens at this very address.
+    pub(super) fn listening_at(&self, address: &Address) -> Option<&'a Machine> {
+        let mut machines = self.world.machines();
+        machines.find(|machine| machine.config().reached_at(address) == Reach::Exact)
+    }
+
+    /// Whether the node names its voters in its configuration.
+    pub(super) fn is_static(&self, id: NodeId) -> bool {
+        let machine = self.world.machine(id);
+        machine.is_some_and(|machine| !machine.config().server().quorum_voters.is_empty())
+    }
+
+    /// The cluster id that most nodes have.
+    pub(super) fn cluster_id(&self) -> Option<&str> {
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        for id in self
+            .facts
+            .values()
+            .filter_map(|facts| facts.cluster_id.as_deref())
+        {
+            *counts.entry(id).or_default() += 1;
+        }
+        let most = counts.into_iter().max_by_key(|(_, count)| *count);
+        most.map(|(id, _)| id)
+    }
+
+    pub(super) fn voter_directory(&self, id: NodeId) -> Option<Uuid> {
+        voter_directory(self.facts.values(), id)
+    }
+
+    /// The running node that a voter is, if it is one of them.
+    pub(super) fn is_there(&self, voter: &VoterNode) -> bool {
+        self.live.iter().any(|one| voter.is_voter(key_of(one)))
+    }
+}
+
+/// Whether the leader that a node knows runs, and leads. A node remembers a leader that is gone until it votes for another one.
+pub(crate) fn is_led(world: &World, node: &Node) -> bool {
+    let leader = node.leader_and_epoch().leader;
+    let leader = leader.and_then(|id| world.machine(id)?.node());
+    leader.is_some_and(|leader| leader.replica().role() == Role::Leader)
+}
+
+pub(crate) fn key_of(node: &Node) -> ReplicaKey {
+    ReplicaKey::new(node.id(), node.replica().config().directory_id)
+}
+
+/// A property of the `meta.properties` in a directory, even if Kafka refuses the file.
+pub(super) fn stored_in(machine: &Machine, dir: &str, key: &str) -> Option<String> {
+    let file = path::join(dir, meta_properties::FILE_NAME);
+    let properties = Properties::parse(&file, &machine.disk().look(&file)?).ok()?;
+    properties.get(key).map(str::to_owned)
+}
+
+/// The same in the metadata directory, or else in any other.
+pub(super) fn stored(machine: &Machine, key: &str) -> Option<String> {
+    let server = machine.config().server();
+    let mut dirs = std::iter::once(&server.metadata_log_dir).chain(&server.log_dirs);
+    dirs.find_map(|dir| stored_in(machine, dir, key))
+}
+
+/// The metadata.version in the `bootstrap.checkpoint` of any data directory.
+pub(super) fn formatted_level(machine: &Machine) -> Option<i16> {
+    machine.config().server().log_dirs.iter().find_map(|dir| {
+        let file = path::join(dir, legacy::FILE_NAME);
+        let content = LegacyFile::parse(&file, &machine.disk().look(&file)?).ok()?;
+        content.records().find_map(|one| match &one.record {
+            MetadataRecord::FeatureLevel(level) if level.name == METADATA_VERSION => {
+                Some(level.feature_level)
+            }
+            _ => None,
+        })
+    })
+}
+
+/// The directory id under which the longest log with a voters record knows a voter.
+pub fn voter_directory<'a>(
+    nodes: impl IntoIterator<Item = &'a NodeFacts>,
+    id: NodeId,
+) -> Option<Uuid> {
+    let knowing = nodes.into_iter().filter(|facts| facts.voters.is_some());
+    let (_, voters) = knowing
+        .max_by_key(|facts| (facts.last_epoch, facts.log.1))?
+        .voters
+        .as_ref()?;
+    let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
+    Some(voter.voter_directory_id)
+}

@@ -1,0 +1,152 @@
+//! The ways out that several findings share.
+
+use std::collections::BTreeMap;
+
+use config::meta_properties::{self, MetaProperties};
+use disk::path;
+use records::feature::METADATA_VERSION;
+use records::{NodeId, Uuid};
+use releases::Release;
+
+use super::facts::{NodeFacts, is_legacy};
+use super::finding::{WayOut, restart_with};
+use super::quorum::Quorum;
+
+use crate::facts::{level_name, supported};
+use crate::plan::{Edit, Exchange, Step};
+use scenario::action::Change;
+
+/// A file out of the way; `why` says what the nodes then do.
+pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> WayOut {
+    let edit = Edit::Remove {
+        node,
+        file: file.to_owned(),
+    };
+    WayOut::new(
+        format!("move {file} of node {node} away: {why}"),
+        vec![edit],
+    )
+}
+
+/// The `meta.properties` of a directory as it should be.
+pub(super) fn meta_properties(
+    node: NodeId,
+    dir: &str,
+    cluster: Option<&str>,
+    directory: Uuid,
+) -> WayOut {
+    let file = path::join(dir, meta_properties::FILE_NAME);
+    let (cluster, whence) = match cluster {
+        Some(id) => (id, ""),
+        None => (
+            UNKNOWN_CLUSTER_ID,
+            " (take the real cluster.id from a broker's meta.properties)",
+        ),
+    };
+    let content = MetaProperties::v1(cluster, node, directory).to_bytes("");
+    let words = format!(
+        "write {file} anew: version=1, node.id={node}, cluster.id={cluster}, directory.id={directory}{whence}"
+    );
+    WayOut::new(
+        words,
+        vec![Edit::Put {
+            node,
+            file,
+            content,
+        }],
+    )
+}
+
+/// Stands for a cluster id that no file tells.
+pub const UNKNOWN_CLUSTER_ID: &str = "CLUSTER_ID";
+
+/// The oldest release after `on` that supports a level of metadata.version.
+pub(super) fn newer_release(on: Release, level: i16) -> Option<WayOut> {
+    let mut newer = published().skip_while(|release| *release != on).skip(1);
+    let release = newer.find(|release| supports(*release, level))?;
+    let words = format!(
+        "start all nodes on {release}, the oldest release after {on} that supports metadata.version {}",
+        level_name(METADATA_VERSION, level)
+    );
+    Some(WayOut::new(words, Vec::new()).on(release))
+}
+
+/// A start on an older release that still supports the level, where it is raised, and then the release that was wanted.
+pub(super) fn raise_before(quorum: &Quorum<'_>, on: Release, level: i16) -> Option<WayOut> {
+    let older = published().take_while(|release| *release != on);
+    let last = older.filter(|release| supports(*release, level)).last()?;
+    raised_on(quorum, last)
+}
+
+/// The same on a release that is named. A level that stands in the log is read at every start until a checkpoint covers it, so
+/// that the older release has to write one.
+fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<WayOut> {
+    let to = supported(METADATA_VERSION, &older.rules())?.max;
+    let releases: BTreeMap<NodeId, Release> = quorum.releases();
+    let mut edits: Vec<Edit> = quorum.facts.values().filter_map(without_legacy).collect();
+    let away = if edits.is_empty() {
+        ""
+    } else {
+        "move bootstrap.checkpoint away, which counts for an empty log only; "
+    };
+    edits.extend(quorum.ids().into_iter().map(|node| Edit::Set {
+        node,
+        key: CHECKPOINT_AFTER.to_owned(),
+        value: Some("1".to_owned()),
+    }));
+    let words = format!(
+        "{away}start all nodes on {older} with {CHECKPOINT_AFTER}=1, raise metadata.version with `kafka-features upgrade --metadata \
+         {}`, wait for a new checkpoint in __cluster_metadata-0, then start them on {} without that setting",
+        level_name(METADATA_VERSION, to),
+        releases.values().next()?
+    );
+    let raise = Step::UpdateFeature {
+        feature: METADATA_VERSION.to_owned(),
+        level: to,
+        change: Change::Upgrade,
+    };
+    let way = WayOut::new(words, edits).on(older).then(raise);
+    let configs = quorum.world.machines();
+    let configs = configs
+        .map(|machine| (machine.id(), machine.config().clone()))
+        .collect();
+    Some(way.then(restart_with(Exchange { releases, configs })))
+}
+
+const CHECKPOINT_AFTER: &str = "metadata.log.max.record.bytes.between.snapshots";
+
+fn without_legacy(facts: &NodeFacts) -> Option<Edit> {
+    let (place, _) = facts
+        .metadata_versions
+        .iter()
+        .find(|(place, _)| is_legacy(place))?;
+    (facts.log.1 > 0).then(|| Edit::Remove {
+        node: facts.node,
+        file: place.file.clone(),
+    })
+}
+
+/// How a log comes to its first metadata.version, once it holds other metadata (KAFKA-20839): a newer release writes it where
+/// nothing else stands in the log; on 3.9 it can be raised from the level that 3.9 takes an unknown one for.
+pub(super) fn without_version(quorum: &Quorum<'_>, on: Release) -> impl Iterator<Item = WayOut> {
+    newest_release(on)
+        .into_iter()
+        .chain(raised_on(quorum, Release::V3_9_2))
+}
+
+/// The newest release that can be downloaded.
+pub(super) fn newest_release(on: Release) -> Option<WayOut> {
+    let newest = published().last().filter(|newest| *newest != on)?;
+    Some(WayOut::new(format!("start all nodes on {newest}"), Vec::new()).on(newest))
+}
+
+pub(super) fn supports(release: Release, level: i16) -> bool {
+    let range = supported(METADATA_VERSION, &release.rules());
+    range.is_some_and(|range| range.contains(level))
+}
+
+/// All releases that can be downloaded, the oldest first.
+pub(super) fn published() -> impl Iterator<Item = Release> {
+    let all = Release::ALL.into_iter();
+    all.filter(|release| *release != Release::Kip1170)
+}

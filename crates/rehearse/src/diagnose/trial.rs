@@ -1,0 +1,78 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use records::NodeId;
+
+use crate::inventory::Entity;
+use crate::loss::Loss;
+use crate::outcome::PhaseOutcome;
+use crate::timings::Timings;
+
+/// What came of a plan under several seeds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Trial {
+    /// How many seeds were tried.
+    pub runs: usize,
+    /// In how many runs each node leads in the end.
+    pub led_by: BTreeMap<NodeId, usize>,
+    /// Nodes that do not run or know no leader at the end of some run.
+    pub left_out: BTreeSet<NodeId>,
+    /// How many runs end with a leader that knows no metadata.version.
+    pub without_version: usize,
+    /// Records that are lost in some run.
+    pub losses: Vec<Loss>,
+    /// Entities that are lost in some run.
+    pub missing: BTreeSet<Entity>,
+}
+
+impl Trial {
+    /// Sums runs of one plan up.
+    pub fn of(timings: &Timings) -> Self {
+        let runs = || timings.endings.iter().map(|ending| &ending.example.phases);
+        let left_out = runs()
+            .filter_map(|phases| phases.last())
+            .flat_map(PhaseOutcome::unhealthy);
+        let missing = runs().flatten().flat_map(|phase| &phase.audit.missing);
+        let without_version = timings.count_where(|run| {
+            let facts = run.phases.last().and_then(|phase| phase.facts.as_ref());
+            facts.is_some_and(|facts| facts.metadata_version.is_none())
+        });
+        let last = timings.active.last().into_iter().flatten();
+        Trial {
+            runs: timings.count(),
+            led_by: last
+                .filter_map(|(node, count)| Some(((*node)?, *count)))
+                .collect(),
+            left_out: left_out.collect(),
+            without_version,
+            losses: timings.losses.clone(),
+            missing: missing.cloned().collect(),
+        }
+    }
+
+    /// Whether a controller is active at the end of every run.
+    pub fn always_leads(&self) -> bool {
+        self.led_by.values().sum::<usize>() == self.runs
+    }
+
+    /// Whether nothing is wrong: a leader in every run, every node with it, and nothing lost.
+    pub fn is_well(&self) -> bool {
+        self.always_leads()
+            && self.without_version == 0
+            && self.left_out.is_empty()
+            && !self.has_losses()
+    }
+
+    /// Whether it is worth an operator's work: always a leader, and more than before.
+    pub fn helps_after(&self, before: &Trial) -> bool {
+        let more = !before.always_leads()
+            || before.without_version > 0
+            || self.left_out.len() < before.left_out.len()
+            || self.missing.len() < before.missing.len()
+            || (before.has_losses() && !self.has_losses());
+        self.always_leads() && self.without_version == 0 && more
+    }
+
+    pub fn has_losses(&self) -> bool {
+        !self.losses.is_empty() || !self.missing.is_empty()
+    }
+}

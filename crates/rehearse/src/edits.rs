@@ -1,0 +1,164 @@
+//! What is done to nodes before they start.
+
+use std::borrow::Cow;
+
+use config::ServerConfig;
+use determinism::Time;
+use disk::{Disk, path};
+use node::{Advertised, NodeConfig};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::quorum_state;
+use records::NodeId;
+
+use super::journey::Journey;
+use super::plan::{Edit, Plan, PlannedNode};
+use scenario::action::{DiskAction, Format, Nodes};
+use world::SimDisk;
+
+pub(super) const NODE_ID: &str = "node.id";
+
+impl Plan {
+    /// The plan with the nodes that start, and with their edited configurations. A configuration that its release refuses stays as it was.
+    pub(super) fn configured(&self) -> Cow<'_, Plan> {
+        if self.edits.is_empty() {
+            return Cow::Borrowed(self);
+        }
+        let mut plan = self.clone();
+        plan.nodes.retain(|node| {
+            !self
+                .edits
+                .contains(&Edit::KeepStopped(node.config.node_id()))
+        });
+        for node in &mut plan.nodes {
+            if let Some(config) = self.edited_config(node) {
+                node.config = config;
+            }
+        }
+        Cow::Owned(plan)
+    }
+
+    /// A node's configuration after all edits; `None` if its release refuses that.
+    pub fn edited_config(&self, node: &PlannedNode) -> Option<NodeConfig> {
+        let mut lines = node.config.server().lines.clone();
+        for (key, value) in self.properties_set(node.config.node_id()) {
+            match value {
+                Some(value) => lines.insert(key.to_owned(), value.to_owned()),
+                None => lines.remove(key),
+            };
+        }
+        if lines == node.config.server().lines {
+            return Some(node.config.clone());
+        }
+        let server = ServerConfig::parse(&self.quirks.rules(node.release).ok()?, lines).ok()?;
+        Some(NodeConfig::new(server).with_advertised(Advertised::AlsoMapped))
+    }
+
+    /// The id with which a node starts after the edits.
+    pub fn renumbered(&self, id: NodeId) -> NodeId {
+        let set = self.properties_set(id).filter(|(key, _)| *key == NODE_ID);
+        set.last()
+            .and_then(|(_, value)| value?.parse().ok())
+            .map_or(id, NodeId)
+    }
+
+    fn properties_set(&self, id: NodeId) -> impl Iterator<Item = (&str, Option<&str>)> {
+        self.edits.iter().filter_map(move |edit| match edit {
+            Edit::Set { node, key, value } if *node == id => Some((key.as_str(), value.as_deref())),
+            _ => None,
+        })
+    }
+}
+
+impl Journey<'_> {
+    /// Changes the disks as the plan says, before the first start.
+    pub(super) fn prepare(&mut self) {
+        for edit in &self.plan.edits {
+            match edit {
+                Edit::Set { .. } | Edit::KeepStopped(_) | Edit::StartLast(_) => {}
+                Edit::Put {
+                    node,
+                    file,
+                    content,
+                } => self.edit(*node, |disk| disk.put(file, content.clone())),
+                Edit::CopyLog { from, to } => self.copy_log(*from, *to),
+                Edit::Remove { node, file } => self.edit(*node, |disk| remove(disk, file)),
+                Edit::Move { node, from, to } => self.edit(*node, |disk| rename(disk, from, to)),
+                Edit::Format(format) => {
+                    let nodes =
+                        Nodes::some(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
+                    // A selector such as `all` needs no translation.
+                    let nodes = if nodes.0.len() == format.nodes.0.len() {
+                        nodes
+                    } else {
+                        format.nodes.clone()
+                    };
+                    self.cluster.act(DiskAction::Format(Format {
+                        nodes,
+                        ..format.clone()
+                    }));
+                    self.cluster.run_for(Time::ZERO);
+                }
+            }
+        }
+    }
+
+    fn copy_log(&mut self, from: NodeId, to: NodeId) {
+        let world = self.run().world();
+        let [Some(source), Some(target)] =
+            [from, to].map(|id| world.machine(self.plan.renumbered(id)))
+        else {
+            return;
+        };
+        let [dir, into] = [source, target]
+            .map(|machine| path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME));
+        let files = source.disk().files_in(&dir);
+        let files = files.filter(|file| file.name != quorum_state::FILE_NAME);
+        let votes = target
+            .disk()
+            .files_in(&into)
+            .filter(|file| file.name == quorum_state::FILE_NAME);
+        let files: Vec<_> = files
+            .chain(votes)
+            .map(|file| (path::join(&into, file.name), file.content()))
+            .collect();
+        self.edit(to, |disk| {
+            remove(disk, &into);
+            for (file, content) in files {
+                disk.put(&file, content);
+            }
+        });
+    }
+
+    fn edit(&mut self, id: NodeId, edit: impl FnOnce(&mut SimDisk)) {
+        if let Some(disk) = self
+            .cluster
+            .run
+            .world_mut()
+            .disk_mut(self.plan.renumbered(id))
+        {
+            edit(disk);
+            disk.settle();
+        }
+    }
+}
+
+/// A file or folder that is not there needs no removal.
+fn remove(disk: &mut SimDisk, name: &str) {
+    let _ = disk.remove(name).or_else(|_| disk.remove_dir(name));
+}
+
+fn rename(disk: &mut SimDisk, from: &str, to: &str) {
+    let below = disk
+        .files_in(from)
+        .map(|file| (path::join(from, file.name), path::join(to, file.name)));
+    let itself = disk.look(from).map(|_| (from.to_owned(), to.to_owned()));
+    let files: Vec<(String, String)> = below.chain(itself).collect();
+    remove(disk, to);
+    for (from, to) in files {
+        // If a file is in the way, the trial shows a node that does not start.
+        let _ = disk
+            .create_dir_all(path::parent(&to))
+            .and_then(|()| disk.rename(&from, &to));
+    }
+    remove(disk, from);
+}

@@ -1,0 +1,146 @@
+//! What the leader of a quorum knows of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use node::Node;
+use records::NodeId;
+use records::feature::{
+    KRAFT_VERSION, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions, VersionRange,
+};
+use releases::Rules;
+
+use super::diagnose::{is_led, key_of};
+use super::inventory::OldBroker;
+use super::plan::Step;
+use engine::run::{Run, version_name};
+use world::Machine;
+
+/// What is finalized, and who votes, as the leader's replica and its committed metadata say.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct QuorumFacts {
+    /// The level of metadata.version; `None` where no record names one.
+    pub metadata_version: Option<i16>,
+    /// The levels of all other features above 0, kraft.version included.
+    pub features: BTreeMap<String, i16>,
+    pub voters: Vec<NodeId>,
+}
+
+impl QuorumFacts {
+    /// As the leader of the highest epoch knows them.
+    pub(super) fn of(run: &Run) -> Option<Self> {
+        let node = run.leading_node()?;
+        let features = node.image().features();
+        let levels = features
+            .levels()
+            .map(|(name, level)| (name.to_owned(), level));
+        let mut levels: BTreeMap<String, i16> = levels.collect();
+        levels.insert(KRAFT_VERSION.to_owned(), node.replica().log_kraft_version());
+        levels.retain(|_, level| *level > 0);
+        Some(QuorumFacts {
+            metadata_version: features.metadata_version().map(|version| version.0),
+            features: levels,
+            voters: voters(node),
+        })
+    }
+
+    /// The level of a feature; 0 where it is not finalized.
+    pub fn level(&self, feature: &str) -> i16 {
+        self.features.get(feature).copied().unwrap_or(0)
+    }
+
+    /// The finalized level that a release does not support: what keeps a cluster from going to it.
+    pub(crate) fn unsupported_by(&self, rules: &Rules) -> Option<String> {
+        let finalized = self.metadata_version.map(|level| (METADATA_VERSION, level));
+        let others = self.features.iter();
+        let others = others.map(|(name, level)| (name.as_str(), *level));
+        finalized
+            .into_iter()
+            .chain(others)
+            .find_map(|(name, level)| unsupported(name, level, rules))
+    }
+}
+
+/// A level that a release does not support, and what it supports instead; `None` where it supports it.
+pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<String> {
+    let range = supported(name, rules);
+    if range.is_some_and(|range| range.contains(level)) {
+        return None;
+    }
+    let shown = |level| level_name(name, level);
+    let known = range.map_or_else(
+        || "does not know that feature".to_owned(),
+        |range| format!("supports {} to {}", shown(range.min), shown(range.max)),
+    );
+    Some(format!(
+        "{name} {}: {} {known}",
+        shown(level),
+        rules.release
+    ))
+}
+
+/// The levels of a feature that a release supports.
+pub(super) fn supported(name: &str, rules: &Rules) -> Option<VersionRange> {
+    let features = rules.features;
+    let mut all = features
+        .supported_features(UnstableFeatureVersions::Disabled)
+        .into_iter();
+    all.find(|(known, _)| *known == name)
+        .map(|(_, range)| range)
+}
+
+/// A level as people write it: the name of a metadata.version, a number otherwise.
+pub fn level_name(feature: &str, level: i16) -> String {
+    if feature == METADATA_VERSION {
+        version_name(MetadataVersion(level))
+    } else {
+        level.to_string()
+    }
+}
+
+/// Nodes that are no voters, although a voter has their id: it has another directory id.
+pub(super) fn replaced(run: &Run) -> Vec<NodeId> {
+    let Some(leader) = run.leading_node() else {
+        return Vec::new();
+    };
+    let voters = leader.replica().voters();
+    let is_replaced =
+        |node: &&Node| voters.voter(node.id()).is_some() && !voters.is_voter(key_of(node));
+    let nodes = run.world().machines().filter_map(Machine::node);
+    nodes.filter(is_replaced).map(Node::id).collect()
+}
+
+/// Whether the quorum works now, and would have no majority without these nodes.
+pub(super) fn needs(run: &Run, ids: &[NodeId]) -> bool {
+    run.leading_node().is_some_and(|leader| {
+        let voters = leader.replica().voters();
+        let others = run.world().machines().filter_map(Machine::node);
+        let others = others.filter(|node| !ids.contains(&node.id()) && is_led(run.world(), node));
+        others.filter(|node| voters.is_voter(key_of(node))).count() <= voters.len() / 2
+    })
+}
+
+/// The brokers whose registrations do not allow a step. A combined node is upgraded with its controller.
+pub(super) fn old_brokers(run: &Run, step: Option<&Step>) -> BTreeSet<OldBroker> {
+    let (Some(Step::UpdateFeature { feature, level, .. }), Some(leader)) =
+        (step, run.leading_node())
+    else {
+        return BTreeSet::new();
+    };
+    let brokers = leader.image().cluster().brokers().map(|broker| {
+        let known = broker.features.iter().find(|known| known.name == *feature);
+        OldBroker {
+            id: NodeId(broker.broker_id),
+            max_level: known.map_or(0, |known| known.max_supported_version),
+        }
+    });
+    brokers
+        .filter(|broker| broker.max_level < *level && run.world().machine(broker.id).is_none())
+        .collect()
+}
+
+fn voters(node: &Node) -> Vec<NodeId> {
+    let voters = node.replica().voters();
+    let mut ids: Vec<NodeId> = voters.iter().map(|voter| voter.voter_key.id).collect();
+    ids.sort_unstable();
+    ids
+}

@@ -1,0 +1,173 @@
+//! Compares the leader at the end of each phase with the inventory.
+
+use std::collections::BTreeSet;
+
+use node::Node;
+use raft_log::batch::Batch;
+use records::NodeId;
+
+use super::contents::Lookup;
+use super::history::History;
+use super::{Entity, Inventory, Source};
+use crate::loss::{Loss, LossCause, matters};
+use crate::plan::{Plan, Step};
+use engine::run::Run;
+use invariants::logs::{ReplicaLog, identity};
+
+/// What a phase costs an operator.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Audit {
+    /// Whether an active controller had loaded its metadata. If not, an empty `missing` says nothing.
+    pub is_compared: bool,
+    /// What the given directories hold and the active controller lacks, unless an earlier phase lost it.
+    pub missing: BTreeSet<Entity>,
+    /// Nodes that the step takes down although the other voters are no majority.
+    pub no_quorum_without: BTreeSet<NodeId>,
+    /// Brokers whose registrations would make the controller refuse the step. The rehearsal takes them as upgraded.
+    pub old_brokers: BTreeSet<OldBroker>,
+}
+
+/// A broker that does not support the feature level that a step asks for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct OldBroker {
+    /// The highest level in its registration.
+    pub max_level: i16,
+    pub id: NodeId,
+}
+
+/// The comparisons of one run.
+#[derive(Clone, Debug)]
+pub(crate) struct Auditor<'a> {
+    inventory: &'a Inventory,
+    plan: &'a Plan,
+    /// Entities that were reported, or that a step changed on purpose.
+    settled: BTreeSet<Entity>,
+    /// Nodes whose disks a step replaced.
+    wiped: BTreeSet<NodeId>,
+    has_compared_logs: bool,
+}
+
+impl<'a> Auditor<'a> {
+    pub(crate) fn new(inventory: &'a Inventory, plan: &'a Plan) -> Self {
+        Auditor {
+            inventory,
+            plan,
+            settled: BTreeSet::new(),
+            wiped: BTreeSet::new(),
+            has_compared_logs: false,
+        }
+    }
+
+    pub(crate) fn took(&mut self, step: &Step) {
+        match step {
+            Step::UpdateFeature { feature, .. } => {
+                self.settled.insert(Entity::Feature(feature.clone()));
+            }
+            Step::Reformat(id) => _ = self.wiped.insert(*id),
+            _ => {}
+        }
+    }
+
+    /// Finds the missing entities, and adds the given records that the leader lacks to `losses`.
+    pub(crate) fn compare(&mut self, run: &Run, losses: &mut Vec<Loss>) -> Audit {
+        let leader = run.active().and_then(|id| run.world().machine(id)?.node());
+        let Some(leader) = leader.filter(|leader| has_loaded(leader)) else {
+            return Audit::default();
+        };
+        // From the first leader on, each phase compares the logs before and after it.
+        if !std::mem::replace(&mut self.has_compared_logs, true) {
+            self.compare_logs(run, leader.id(), losses);
+        }
+        let (image, lookup) = (leader.image(), Lookup::of(leader.image()));
+        let entities = self.inventory.expected.iter();
+        let entities = entities.filter_map(|(entity, expected)| lookup.missing(entity, expected));
+        let folders = self.inventory.folders.iter().filter(|folder| {
+            let id = self.plan.renumbered(folder.node);
+            let machine = run
+                .world()
+                .machine(id)
+                .filter(|_| !self.wiped.contains(&id));
+            !folder.is_kept(image, machine, run.world())
+        });
+        let missing = entities.chain(folders.map(super::Folder::entity));
+        Audit {
+            is_compared: true,
+            missing: missing
+                .filter(|entity| self.settled.insert(entity.clone()))
+                .collect(),
+            ..Audit::default()
+        }
+    }
+
+    fn compare_logs(&self, run: &Run, leader: NodeId, losses: &mut Vec<Loss>) {
+        let Some(log) = run.observer().invariants().logs().of(leader) else {
+            return;
+        };
+        for history in &self.inventory.histories {
+            for source in history.of(&self.inventory.sources) {
+                let Some(offsets) = lost_offsets(history, source, log) else {
+                    continue;
+                };
+                let is_known = |loss: &Loss| {
+                    loss.held_by.contains(&source.node) && loss.offsets.1 >= offsets.1
+                };
+                if losses.iter().any(is_known) {
+                    continue;
+                }
+                let epoch = source
+                    .known_epochs()
+                    .find(|(known, _)| known.end > offsets.0);
+                let epoch = epoch.map_or(source.position().0, |(_, epoch)| epoch);
+                match losses
+                    .iter_mut()
+                    .find(|loss| (loss.offsets, loss.epoch) == (offsets, epoch))
+                {
+                    Some(same) => {
+                        same.held_by.push(source.node);
+                        same.held_by.sort_unstable();
+                    }
+                    None => losses.push(Loss {
+                        held_by: vec![source.node],
+                        offsets,
+                        epoch,
+                        cause: LossCause::NotOnLeader(leader),
+                    }),
+                }
+            }
+        }
+    }
+}
+
+/// The loader of a controller that became active a moment ago is still behind.
+fn has_loaded(node: &Node) -> bool {
+    node.loader().is_some_and(|loader| !loader.is_catching_up())
+}
+
+/// The first and the last offset of what `source` held, readable or not, and `log` does not.
+fn lost_offsets(history: &History, source: &Source, log: &ReplicaLog) -> Option<(i64, i64)> {
+    let is_gone = |batch: &&Batch| {
+        let held = log.batch_at(batch.base_offset());
+        batch.last_offset() >= log.start_offset()
+            && held.is_none_or(|held| identity(&held.batch) != identity(batch))
+    };
+    // A log that has a batch has all earlier ones.
+    let own = history
+        .content
+        .range(..source.end)
+        .rev()
+        .map(|(_, batch)| batch);
+    let gone: Vec<&Batch> = own.take_while(is_gone).collect();
+    let holes = history.holes.iter().filter(|hole| hole.start < source.end);
+    let mut ends: Vec<i64> = holes
+        .flat_map(|hole| [hole.start, hole.end.min(source.end) - 1])
+        .collect();
+    if !ends.is_empty() || gone.iter().any(|batch| matters(batch)) {
+        ends.extend(
+            gone.iter()
+                .flat_map(|batch| [batch.base_offset(), batch.last_offset()]),
+        );
+    }
+    Some((*ends.iter().min()?, *ends.iter().max()?))
+}

@@ -1,0 +1,59 @@
+//! Keeps the last inventory with the given files, so that rehearsing a plan under many seeds reads it once.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use disk::Disk;
+
+use super::Inventory;
+use crate::plan::{Plan, PlannedNode};
+
+/// An inventory with all the inputs of [`Inventory::of`].
+struct Cached {
+    nodes: Vec<PlannedNode>,
+    clock_ms: i64,
+    inventory: Arc<Inventory>,
+}
+
+impl Cached {
+    fn of(plan: &Plan) -> Self {
+        // A disk that knows the shared files would keep its own memo alive.
+        let detached = |node: &PlannedNode| PlannedNode {
+            disk: node.disk.without_sharing(),
+            ..node.clone()
+        };
+        Cached {
+            nodes: plan.nodes.iter().map(detached).collect(),
+            clock_ms: plan.clock_ms,
+            inventory: Arc::new(Inventory::of(plan)),
+        }
+    }
+
+    fn is_of(&self, plan: &Plan) -> bool {
+        let is_same = |(a, b): (&PlannedNode, &PlannedNode)| {
+            a.disk.is_unchanged_clone_of(&b.disk)
+                && (a.release, &a.config) == (b.release, &b.config)
+        };
+        (self.clock_ms, self.nodes.len()) == (plan.clock_ms, plan.nodes.len())
+            && self.nodes.iter().zip(&plan.nodes).all(is_same)
+    }
+}
+
+impl Inventory {
+    /// The same as [`Self::of`].
+    pub(crate) fn cached(plan: &Plan) -> Arc<Self> {
+        let slot = plan.nodes.iter().find_map(|node| {
+            Some(
+                node.disk
+                    .shared_files()
+                    .any_memo()?
+                    .get_or_compute((), Mutex::<Option<Cached>>::default),
+            )
+        });
+        let slot = slot.unwrap_or_default();
+        let mut last = slot.lock().unwrap_or_else(PoisonError::into_inner);
+        last.take_if(|last| !last.is_of(plan));
+        last.get_or_insert_with(|| Cached::of(plan))
+            .inventory
+            .clone()
+    }
+}

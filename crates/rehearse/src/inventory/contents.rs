@@ -1,0 +1,260 @@
+//! Folds records into entities, and finds the same entities in an image.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::Digest;
+use image::MetadataImage;
+use image::parts::configs::TOPIC;
+use raft_log::batch::Batch;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::metadata::{DelegationTokenRecord, MetadataRecord, UserScramCredentialRecord};
+use records::{NodeId, Uuid};
+
+use super::entity::Entity;
+use invariants::records;
+
+/// The state in which a cluster must have an entity.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Expected {
+    Present,
+    Deleted,
+    /// A feature level, or the digest of a value.
+    Exactly(i64),
+    OneOf(Vec<i64>),
+    /// The next producer id, or the number of a topic's last partition.
+    AtLeast(i64),
+    /// Present up to this time in ms since 1970.
+    Until(i64),
+}
+
+/// The entities after some records, each with the offset of its last change. Unlike an image, it accepts any sequence of records.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Contents {
+    pub(super) entities: BTreeMap<Entity, (i64, Expected)>,
+    topic_names: BTreeMap<Uuid, String>,
+    last_partitions: BTreeMap<Uuid, (i64, i32)>,
+    tokens: BTreeMap<String, Entity>,
+    pub(super) deleted_topics: BTreeSet<Uuid>,
+    /// The records of an open transaction. The next active controller aborts it.
+    transaction: Option<Vec<MetadataRecord>>,
+}
+
+impl Contents {
+    pub(super) fn replay(&mut self, offset: i64, batches: &[Batch]) {
+        let data = batches.iter().filter(|batch| !batch.is_control());
+        for versioned in data.flat_map(records) {
+            match (versioned.record, &mut self.transaction) {
+                (MetadataRecord::BeginTransaction(_), open) => *open = Some(Vec::new()),
+                (MetadataRecord::AbortTransaction(_), open) => *open = None,
+                (MetadataRecord::EndTransaction(_), _) => self.commit(offset),
+                (record, Some(open)) => open.push(record),
+                (record, None) => self.apply(offset, record),
+            }
+        }
+    }
+
+    /// Ends the open transaction, if there is one.
+    pub(super) fn commit(&mut self, offset: i64) {
+        for record in self.transaction.take().unwrap_or_default() {
+            self.apply(offset, record);
+        }
+    }
+
+    /// The entities that changed at `offset` or later, and that have not expired.
+    pub(super) fn expected(
+        mut self,
+        offset: i64,
+        now_ms: i64,
+    ) -> impl Iterator<Item = (Entity, Expected)> {
+        for (id, (at, last)) in self.last_partitions {
+            if let Some(topic) = self.topic_names.remove(&id) {
+                self.entities.insert(
+                    Entity::Partitions { topic, id },
+                    (at, Expected::AtLeast(last.into())),
+                );
+            }
+        }
+        let entities = self.entities.into_iter();
+        entities.filter_map(move |(entity, (at, expected))| {
+            let is_expired = matches!(expected, Expected::Until(end) if end <= now_ms);
+            (at >= offset && !is_expired).then_some((entity, expected))
+        })
+    }
+
+    fn apply(&mut self, offset: i64, record: MetadataRecord) {
+        if let Some((entity, expected)) = self.change(offset, record) {
+            self.entities.insert(entity, (offset, expected));
+        }
+    }
+
+    fn change(&mut self, offset: i64, record: MetadataRecord) -> Option<(Entity, Expected)> {
+        use Expected::{AtLeast, Deleted, Exactly, Present, Until};
+        Some(match record {
+            MetadataRecord::Topic(r) => {
+                self.topic_names.insert(r.topic_id, r.name.clone());
+                let (name, id) = (r.name, r.topic_id);
+                (Entity::Topic { name, id }, Present)
+            }
+            MetadataRecord::Partition(r) => {
+                let last = self.last_partitions.entry(r.topic_id).or_default();
+                *last = (offset, last.1.max(r.partition_id));
+                return None;
+            }
+            MetadataRecord::RemoveTopic(r) => (self.remove_topic(r.topic_id)?, Deleted),
+            MetadataRecord::Config(r) => (
+                config(r.resource_type, r.resource_name, r.name),
+                r.value
+                    .map_or(Deleted, |value| Exactly(digest(&[value.as_bytes()]))),
+            ),
+            MetadataRecord::AccessControlEntry(r) => (Entity::Acl(r.id), Present),
+            MetadataRecord::RemoveAccessControlEntry(r) => (Entity::Acl(r.id), Deleted),
+            MetadataRecord::UserScramCredential(r) => {
+                let (user, value) = credential(&r);
+                (user, Exactly(value))
+            }
+            MetadataRecord::RemoveUserScramCredential(r) => {
+                let (name, mechanism) = (r.name, r.mechanism);
+                (Entity::ScramUser { name, mechanism }, Deleted)
+            }
+            MetadataRecord::ClientQuota(r) => {
+                let parts = r
+                    .entity
+                    .iter()
+                    .map(|part| (&part.entity_type, &part.entity_name));
+                let value = Exactly(r.value.to_bits() as i64);
+                (quota(parts, &r.key), if r.remove { Deleted } else { value })
+            }
+            MetadataRecord::DelegationToken(r) => {
+                self.tokens.insert(r.token_id.clone(), token(&r));
+                (token(&r), Until(r.expiration_timestamp))
+            }
+            MetadataRecord::RemoveDelegationToken(r) => (self.tokens.remove(&r.token_id)?, Deleted),
+            // Raft's control records decide kraft.version.
+            MetadataRecord::FeatureLevel(r) if r.name != KRAFT_VERSION => {
+                (Entity::Feature(r.name), Exactly(r.feature_level.into()))
+            }
+            MetadataRecord::RegisterBroker(r) => (Entity::Broker(NodeId(r.broker_id)), Present),
+            MetadataRecord::UnregisterBroker(r) => (Entity::Broker(NodeId(r.broker_id)), Deleted),
+            MetadataRecord::ProducerIds(r) => (Entity::ProducerIds, AtLeast(r.next_producer_id)),
+            _ => return None,
+        })
+    }
+
+    fn remove_topic(&mut self, id: Uuid) -> Option<Entity> {
+        self.deleted_topics.insert(id);
+        let name = self.topic_names.remove(&id)?;
+        let [from, to] =
+            [name.clone(), format!("{name}\0")].map(|name| config(TOPIC, name, String::new()));
+        self.entities
+            .extract_if(from..to, |_, _| true)
+            .for_each(drop);
+        Some(Entity::Topic { name, id })
+    }
+}
+
+/// Looks entities up in an image.
+pub(super) struct Lookup<'a> {
+    image: &'a MetadataImage,
+    /// The entities that the image cannot find by their names.
+    listed: BTreeMap<Entity, i64>,
+}
+
+impl<'a> Lookup<'a> {
+    pub(super) fn of(image: &'a MetadataImage) -> Self {
+        let quotas = image.client_quotas().iter();
+        let quotas =
+            quotas.map(|(entity, key, value)| (quota(entity.iter(), key), value.to_bits() as i64));
+        let tokens = image.delegation_tokens().iter().map(|one| (token(one), 0));
+        let users = image.scram().iter().map(credential);
+        let listed = users.chain(quotas).chain(tokens).collect();
+        Lookup { image, listed }
+    }
+
+    /// What is lost if the image does not have the entity as expected.
+    pub(super) fn missing(&self, entity: &Entity, expected: &Expected) -> Option<Entity> {
+        let found = self.value(entity, expected);
+        let holds = match expected {
+            Expected::Deleted => return found.map(|_| Entity::Deletion(Box::new(entity.clone()))),
+            Expected::Present | Expected::Until(_) => found.is_some(),
+            Expected::Exactly(value) => found == Some(*value),
+            Expected::OneOf(values) => found.is_some_and(|found| values.contains(&found)),
+            Expected::AtLeast(value) => found >= Some(*value),
+        };
+        (!holds).then(|| entity.clone())
+    }
+
+    fn value(&self, entity: &Entity, expected: &Expected) -> Option<i64> {
+        let (image, features) = (self.image, self.image.features());
+        match (entity, expected) {
+            (Entity::Topic { id, .. }, _) => image.topics().with_id(*id).map(|_| 0),
+            // A missing topic is reported once, not again for its partitions.
+            (Entity::Partitions { id, .. }, Expected::AtLeast(last)) => {
+                let topic = image.topics().with_id(*id);
+                topic
+                    .is_none_or(|topic| topic.partition(*last as i32).is_some())
+                    .then_some(*last)
+            }
+            (Entity::Acl(id), _) => image.acls().get(*id).map(|_| 0),
+            (
+                Entity::Config {
+                    resource_type,
+                    resource,
+                    key,
+                },
+                _,
+            ) => {
+                let value = image.configs().get(*resource_type, resource, key)?;
+                Some(digest(&[value.as_bytes()]))
+            }
+            (Entity::Feature(name), _) if name == METADATA_VERSION => {
+                Some(features.metadata_version()?.0.into())
+            }
+            (Entity::Feature(name), _) => Some(features.level(name).into()),
+            (Entity::Broker(id), _) => image.cluster().broker(*id).map(|_| 0),
+            (Entity::ProducerIds, _) => image.producer_ids().next_producer_id(),
+            _ => self.listed.get(entity).copied(),
+        }
+    }
+}
+
+fn config(resource_type: i8, resource: String, key: String) -> Entity {
+    Entity::Config {
+        resource_type,
+        resource,
+        key,
+    }
+}
+
+fn credential(record: &UserScramCredentialRecord) -> (Entity, i64) {
+    let (name, mechanism) = (record.name.clone(), record.mechanism);
+    let value = digest(&[&record.salt, &record.stored_key, &record.server_key]);
+    (Entity::ScramUser { name, mechanism }, value)
+}
+
+fn quota<'a>(parts: impl Iterator<Item = (&'a String, &'a Option<String>)>, key: &str) -> Entity {
+    let parts = parts.map(|(kind, name)| match name {
+        Some(name) => format!("{kind}={name}"),
+        None => format!("default {kind}"),
+    });
+    let mut parts: Vec<String> = parts.collect();
+    parts.sort();
+    Entity::Quota {
+        entity: parts.join(","),
+        key: key.to_owned(),
+    }
+}
+
+fn token(record: &DelegationTokenRecord) -> Entity {
+    Entity::DelegationToken {
+        owner: record.owner.clone(),
+        digest: digest(&[record.token_id.as_bytes()]) as u64,
+    }
+}
+
+fn digest(parts: &[&[u8]]) -> i64 {
+    let mut digest = Digest::new();
+    for part in parts {
+        digest.write_bytes(part);
+    }
+    digest.value() as i64
+}

@@ -1,0 +1,143 @@
+//! The partition folders in a node's log directories.
+
+use config::ProcessRole;
+use disk::{Disk, EntryKind, path};
+use image::MetadataImage;
+use raft_log::partition_metadata::{self, PartitionMetadata};
+use records::{NodeId, Uuid};
+
+use super::contents::Contents;
+use super::entity::Entity;
+use super::salvage::{DamageKind, FileDamage};
+use super::source::Source;
+use crate::load::is_metadata_log;
+use crate::plan::PlannedNode;
+use world::{Machine, World};
+
+/// A folder such as `orders-0`.
+#[derive(Clone, Debug)]
+pub(super) struct Folder {
+    pub(super) node: NodeId,
+    pub(super) dir: String,
+    topic: String,
+    partition: i32,
+    topic_id: Option<Uuid>,
+}
+
+/// Folders that end in `-delete`, `-stray` or `-future` are left out: the broker has given them up, or has the original.
+pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
+    let mut disk = node.disk.clone();
+    let mut folders = Vec::new();
+    for dir in dirs {
+        let entries = disk.list(dir).unwrap_or_default().into_iter();
+        let entries = entries
+            .filter(|entry| entry.kind == EntryKind::Directory && !is_metadata_log(&entry.name));
+        folders.extend(entries.filter_map(|entry| {
+            let (topic, partition) = entry.name.rsplit_once('-')?;
+            let folder =
+                Some(path::join(dir, &entry.name)).filter(|folder| !dirs.contains(folder))?;
+            let file = path::join(&folder, partition_metadata::FILE_NAME);
+            let metadata = disk
+                .look(&file)
+                .and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
+            Some(Folder {
+                node: node.config.node_id(),
+                dir: dir.clone(),
+                topic: topic.to_owned(),
+                partition: partition.parse().ok()?,
+                topic_id: metadata.map(|metadata| metadata.topic_id),
+            })
+        }));
+    }
+    folders
+}
+
+/// The node, if its broker has given up a partition that the metadata did not know.
+pub(super) fn strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
+    let mut disk = node.disk.clone();
+    let mut entries = dirs
+        .iter()
+        .flat_map(|dir| disk.list(dir).unwrap_or_default());
+    entries
+        .any(|entry| entry.name.ends_with("-stray"))
+        .then(|| node.config.node_id())
+}
+
+/// Folders of the metadata topic whose segments were not read or not given, on a node without any other metadata.
+pub(super) fn unread_logs(node: &PlannedNode, sources: &[Source]) -> Vec<FileDamage> {
+    let id = node.config.node_id();
+    let own = || sources.iter().filter(|source| source.node == id);
+    if own().any(|source| source.end > 0) {
+        return Vec::new();
+    }
+    let files = node
+        .disk
+        .files_in("")
+        .filter(|file| path::file_name(file.name) == partition_metadata::FILE_NAME);
+    let files = files.filter(|file| {
+        let folder = path::parent(file.name);
+        let is_read = own().any(|source| source.is_configured && source.folder() == folder)
+            || !super::source::by_offset(&node.disk, folder, ".log").is_empty();
+        !is_read
+            && PartitionMetadata::parse(file.name, &file.content())
+                .is_ok_and(|found| found.topic_id == Uuid::METADATA_TOPIC_ID)
+    });
+    let damage = files.map(|file| FileDamage {
+        node: id,
+        file: path::parent(file.name).to_owned(),
+        kind: DamageKind::Corrupt,
+        reason: "it is a renamed metadata log whose segments were not read; rename it to __cluster_metadata-0, and try again".to_owned(),
+    });
+    damage.collect()
+}
+
+impl Folder {
+    /// Whether the topic was deleted on purpose while the broker was down.
+    pub(super) fn is_deleted_in(&self, contents: &Contents) -> bool {
+        self.topic_id
+            .is_some_and(|id| contents.deleted_topics.contains(&id))
+    }
+
+    /// Whether the messages stay available with this metadata. `machine` has the folder, unless its disk was replaced.
+    ///
+    /// Source: `isStrayReplica` in `4.4:storage/…/internals/log/LogManager.java`.
+    pub(super) fn is_kept(
+        &self,
+        image: &MetadataImage,
+        machine: Option<&Machine>,
+        world: &World,
+    ) -> bool {
+        let topic = match self.topic_id {
+            Some(id) => image.topics().with_id(id),
+            None => image.topics().named(&self.topic),
+        };
+        let Some(partition) = topic.and_then(|topic| topic.partition(self.partition)) else {
+            return false;
+        };
+        let Some(server) = machine.map(|machine| machine.config().server()) else {
+            return partition.isr.iter().any(|id| *id != self.node.0);
+        };
+        let is_read = |dir: &String| *dir == self.dir || path::clean(dir) == self.dir;
+        if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_read) {
+            partition.replicas.contains(&server.node_id.0)
+        } else {
+            // Another replica must be a broker. One that is not given is taken to be.
+            let is_broker = |id: &i32| {
+                world
+                    .machine(NodeId(*id))
+                    .is_none_or(|other| other.config().server().has_role(ProcessRole::Broker))
+            };
+            partition
+                .replicas
+                .iter()
+                .any(|id| *id != server.node_id.0 && is_broker(id))
+        }
+    }
+
+    pub(super) fn entity(&self) -> Entity {
+        Entity::PartitionFolder {
+            name: format!("{}-{}", self.topic, self.partition),
+            node: self.node,
+        }
+    }
+}

@@ -1,0 +1,126 @@
+//! Copies that were taken from running nodes at different moments.
+
+use std::fmt;
+
+use bytes::Bytes;
+use disk::path;
+use raft_log::batch::read_batches;
+use raft_log::leader_epochs;
+use records::NodeId;
+
+use super::source::by_offset;
+use super::{Inventory, Source};
+use crate::plan::Plan;
+use engine::describe::counted;
+use world::SimDisk;
+
+/// Logs that are prefixes of the longest one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Skew {
+    /// The node with the longest log.
+    pub ahead: NodeId,
+    pub behind: Vec<NodeId>,
+    /// The epoch in which all these logs end, if they end in the same one.
+    pub epoch: Option<i32>,
+    /// The time between the last appends to the shortest and to the longest log.
+    pub apart_ms: i64,
+}
+
+impl fmt::Display for Skew {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let apart = match (self.apart_ms.unsigned_abs() + 500) / 1_000 {
+            0 => "less than a second".to_owned(),
+            seconds @ 1..120 => counted(seconds, "second"),
+            seconds @ 120..7_200 => counted((seconds + 30) / 60, "minute"),
+            seconds => counted((seconds + 1_800) / 3_600, "hour"),
+        };
+        let epoch = self.epoch.map(|epoch| format!(" in one epoch ({epoch})"));
+        write!(
+            f,
+            "the logs are prefixes of each other{}, and end {apart} apart",
+            epoch.unwrap_or_default()
+        )
+    }
+}
+
+impl Inventory {
+    /// `None` if no log is behind, or if logs conflict. An empty or corrupt log is not explained by the moment of its copy.
+    pub fn skew(&self) -> Option<Skew> {
+        let (ahead, behind) = self.prefixes()?;
+        let earliest = behind.iter().map(|log| log.last_append_ms).min()?;
+        let epoch = ahead.position().0;
+        Some(Skew {
+            ahead: ahead.node,
+            behind: behind.iter().map(|log| log.node).collect(),
+            epoch: behind
+                .iter()
+                .all(|log| log.position().0 == epoch)
+                .then_some(epoch),
+            apart_ms: ahead.last_append_ms.saturating_sub(earliest),
+        })
+    }
+
+    fn prefixes(&self) -> Option<(&Source, Vec<&Source>)> {
+        let sound = || {
+            self.configured()
+                .filter(|log| !log.is_corrupt() && !log.epochs.is_empty())
+        };
+        let ahead = sound()
+            .max_by_key(|log| log.end)
+            .filter(|_| self.histories.len() == 1)?;
+        Some((ahead, sound().filter(|log| ahead.has(log.end)).collect()))
+    }
+}
+
+/// Gives the nodes of [`Skew::behind`] the batches that they would have fetched by the time of the last copy.
+pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
+    let Some((ahead, behind)) = inventory.prefixes() else {
+        return;
+    };
+    let leader = plan
+        .nodes
+        .iter()
+        .find(|node| node.config.node_id() == ahead.node);
+    let Some(from) = leader.map(|node| node.disk.clone()) else {
+        return;
+    };
+    for node in &mut plan.nodes {
+        if let Some(log) = behind.iter().find(|log| log.node == node.config.node_id()) {
+            extend(&mut node.disk, log, &from, ahead);
+        }
+    }
+}
+
+fn extend(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
+    let own = by_offset(disk, &log.folder(), ".log").pop();
+    if let Some((_, file, bytes)) = own.as_ref().filter(|_| !log.damage.is_empty()) {
+        disk.put(file, bytes.slice(..position(bytes, log.end)));
+    }
+    for (base, _, bytes) in by_offset(from, &ahead.folder(), ".log") {
+        // Nodes roll their segments independently. Where they did not, the longer segment replaces its prefix.
+        let is_same = own.as_ref().is_some_and(|(own, ..)| *own == base);
+        let first = if is_same { base } else { base.max(log.end) };
+        let rest = bytes.slice(position(&bytes, first)..position(&bytes, ahead.end));
+        if position(&rest, log.end) < rest.len() {
+            disk.put(
+                &path::join(&log.folder(), &format!("{first:020}.log")),
+                rest,
+            );
+        }
+    }
+    let epochs = from.look(&path::join(&ahead.folder(), leader_epochs::FILE_NAME));
+    if let Some(epochs) = epochs.filter(|_| log.position().0 != ahead.position().0) {
+        disk.put(&path::join(&log.folder(), leader_epochs::FILE_NAME), epochs);
+    }
+    disk.settle();
+}
+
+/// The size of the valid batches below an offset.
+fn position(segment: &Bytes, offset: i64) -> usize {
+    let batches = read_batches("", segment, 0).map_while(Result::ok);
+    batches
+        .take_while(|batch| batch.base_offset() < offset)
+        .map(|batch| batch.size())
+        .sum()
+}

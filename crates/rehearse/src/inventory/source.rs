@@ -1,0 +1,383 @@
+//! What one directory holds of the metadata log.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use bytes::Bytes;
+use config::meta_properties;
+use config::properties::Properties;
+use disk::path;
+use raft_log::batch::{BATCH_OVERHEAD, Batch};
+use raft_log::checkpoint::{parse_name, snapshot_file_name};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::{FileKind, leader_epochs, legacy};
+use records::control::ControlRecord;
+use records::{NodeId, OffsetAndEpoch};
+
+use super::salvage::{DamageKind, FileDamage, pieces};
+use crate::plan::PlannedNode;
+use invariants::is_no_op;
+use invariants::logs::identity;
+use world::SimDisk;
+
+/// The metadata log in a log directory, with its checkpoints and bootstrap files.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Source {
+    pub(crate) node: NodeId,
+    /// The directory above `__cluster_metadata-0`.
+    pub(crate) dir: String,
+    /// The name of the log's folder, which somebody may have changed.
+    pub(crate) name: String,
+    /// Whether it has its usual name in the node's `metadata.log.dir`.
+    pub(crate) is_configured: bool,
+    pub(crate) cluster_id: Option<String>,
+    /// The offsets of all valid batches, with their epochs.
+    pub(super) epochs: Vec<(Range<i64>, i32)>,
+    /// The valid batches other than no-ops, by base offset.
+    pub(crate) content: BTreeMap<i64, Batch>,
+    /// The offset that the log is known to have reached, although its last records may be unreadable.
+    pub(crate) end: i64,
+    /// Append time of the last valid batch, in ms since 1970.
+    pub(super) last_append_ms: i64,
+    pub(super) checkpoints: Vec<(OffsetAndEpoch, Snapshot)>,
+    /// `bootstrap.checkpoint` and the zero checkpoint.
+    pub(super) bootstrap: Vec<Snapshot>,
+    pub(crate) damage: Vec<FileDamage>,
+}
+
+/// The valid batches of a checkpoint or bootstrap file.
+#[derive(Clone, Debug)]
+pub(super) struct Snapshot {
+    pub(super) file: String,
+    pub(super) batches: Vec<Batch>,
+    pub(super) is_whole: bool,
+}
+
+/// The files of a folder that are named by an offset and this suffix, ascending.
+pub(super) fn by_offset(disk: &SimDisk, folder: &str, suffix: &str) -> Vec<(i64, String, Bytes)> {
+    let files = disk.files_in(folder).filter_map(|file| {
+        let offset = file.name.strip_suffix(suffix)?.parse().ok()?;
+        Some((offset, path::join(folder, file.name), file.content()))
+    });
+    let mut files: Vec<_> = files.collect();
+    files.sort_by_key(|(offset, ..)| *offset);
+    files
+}
+
+/// The name of the segment that a file such as `00000000000000000000.log.bak` was, unless Kafka itself gives such names.
+pub(crate) fn original_segment(name: &str) -> Option<&str> {
+    let offset = name.split_once(".log")?.0;
+    let is_renamed = FileKind::of_name(name) == FileKind::Unknown
+        && offset.parse::<u64>().is_ok()
+        && ![".deleted", ".swap", ".cleaned"]
+            .iter()
+            .any(|own| name.ends_with(own));
+    is_renamed.then(|| &name[..offset.len() + ".log".len()])
+}
+
+impl Source {
+    /// `None` for a directory that is not the configured one and holds no log.
+    pub(super) fn read(node: &PlannedNode, dir: &str, name: &str) -> Option<Self> {
+        let (disk, folder) = (&node.disk, path::join(dir, name));
+        let is_configured = name == METADATA_LOG_DIR_NAME
+            && dir == path::clean(&node.config.server().metadata_log_dir);
+        if !is_configured {
+            disk.files_in(&folder).next()?;
+        }
+        let meta = path::join(dir, meta_properties::FILE_NAME);
+        let meta = disk
+            .look(&meta)
+            .and_then(|bytes| Properties::parse(&meta, &bytes).ok());
+        let mut source = Source {
+            node: node.config.node_id(),
+            dir: dir.to_owned(),
+            name: name.to_owned(),
+            is_configured,
+            cluster_id: meta.and_then(|meta| meta.get("cluster.id").map(str::to_owned)),
+            ..Source::default()
+        };
+        let segments = by_offset(disk, &folder, ".log");
+        for (at, (base, file, bytes)) in segments.iter().enumerate() {
+            source.read_segment(*base, file, bytes, at + 1 == segments.len());
+        }
+        let log_end = source.end;
+        source.read_snapshots(disk, &folder);
+        source.read_renamed_segments(disk, &folder, log_end);
+        source.check_extent(disk, &folder, segments.first().map(|(base, ..)| *base));
+        Some(source)
+    }
+
+    pub(crate) fn folder(&self) -> String {
+        path::join(&self.dir, &self.name)
+    }
+
+    pub(crate) fn is_corrupt(&self) -> bool {
+        self.damage
+            .iter()
+            .any(|one| one.kind == DamageKind::Corrupt)
+    }
+
+    /// The last epoch and the end offset, by which an election compares logs.
+    pub(crate) fn position(&self) -> (i32, i64) {
+        let last = self.known_epochs().max_by_key(|(offsets, _)| offsets.end);
+        (last.map_or(0, |(_, epoch)| epoch), self.end)
+    }
+
+    /// Below this offset, only a checkpoint has the records.
+    pub(crate) fn start(&self) -> i64 {
+        let first = self
+            .epochs
+            .first()
+            .map_or(self.end, |(offsets, _)| offsets.start);
+        self.checkpoints
+            .last()
+            .map_or(0, |(id, _)| id.offset.min(first))
+    }
+
+    /// Whether a valid batch has this offset.
+    pub(super) fn has(&self, offset: i64) -> bool {
+        self.epochs
+            .iter()
+            .any(|(offsets, _)| offsets.contains(&offset))
+    }
+
+    /// The first offset at which the two logs cannot be copies of one log.
+    pub(crate) fn conflict(&self, other: &Source) -> Option<i64> {
+        let one_way = |a: &Source, b: &Source| {
+            let differs = |(offset, batch): &(&i64, &Batch)| {
+                b.content.get(offset).map(identity) != Some(identity(batch)) && b.has(**offset)
+            };
+            let batch = a.content.iter().find(differs).map(|(offset, _)| *offset);
+            // Epochs never decrease along a log.
+            let epoch = a.known_epochs().find(|(newer, high)| {
+                let mut epochs = b.known_epochs();
+                epochs.any(|(older, low)| low < *high && older.end > newer.start)
+            });
+            batch
+                .into_iter()
+                .chain(epoch.map(|(offsets, _)| offsets.start))
+                .min()
+        };
+        let are_strangers = self.cluster_id != other.cluster_id
+            && self.end.min(other.end) > 0
+            && !self.overlaps(other);
+        let first = [
+            one_way(self, other),
+            one_way(other, self),
+            are_strangers.then_some(0),
+        ];
+        first.into_iter().flatten().min()
+    }
+
+    fn overlaps(&self, other: &Source) -> bool {
+        let starts_in = |a: &Source, b: &Source| a.epochs.iter().any(|(own, _)| b.has(own.start));
+        starts_in(self, other) || starts_in(other, self)
+    }
+
+    pub(super) fn known_epochs(&self) -> impl Iterator<Item = (Range<i64>, i32)> {
+        let checkpoints = self.checkpoints.iter();
+        let ends = checkpoints.map(|(id, _)| (id.offset - 1..id.offset, id.epoch));
+        self.epochs.iter().cloned().chain(ends)
+    }
+
+    /// Keeps the first fault of each file.
+    fn damaged(&mut self, file: &str, kind: DamageKind, reason: String) {
+        if self.damage.iter().all(|known| known.file != file) {
+            let (node, file) = (self.node, file.to_owned());
+            self.damage.push(FileDamage {
+                node,
+                file,
+                kind,
+                reason,
+            });
+        }
+    }
+
+    fn read_segment(&mut self, base: i64, file: &str, bytes: &Bytes, is_last: bool) {
+        if !self.epochs.is_empty() && self.damage.is_empty() && base != self.end {
+            let reason = format!(
+                "it begins at offset {base}, and the log before it ends at {}",
+                self.end
+            );
+            self.damaged(file, DamageKind::Corrupt, reason);
+        }
+        let (mut next, mut after_gap) = (base, false);
+        let mut no_op = Bytes::new();
+        let mut pieces = pieces(file, bytes).peekable();
+        while let Some(piece) = pieces.next() {
+            let batch = match piece {
+                Ok(batch) => batch,
+                Err(gap) if gap.is_torn_tail && is_last => {
+                    return self.damaged(file, DamageKind::TornTail, gap.reason);
+                }
+                Err(gap) => {
+                    self.damaged(file, DamageKind::Corrupt, gap.reason);
+                    (self.end, after_gap) = (self.end.max(next.saturating_add(1)), true);
+                    continue;
+                }
+            };
+            // The CRC covers neither the base offset nor the epoch.
+            let (offset, epoch) = (batch.base_offset(), batch.leader_epoch());
+            if offset < next || (offset > next && !after_gap) {
+                let reason = format!("expected a batch at offset {next}, found one at {offset}");
+                self.damaged(file, DamageKind::Corrupt, reason);
+                let continues = matches!(pieces.peek(), Some(Ok(then)) if then.base_offset() == batch.next_offset());
+                if offset < next || !continues {
+                    let is_repeated =
+                        self.content.get(&offset).map(identity) == Some(identity(&batch));
+                    self.end = self.end.max(next.saturating_add(i64::from(!is_repeated)));
+                    after_gap = true;
+                    continue;
+                }
+            }
+            if let Some((_, before)) = self.epochs.last().filter(|(_, before)| *before > epoch) {
+                let reason = format!("epoch {epoch} at offset {offset} follows epoch {before}");
+                self.damaged(file, DamageKind::Corrupt, reason);
+            }
+            (next, after_gap) = (batch.next_offset(), false);
+            self.add(batch, &mut no_op);
+        }
+    }
+
+    /// Kafka ignores a file such as `….log.bak`. It matters if it has batches behind the log and the checkpoints.
+    fn read_renamed_segments(&mut self, disk: &SimDisk, folder: &str, mut log_end: i64) {
+        for file in disk
+            .files_in(folder)
+            .filter(|file| original_segment(file.name).is_some())
+        {
+            let (name, bytes) = (path::join(folder, file.name), file.content());
+            let new = || {
+                pieces(&name, &bytes)
+                    .flatten()
+                    .filter(|batch| batch.base_offset() >= log_end)
+            };
+            let Some(last) = new()
+                .last()
+                .map(|batch| batch.last_offset())
+                .filter(|last| *last >= self.end)
+            else {
+                continue;
+            };
+            let mut no_op = Bytes::new();
+            for batch in new() {
+                self.add(batch, &mut no_op);
+            }
+            log_end = last + 1;
+            let reason = format!(
+                "Kafka does not read a file of this name, and only this one has the log up to offset {last}"
+            );
+            self.damaged(&name, DamageKind::Corrupt, reason);
+        }
+    }
+
+    /// `no_op` holds the records of the last no-op batch: nearly all batches repeat them, and need not be decoded.
+    fn add(&mut self, batch: Batch, no_op: &mut Bytes) {
+        let (offset, next) = (batch.base_offset(), batch.next_offset());
+        match self.epochs.last_mut() {
+            Some((offsets, epoch)) if (offsets.end, *epoch) == (offset, batch.leader_epoch()) => {
+                offsets.end = next;
+            }
+            _ => self.epochs.push((offset..next, batch.leader_epoch())),
+        }
+        self.end = self.end.max(next);
+        self.last_append_ms = batch.max_timestamp();
+        if batch.bytes()[BATCH_OVERHEAD..] == no_op[..] {
+            return;
+        }
+        if is_no_op(&batch) {
+            *no_op = batch.bytes().slice(BATCH_OVERHEAD..);
+        } else {
+            self.content.insert(offset, batch);
+        }
+    }
+
+    fn read_snapshots(&mut self, disk: &SimDisk, folder: &str) {
+        let file = path::join(&self.dir, legacy::FILE_NAME);
+        if let Some(bytes) = disk.look(&file) {
+            let snapshot = self.snapshot(file, &bytes);
+            self.bootstrap.push(snapshot);
+        }
+        for file in disk.files_in(folder) {
+            let id = parse_name(file.name).ok().flatten().map(|name| name.id);
+            let Some(id) = id.filter(|id| snapshot_file_name(*id) == file.name) else {
+                continue;
+            };
+            let snapshot = self.snapshot(path::join(folder, file.name), &file.content());
+            if id.offset > 0 {
+                self.end = self.end.max(id.offset);
+                self.checkpoints.push((id, snapshot));
+            } else {
+                self.bootstrap.push(snapshot);
+            }
+        }
+    }
+
+    fn snapshot(&mut self, file: String, bytes: &Bytes) -> Snapshot {
+        let (mut batches, mut fault) = (Vec::new(), None);
+        for piece in pieces(&file, bytes) {
+            match piece {
+                Ok(batch) => batches.push(batch),
+                Err(gap) => fault = fault.or(Some(gap.reason)),
+            }
+        }
+        let control = |batch: Option<&Batch>| {
+            batch
+                .filter(|batch| batch.is_control())?
+                .control_records()
+                .ok()
+        };
+        let has_footer = matches!(
+            control(batches.last()).as_deref(),
+            Some([.., ControlRecord::SnapshotFooter(_)])
+        );
+        // Older releases wrote bootstrap.checkpoint without header and footer.
+        let is_unframed = path::file_name(&file) == legacy::FILE_NAME
+            && batches.first().is_some_and(|first| !first.is_control());
+        if !has_footer && !is_unframed {
+            fault = fault.or(Some("it ends before its snapshot footer".to_owned()));
+        }
+        let is_whole = fault.is_none();
+        if let Some(reason) = fault {
+            self.damaged(&file, DamageKind::Corrupt, reason);
+        }
+        Snapshot {
+            file,
+            batches,
+            is_whole,
+        }
+    }
+
+    /// Deleted segments and checkpoints leave traces: Kafka names producer snapshots by the log's end, and lists where epochs begin.
+    fn check_extent(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
+        let producers = by_offset(disk, folder, ".snapshot").pop();
+        let file = path::join(folder, leader_epochs::FILE_NAME);
+        let epochs = disk
+            .look(&file)
+            .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
+        // A leader writes the entry of its epoch before the first batch, but never before a segment exists.
+        let epoch = epochs.and_then(|epochs| Some(epochs.last()?.start_offset));
+        let epoch = epoch.map(|start| start.saturating_add(i64::from(first_segment.is_none())));
+        let traces = producers
+            .map(|(offset, file, _)| (offset, file))
+            .into_iter();
+        let reached = traces.chain(epoch.map(|offset| (offset, file))).max();
+        if let Some((offset, file)) = reached.filter(|(offset, _)| *offset > self.end) {
+            let (name, end) = (path::file_name(&file), self.end);
+            if !self.is_corrupt() {
+                let reason = format!(
+                    "the log ends at offset {end}, but {name} shows that it reached {offset}"
+                );
+                self.damaged(folder, DamageKind::Corrupt, reason);
+            }
+            self.end = offset;
+        }
+        let covered = self.checkpoints.last().map_or(0, |(id, _)| id.offset);
+        if let Some(start) = first_segment.filter(|start| *start > covered) {
+            let reason = format!(
+                "the log begins at offset {start}, and no checkpoint holds the records before it"
+            );
+            self.damaged(folder, DamageKind::Corrupt, reason);
+            self.end = self.end.max(start);
+        }
+    }
+}

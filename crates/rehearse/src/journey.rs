@@ -1,0 +1,430 @@
+//! A plan's way, phase by phase.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::Time;
+use image::parts::topics::TopicImage;
+use node::NodeConfig;
+use quorum_controller::request::Execution;
+use records::NodeId;
+use records::feature::UnstableFeatureVersions;
+use records::metadata::RegisterBrokerRecord;
+use releases::Release;
+
+use super::facts::needs;
+use super::loss::LogsHeld;
+use super::plan::{Beat, CrashPoint, Edit, Exchange, Plan, RollOrder, StartOrder, Step, Trouble};
+use super::preamble;
+use super::quiet::Quiet;
+use engine::observer::log_reader;
+use engine::run::{Run, Setting};
+use scenario::Command;
+use scenario::Spanned;
+use scenario::action::{
+    ClientAction, DiskAction, DiskPoint, Format, FormatVoters, Formatted, NodeSelector, Nodes,
+    ProcessAction,
+};
+use scenario::condition::Fact;
+use search::cluster::{Cluster, Faults, Supervision};
+use world::{Machine, STOP_LIMIT, World};
+
+/// The longest time between the first start of a node and the last, where chance decides.
+const START_SPREAD: Time = Time::from_secs(3);
+/// With more partitions, the registrations are amended. A new incarnation would leave every ISR, and these records, which no two
+/// seeds can share, have no effect on the feature levels that the controller accepts.
+const MAX_PARTITIONS_FOR_BROKER_RESTARTS: usize = 5_000;
+/// How often brokers try to register.
+const BROKER_TRIES: u32 = 3;
+/// The longest time after a session's end until the controller has seen it.
+const SESSION_CHECK: Time = Time::from_secs(3);
+/// How long an administrator waits before asking again.
+const BETWEEN_ATTEMPTS: Time = Time::from_secs(5);
+/// How long an administrator waits for an answer: `request.timeout.ms` of Kafka's tools.
+const ANSWER_LIMIT: Time = Time::from_secs(30);
+
+/// A cluster on its way through a plan.
+#[derive(Clone, Debug)]
+pub(super) struct Journey<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) cluster: Cluster,
+    /// The node after which a roll ended early.
+    pub(super) stopped_after: Option<NodeId>,
+    /// Since when nothing of note has changed.
+    pub(super) quiet_since: Time,
+    /// The nodes that this phase took down although the quorum needed them.
+    pub(super) no_quorum_without: BTreeSet<NodeId>,
+}
+
+impl<'a> Journey<'a> {
+    /// The nodes as they were found, none of them started.
+    pub(super) fn new(plan: &'a Plan) -> Self {
+        let mut setting = Setting::default();
+        let configured = plan.configured();
+        let declarations = preamble::declarations(&configured);
+        for declaration in &declarations {
+            setting.take(declaration, &(0..0));
+        }
+        let mut world = World::new(plan.seed);
+        for node in &configured.nodes {
+            let id = node.config.node_id();
+            world.add(node.config.clone(), setting.rules(node.release));
+            world.set_wall_clock(id, plan.clock_ms);
+            if let Some(disk) = world.disk_mut(id) {
+                *disk = node.disk.clone();
+            }
+        }
+        let run = Run::over(world, setting);
+        let releases = configured.nodes.iter();
+        let releases = releases.map(|node| (node.config.node_id(), node.release));
+        let preamble = declarations.into_iter().map(Command::Declaration).collect();
+        let supervision = Supervision::OfTheKilled;
+        Journey::over(
+            plan,
+            Cluster::over(run, preamble, releases.collect(), supervision),
+        )
+    }
+
+    /// A cluster that somebody prepared, none of its nodes started.
+    pub(super) fn over(plan: &'a Plan, cluster: Cluster) -> Self {
+        let mut journey = Journey {
+            plan,
+            cluster,
+            stopped_after: None,
+            quiet_since: Time::ZERO,
+            no_quorum_without: BTreeSet::new(),
+        };
+        journey.plan_crash();
+        journey
+    }
+
+    fn plan_crash(&mut self) {
+        match self.plan.crash {
+            None => {}
+            Some(CrashPoint::Disk { node, nth }) => {
+                let point = DiskPoint { what: None, nth };
+                self.cluster
+                    .act(ProcessAction::CrashAt(Nodes::one(node), point));
+            }
+            Some(CrashPoint::Message { node, at }) => {
+                let crash = ProcessAction::Crash(Nodes::one(node));
+                self.cluster.director.act_at(at, crash);
+            }
+        }
+    }
+
+    pub(super) fn run(&self) -> &Run {
+        &self.cluster.run
+    }
+
+    // ── Steps ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Does a step, or the first start, and waits until the cluster is quiet; whether it is.
+    pub(super) fn go(&mut self, step: Option<&Step>) -> bool {
+        self.stopped_after = None;
+        match step {
+            None => self.first_start(),
+            Some(step) => self.take(step),
+        }
+        self.settle()
+    }
+
+    fn first_start(&mut self) {
+        self.prepare();
+        let is_last = |id: &NodeId| {
+            self.plan.edits.iter().any(
+                |edit| matches!(edit, Edit::StartLast(node) if self.plan.renumbered(*node) == *id),
+            )
+        };
+        let (last, first): (Vec<NodeId>, Vec<NodeId>) =
+            self.cluster.ids().into_iter().partition(is_last);
+        self.start(&first, &self.plan.order);
+        if !last.is_empty() {
+            self.settle();
+            if self.run().active().is_some() {
+                self.start(&last, &StartOrder::default());
+            }
+        }
+    }
+
+    fn note_outage(&mut self, ids: &[NodeId]) {
+        if needs(self.run(), ids) {
+            self.no_quorum_without.extend(ids);
+        }
+    }
+
+    /// Starts the nodes, and waits until a controller is active.
+    pub(super) fn until_led(&mut self) {
+        self.start(&self.cluster.ids(), &self.plan.order);
+        let led = |run: &Run| !run.observer().activations().is_empty();
+        self.cluster.run_until(self.plan.phase_limit, led);
+    }
+
+    /// Does a step, up to the moment from which on the cluster is left alone.
+    fn take(&mut self, step: &Step) {
+        match step {
+            Step::Restart(exchange, order) => {
+                let all = self.cluster.ids();
+                self.stop(&all);
+                for id in &all {
+                    self.exchange(*id, exchange);
+                }
+                self.start(&all, order);
+            }
+            Step::Roll(exchange, order) => self.roll(exchange, order),
+            Step::UpdateFeature {
+                feature,
+                level,
+                change,
+            } => {
+                self.roll_brokers();
+                self.ask_until_granted(&ClientAction::UpdateFeature {
+                    feature: Spanned::made(feature.clone()),
+                    level: Spanned::made(level.to_string()),
+                    change: *change,
+                    execution: Execution::Apply,
+                });
+            }
+            // A controller that has just lost its leader counts as behind for a moment.
+            Step::AddVoter(id) => self.ask_until_granted(&ClientAction::AddVoter(selector(*id))),
+            Step::RemoveVoter(id) => self.ask(ClientAction::RemoveVoter {
+                node: selector(*id),
+                directory: None,
+            }),
+            Step::Kill(id) => self.kill(*id),
+            Step::Reformat(id) => self.reformat(*id),
+        }
+    }
+
+    /// Starts those of these nodes that are down.
+    fn start(&mut self, ids: &[NodeId], order: &StartOrder) {
+        let now = self.run().now();
+        let down = ids.iter().copied().filter(|id| !self.run().is_up(*id));
+        let down: Vec<NodeId> = down.collect();
+        let (mut after, mut given) = (Time::ZERO, BTreeMap::new());
+        match order {
+            StartOrder::ByChance if down.len() > 1 => {
+                let purpose = format!("pauses between starts at {now}");
+                let mut pauses = self.run().world().stream(&purpose);
+                let pause = |id| {
+                    (
+                        id,
+                        Time::from_micros(pauses.below(START_SPREAD.as_micros())),
+                    )
+                };
+                given = down.iter().copied().map(pause).collect();
+            }
+            StartOrder::ByChance => {}
+            StartOrder::Given(beats) => {
+                for beat in beats {
+                    match beat {
+                        Beat::Start(id) => _ = given.insert(*id, after),
+                        Beat::Wait(length) => after += *length,
+                    }
+                }
+            }
+        }
+        for id in down {
+            let pause = given.get(&id).copied().unwrap_or(after);
+            self.cluster.director.let_go(now + pause, id);
+        }
+        // Also where all start at once: before its start, a cluster looks as if every process had ended.
+        let last = given.into_values().max().unwrap_or(after);
+        self.cluster.run_for(last);
+    }
+
+    /// Stops nodes cleanly, and keeps them down.
+    fn stop(&mut self, ids: &[NodeId]) {
+        self.note_outage(ids);
+        for id in ids {
+            self.cluster.director.hold(*id);
+        }
+        let running = ids.iter().filter(|id| self.run().is_up(**id));
+        let running: Vec<NodeId> = running.copied().collect();
+        if running.is_empty() {
+            return;
+        }
+        self.cluster
+            .act(ProcessAction::Stop(Nodes::some(running.clone()), None));
+        let all_down = |run: &Run| running.iter().all(|id| !run.is_up(*id));
+        self.cluster.run_until(STOP_LIMIT, all_down);
+    }
+
+    /// The node's next process runs, and reads, what is new for it.
+    fn exchange(&mut self, id: NodeId, exchange: &Exchange) {
+        if let Some(release) = exchange.releases.get(&id) {
+            self.cluster.director.next_runs(id, *release);
+        }
+        if let Some(config) = exchange.configs.get(&id) {
+            self.configure(id, config);
+        }
+    }
+
+    fn configure(&mut self, id: NodeId, config: &NodeConfig) {
+        let before = self.run().setting().properties_of(id);
+        for declaration in preamble::changed(id, &before, &config.server().lines) {
+            self.cluster.note(declaration);
+        }
+        let rules = self.cluster.machine(id).rules().clone();
+        self.cluster.run.world_mut().add(config.clone(), rules);
+    }
+
+    fn roll(&mut self, exchange: &Exchange, order: &RollOrder) {
+        let order = match order {
+            RollOrder::Given(ids) => ids.clone(),
+            RollOrder::LeaderLast => {
+                let leader = self.run().leader();
+                let mut ids = self.cluster.ids();
+                ids.sort_by_key(|id| (Some(*id) == leader, *id));
+                ids
+            }
+        };
+        for id in order {
+            self.stop(&[id]);
+            self.exchange(id, exchange);
+            self.start(&[id], &StartOrder::default());
+            self.settle();
+            if self.run().active().is_none() || !self.run().is_up(id) {
+                self.stopped_after = Some(id);
+                return;
+            }
+        }
+    }
+
+    /// Brokers are not simulated: before features change, they are taken to run what the active controller runs. Each registers
+    /// again once the session of its last process has ended; a controller that is new gives them another session.
+    fn roll_brokers(&mut self) {
+        for _ in 0..BROKER_TRIES {
+            let Some((release, session)) = self.brokers_behind() else {
+                return;
+            };
+            self.cluster.run_for(session + SESSION_CHECK);
+            let is_large = self.run().leading_node().is_some_and(|node| {
+                let mut partitions = node
+                    .image()
+                    .topics()
+                    .iter()
+                    .flat_map(TopicImage::partitions);
+                partitions.nth(MAX_PARTITIONS_FOR_BROKER_RESTARTS).is_some()
+            });
+            self.ask(if is_large {
+                ClientAction::AmendBrokers(release)
+            } else {
+                ClientAction::RegisterBrokers(release)
+            });
+        }
+    }
+
+    /// What the active controller runs, and how long sessions are, where a broker is registered with other levels of
+    /// metadata.version than that release supports.
+    fn brokers_behind(&self) -> Option<(Release, Time)> {
+        let machine = self.run().world().machine(self.run().active()?)?;
+        let rules = machine.rules();
+        let features = rules
+            .features
+            .supported_features(UnstableFeatureVersions::Disabled);
+        let newest = |name: &str| {
+            let known = features.iter().find(|(known, _)| *known == name);
+            known.map(|(_, range)| range.max)
+        };
+        let is_behind = |broker: &RegisterBrokerRecord| {
+            let mut own = broker.features.iter();
+            own.any(|own| Some(own.max_supported_version) != newest(&own.name))
+        };
+        let mut brokers = machine.node()?.image().cluster().brokers();
+        let timeout_ms = machine.config().server().quorum.broker_session_timeout_ms;
+        let session = Time::from_millis(u64::try_from(timeout_ms).unwrap_or_default());
+        brokers.any(is_behind).then_some((rules.release, session))
+    }
+
+    fn ask_until_granted(&mut self, request: &ClientAction) {
+        self.ask(request.clone());
+        for _ in 1..self.plan.attempts {
+            if self.run().is_granted() {
+                return;
+            }
+            self.cluster.run_for(BETWEEN_ATTEMPTS);
+            self.ask(request.clone());
+        }
+    }
+
+    pub(super) fn ask(&mut self, what: ClientAction) {
+        self.cluster.act(what);
+        // What is not asked yet counts as answered.
+        self.cluster.run_for(Time::ZERO);
+        self.cluster.wait(Fact::Answered, ANSWER_LIMIT, None);
+    }
+
+    fn kill(&mut self, id: NodeId) {
+        self.note_outage(&[id]);
+        self.cluster.hold_down(id);
+        let led = |run: &Run| !run.is_up(id) && run.active().is_some();
+        self.cluster.run_until(self.plan.phase_limit, led);
+        self.start(&[id], &StartOrder::default());
+    }
+
+    fn reformat(&mut self, id: NodeId) {
+        self.stop(&[id]);
+        let machine = self.cluster.machine(id);
+        let names_voters = !machine.config().server().quorum_voters.is_empty();
+        let voters = (!names_voters).then_some(FormatVoters::NoInitialControllers);
+        let release: Release = machine.rules().release;
+        self.cluster.act(DiskAction::Format(Format {
+            formatted: Some(Formatted::Again),
+            ..Format::plain([id], Some(release), voters)
+        }));
+        self.start(&[id], &StartOrder::default());
+    }
+
+    // ── Trouble ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Lets something go wrong from now on.
+    pub(super) fn begin(&mut self, trouble: &Trouble) {
+        match trouble {
+            Trouble::Crash(node, point) => {
+                let crash = ProcessAction::CrashAt(Nodes::one(*node), point.clone());
+                self.cluster.act(crash);
+            }
+            Trouble::LeadersCutOff => {
+                let rng = self.run().world().stream("leaders cut off");
+                self.cluster.director.begin_strikes(Faults::of_leaders(rng));
+            }
+        }
+    }
+
+    /// Ends it; whether it came.
+    pub(super) fn end(&mut self, trouble: &Trouble, faults_before: u64) -> bool {
+        match trouble {
+            Trouble::Crash(node, _) => {
+                let came = self.run().in_vain().is_empty();
+                self.cluster.act(ProcessAction::Disarm(Nodes::one(*node)));
+                came
+            }
+            Trouble::LeadersCutOff => {
+                self.cluster.director.end_faults(&self.cluster.run);
+                self.cluster.director.faults_done() > faults_before
+            }
+        }
+    }
+
+    // ── Looking ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Lets time pass until the cluster is quiet, at most as long as a phase may take; whether it is.
+    pub(super) fn settle(&mut self) -> bool {
+        let mut quiet = Quiet::default();
+        let limit = self.plan.phase_limit;
+        let is_quiet = self.cluster.run_until(limit, |run| quiet.is_reached(run));
+        self.quiet_since = quiet.since();
+        is_quiet
+    }
+
+    /// What every node's log holds now.
+    pub(super) fn logs(&self) -> LogsHeld {
+        let machines = self.run().world().machines();
+        let held = |machine: &Machine| (machine.id(), log_reader::log(machine));
+        machines.map(held).collect()
+    }
+}
+
+fn selector(id: NodeId) -> Spanned<NodeSelector> {
+    Spanned::made(NodeSelector::Number(id))
+}

@@ -1,0 +1,45 @@
+//! Starts, restarts and upgrades on copies of real controller directories.
+//!
+//! Reading order: [`load`] (from a disk into memory), [`Plan`] and its [`Step`]s (what is to be tried), [`rehearse`] (trying it
+//! under one seed), [`Rehearsal`] (what happened), [`Inventory`] (what was given), [`Loss`] and [`Audit`] (what is gone), [`QuorumFacts`] (what the leader knows).
+
+mod apart;
+mod crash;
+pub mod diagnose;
+mod edits;
+mod facts;
+mod inventory;
+mod journey;
+mod load;
+mod loss;
+mod outcome;
+mod plan;
+mod preamble;
+mod quiet;
+mod run;
+mod timings;
+mod tools;
+pub mod upgrade;
+mod way_back;
+mod words;
+
+pub use apart::differences;
+pub use crash::crash_points;
+pub use facts::{QuorumFacts, level_name};
+pub use inventory::{
+    Audit, DamageKind, Entity, FileDamage, Inventory, OldBroker, Skew, catch_up, entity_list,
+};
+pub use load::{FoundDirectory, LoadedNode, WantIn, load};
+pub use loss::{Loss, LossCause};
+pub use outcome::{
+    ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, WayBack,
+};
+pub use plan::{
+    Beat, CrashPoint, Edit, Exchange, LookBack, Plan, PlannedNode, RollOrder, StartOrder, Step,
+    Trouble,
+};
+pub(crate) use run::rehearse_in;
+pub use run::{first_leader, rehearse, rehearse_against};
+pub use timings::{Ending, RunKey, Timings};
+pub use tools::ToolOutput;
+pub use words::{on, sequence};

@@ -1,0 +1,215 @@
+use std::collections::BTreeSet;
+
+use config::ServerConfig;
+use disk::tree::{Candidate, NotRead, Reading, Want};
+use disk::{Disk, DiskError, EntryKind, path};
+use node::{Advertised, NodeConfig};
+use raft_log::FileKind;
+use raft_log::batch::first_unsupported;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+
+use world::SimDisk;
+
+/// A file that is none of a controller's is copied up to this size, in bytes.
+const MOST_BYTES_OF_OTHERS: u64 = 1 << 20;
+
+/// A node as it stands on somebody's disk: configuration, and a copy of what a controller reads.
+#[derive(Clone, Debug)]
+pub struct LoadedNode {
+    /// What its `server.properties` says.
+    pub config: NodeConfig,
+    /// Its directories, under the paths of the configuration.
+    pub disk: SimDisk,
+    /// Directories of the configuration that do not exist.
+    pub missing: Vec<String>,
+    /// What a controller would read and could not be copied whole, by its whole path: while there is any, the copy says
+    /// nothing of what a server would do.
+    pub not_read: Vec<NotRead>,
+    /// What its owner should know about the reading, in plain words.
+    pub notes: Vec<String>,
+}
+
+/// A directory of a configuration, as it was read.
+#[derive(Debug)]
+pub struct FoundDirectory {
+    /// Its path in the configuration.
+    pub dir: String,
+    /// Where it lies, for messages.
+    pub place: String,
+    pub reading: Result<Reading, DiskError>,
+}
+
+/// What is wanted of an entry of the directory at a path of the configuration.
+pub type WantIn<'a> = dyn FnMut(&str, &Candidate) -> Want + 'a;
+
+/// Copies what a controller reads of the directories of a configuration; `read` is given their paths, and how to know what is
+/// wanted of them.
+///
+/// Of every other folder, such as a topic's partition, only the name and the `partition.metadata` are kept. Index files
+/// stay out, because a start rebuilds them. `read` may return more directories than it was asked for.
+pub fn load(
+    config: ServerConfig,
+    read: impl FnOnce(&[String], &mut WantIn) -> Vec<FoundDirectory>,
+) -> LoadedNode {
+    let mut loaded = LoadedNode {
+        config: NodeConfig::new(config).with_advertised(Advertised::AlsoMapped),
+        disk: SimDisk::new(),
+        missing: Vec::new(),
+        not_read: Vec::new(),
+        notes: Vec::new(),
+    };
+    let dirs = loaded.config.server().all_directories();
+    let notes = &mut loaded.notes;
+    // An archive need not list a folder itself, and a folder may be unreadable, so the names are collected here.
+    let mut folders = BTreeSet::new();
+    let directories = read(&dirs, &mut |dir, found| match other_folder(found) {
+        Some(folder) => {
+            folders.insert(path::join(dir, folder));
+            want_of_other_folder(found)
+        }
+        None => want(dir, found, notes),
+    });
+    for found in directories {
+        match found.reading {
+            Ok(reading) => loaded.copy(&found.dir, &found.place, reading, &folders),
+            Err(error) => loaded.failed(found.place, error),
+        }
+    }
+    for folder in folders {
+        if let Err(error) = loaded.disk.create_dir_all(&folder) {
+            loaded.failed(folder, error);
+        }
+    }
+    loaded.disk.settle();
+    loaded
+}
+
+impl LoadedNode {
+    fn copy(&mut self, dir: &str, place: &str, reading: Reading, folders: &BTreeSet<String>) {
+        let below = reading.directories().iter();
+        let made = below.map(|below| path::join(dir, below));
+        for dir in std::iter::once(dir.to_owned()).chain(made) {
+            if let Err(error) = self.disk.create_dir_all(&dir) {
+                return self.failed(place.to_owned(), error);
+            }
+        }
+        let (files, not_read) = reading.parts();
+        for file in files {
+            if file.grew_by > 0 {
+                self.notes.push(format!(
+                    "{} grew by {} bytes while it was read, which are left out",
+                    path::join(place, &file.path),
+                    file.grew_by
+                ));
+            }
+            if let Some(content) = file.content {
+                let unsupported =
+                    first_unsupported(FileKind::of_name(path::file_name(&file.path)), &content);
+                self.not_read.extend(unsupported.map(|batch| NotRead {
+                    path: path::join(place, &file.path),
+                    why: batch.to_string(),
+                }));
+                self.disk.put(&path::join(dir, &file.path), content);
+            }
+        }
+        // No controller opens these folders, and `lost+found` is usually readable only by root.
+        let (in_folders, not_read): (Vec<_>, Vec<_>) = not_read.into_iter().partition(|one| {
+            let folder = one.path.split('/').next().unwrap_or_default();
+            !folder.is_empty() && folders.contains(&path::join(dir, folder))
+        });
+        if let Some(first) = in_folders.first() {
+            self.notes.push(format!(
+                "{place}: the topic id of {} of its folders is unknown; {first}",
+                in_folders.len()
+            ));
+        }
+        self.not_read
+            .extend(not_read.into_iter().map(|one| NotRead {
+                path: path::join(place, &one.path),
+                why: one.why,
+            }));
+    }
+
+    fn failed(&mut self, place: String, error: DiskError) {
+        match error {
+            DiskError::NotFound { .. } => self.missing.push(place),
+            DiskError::Failed { reason, .. } => self.not_read.push(NotRead {
+                path: place,
+                why: format!("it cannot be read: {reason}"),
+            }),
+            DiskError::Crash => self.not_read.push(NotRead {
+                path: place,
+                why: error.to_string(),
+            }),
+        }
+    }
+}
+
+/// Whether a folder is the metadata log, or a renamed one such as `__cluster_metadata-0.bak`.
+pub(super) fn is_metadata_log(folder: &str) -> bool {
+    folder.starts_with(METADATA_LOG_DIR_NAME)
+}
+
+/// The folder that an entry is, or lies in, unless a controller uses that name.
+fn other_folder<'a>(found: &Candidate<'a>) -> Option<&'a str> {
+    let folder = match found.path.split_once('/') {
+        Some((folder, _)) => folder,
+        None if found.kind == EntryKind::Directory => found.path,
+        None => return None,
+    };
+    let is_other = !is_metadata_log(folder) && FileKind::of_name(folder) == FileKind::Unknown;
+    is_other.then_some(folder)
+}
+
+fn want_of_other_folder(found: &Candidate) -> Want {
+    match (found.path.split_once('/'), found.kind) {
+        (None, _) => Want::Whole,
+        (Some((_, "partition.metadata")), EntryKind::File { size })
+            if size <= MOST_BYTES_OF_OTHERS =>
+        {
+            Want::File
+        }
+        _ => Want::Nothing,
+    }
+}
+
+/// What a controller wants of an entry of a log directory.
+fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
+    let name = found.name();
+    let in_partition = match found.path.split_once('/') {
+        None => false,
+        Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
+        // An archive asks for all that lies in it, a directory only for what lies in directories that are wanted.
+        Some(_) => return Want::Nothing,
+    };
+    let mut left_out = |why: String| {
+        notes.push(format!("{}: {why}", path::join(dir, found.path)));
+        Want::Nothing
+    };
+    match (FileKind::of_name(name), found.kind) {
+        _ if found.path == METADATA_LOG_DIR_NAME => Want::Whole,
+        (_, EntryKind::Directory) if !in_partition && is_metadata_log(name) => Want::Whole,
+        (FileKind::Lock, EntryKind::File { .. }) => {
+            notes.push(format!(
+                "{} exists: a process uses {dir}, or was killed in it",
+                path::join(dir, found.path)
+            ));
+            Want::Openable
+        }
+        (FileKind::Index, _) => Want::Openable,
+        (FileKind::Unknown, EntryKind::Directory) => Want::Nothing,
+        // A server looks at every file of the metadata log's directory, whatever its name
+        // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
+        (FileKind::Unknown, EntryKind::File { .. }) if in_partition => Want::File,
+        (FileKind::Unknown, EntryKind::File { size }) if size <= MOST_BYTES_OF_OTHERS => {
+            Want::Whole
+        }
+        (FileKind::Unknown, EntryKind::File { .. }) => {
+            left_out("left out, since no controller reads it".to_owned())
+        }
+        (FileKind::Unknown, EntryKind::Special(special)) => {
+            left_out(format!("{special}; no controller reads it"))
+        }
+        _ => Want::File,
+    }
+}

@@ -1,0 +1,98 @@
+//! What stood in a log and does not any more.
+
+use std::collections::BTreeMap;
+
+use raft_log::batch::Batch;
+use records::NodeId;
+use records::control::ControlRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
+
+use engine::observer::LogBatches;
+use engine::run::Run;
+use invariants::logs::ReplicaLog;
+use invariants::records;
+
+/// Records that some log held before a phase, and that the cluster does not have after it.
+///
+/// No-op records and leader changes are no loss: every start writes them, and nothing follows from them.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Loss {
+    /// Whose logs held them, ascending.
+    pub held_by: Vec<NodeId>,
+    /// The first offset and the last.
+    pub offsets: (i64, i64),
+    /// The epoch of the first record.
+    pub epoch: i32,
+    /// What the nodes have that go on.
+    pub cause: LossCause,
+}
+
+/// What became of lost records.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum LossCause {
+    /// This node leads, and its log does not hold them: every other log will follow it.
+    NotOnLeader(NodeId),
+    /// Nobody leads, and the logs that held them were cut.
+    Cut,
+}
+
+/// The logs of all nodes at one moment.
+pub(super) type LogsHeld = BTreeMap<NodeId, LogBatches>;
+
+/// The losses since `before`.
+pub(super) fn losses(before: &LogsHeld, run: &Run, leader: Option<NodeId>) -> Vec<Loss> {
+    let logs = run.observer().invariants().logs();
+    let mut losses: Vec<Loss> = Vec::new();
+    for (node, batches) in before {
+        let (judge, cause) = match leader {
+            Some(leader) => (leader, LossCause::NotOnLeader(leader)),
+            None => (*node, LossCause::Cut),
+        };
+        let Some((first, last)) = logs.of(judge).and_then(|log| gone(batches, log)) else {
+            continue;
+        };
+        let (offsets, epoch) = (
+            (first.base_offset(), last.last_offset()),
+            first.leader_epoch(),
+        );
+        let same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
+        match losses.iter_mut().find(same) {
+            Some(known) => known.held_by.push(*node),
+            None => losses.push(Loss {
+                held_by: vec![*node],
+                offsets,
+                epoch,
+                cause,
+            }),
+        }
+    }
+    losses
+}
+
+/// The first batch that `log` does not hold and the last batch, if something that matters is among them. No-op records around them
+/// do not count.
+fn gone<'a>(batches: &'a LogBatches, log: &ReplicaLog) -> Option<(&'a Batch, &'a Batch)> {
+    let first = batches.first_missing_in(log)?;
+    let last = batches.without_no_ops().next_back()?;
+    let mut missing = batches
+        .without_no_ops()
+        .rev()
+        .take_while(|batch| batch.base_offset() >= first.base_offset());
+    missing.any(matters).then_some((first, last))
+}
+
+/// Whether anything follows from a batch that the next start does not write again.
+pub(super) fn matters(batch: &Batch) -> bool {
+    if batch.is_control() {
+        let records = batch.control_records().unwrap_or_default();
+        let mut records = records.iter();
+        return records.any(|record| !matches!(record, ControlRecord::LeaderChange(_)));
+    }
+    let again = |record: &VersionedRecord| {
+        matches!(
+            record.record,
+            MetadataRecord::NoOp(_) | MetadataRecord::RegisterController(_)
+        )
+    };
+    !records(batch).iter().all(again)
+}

@@ -1,0 +1,62 @@
+//! A rehearsed cluster as the beginning of a scenario.
+
+use std::collections::BTreeMap;
+
+use records::NodeId;
+use releases::{is_known_key, may_be_secret};
+
+use super::plan::Plan;
+use engine::run::setting::properties;
+use scenario::Spanned;
+use scenario::action::{Declaration, QuorumKind};
+
+/// The lines of a `server.properties`, by key.
+type Lines = BTreeMap<String, String>;
+
+/// What the world is made of: the nodes with their configurations, and the clocks.
+pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
+    let ids: Vec<NodeId> = plan
+        .nodes
+        .iter()
+        .map(|node| node.config.node_id())
+        .collect();
+    let release = plan.nodes.first().map(|node| node.config.server().release);
+    let mut declarations = vec![
+        Declaration::Seed(plan.seed),
+        Declaration::Controllers(ids.iter().copied().map(Spanned::made).collect()),
+    ];
+    declarations.extend(release.map(Declaration::Release));
+    declarations.push(Declaration::Quorum(QuorumKind::Static));
+    declarations.push(Declaration::RandomDelays);
+    declarations.push(Declaration::Clock(plan.clock_ms));
+    declarations.extend(plan.quirks.declarations());
+    for node in &plan.nodes {
+        let id = node.config.node_id();
+        let usual = properties(id, &ids, QuorumKind::Static);
+        declarations.extend(changed(id, &usual, &node.config.server().lines));
+    }
+    declarations
+}
+
+/// What makes a node's `server.properties` of `before` the one with these lines. Secrets, and properties that no release has, stay
+/// out, so a written scenario does not repeat a failure that a wrong password causes.
+pub(super) fn changed(id: NodeId, before: &Lines, now: &Lines) -> Vec<Declaration> {
+    let (node, made) = (Some(Spanned::made(id)), |key: &str| {
+        Spanned::made(key.to_owned())
+    });
+    let unset = before.keys().filter(|key| !now.contains_key(*key));
+    let unset = unset.map(|key| Declaration::Unset {
+        node: node.clone(),
+        key: made(key),
+    });
+    let is_told = |key: &str| is_known_key(key) && !may_be_secret(key);
+    let set = now
+        .iter()
+        .filter(|(key, value)| is_told(key) && before.get(*key) != Some(value));
+    let set = set.map(|(key, value)| Declaration::Set {
+        node: node.clone(),
+        key: made(key),
+        value: value.clone(),
+    });
+    unset.chain(set).collect()
+}

@@ -1,0 +1,72 @@
+//! When a cluster has come to rest.
+
+use determinism::{Digest, Time};
+use node::RegistrationState;
+
+use engine::run::Run;
+use world::Machine;
+
+/// The controllers count as quiet when nothing of note changed for this long.
+const QUIET: Time = Time::from_millis(1_500);
+
+/// Waits until the live controllers are active, registered and quiet, or no process lives.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Quiet {
+    last: Standing,
+    since: Time,
+}
+
+impl Quiet {
+    /// When something of note changed last.
+    pub(super) fn since(&self) -> Time {
+        self.since
+    }
+
+    /// Looks again, after an event.
+    pub(super) fn is_reached(&mut self, run: &Run) -> bool {
+        let standing = Standing::of(run);
+        if standing != self.last {
+            self.last = standing;
+            self.since = run.now();
+        }
+        self.last.ended || (self.last.settled && run.now().since(self.since) >= QUIET)
+    }
+}
+
+/// What has to stay the same for the controllers to be quiet; no-op records, fetches and timers do not show in it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Standing {
+    digest: u64,
+    /// A node is active, and all live ones are registered and done.
+    settled: bool,
+    /// No process lives, or will.
+    ended: bool,
+}
+
+impl Standing {
+    fn of(run: &Run) -> Self {
+        let mut digest = Digest::new();
+        let mut live = 0_u64;
+        let mut settled = false;
+        let nodes = || run.world().machines().filter_map(Machine::node);
+        for node in nodes() {
+            live += 1;
+            settled |= node.is_active();
+            node.standing(&mut digest);
+        }
+        // A process that was killed is about to be started again, and so is one that never ran.
+        let has_ended = |machine: &Machine| {
+            let down = machine.down();
+            down.is_some_and(|down| down.by_itself() || down.hangs())
+        };
+        settled &= nodes().all(|node| {
+            node.registration_state() != RegistrationState::Pending && !node.waits_to_join()
+        });
+        digest.write_u64(live);
+        Standing {
+            digest: digest.value(),
+            settled,
+            ended: run.world().machines().all(has_ended),
+        }
+    }
+}

@@ -1,0 +1,255 @@
+//! Runs a plan, and looks at each phase.
+
+use determinism::Time;
+use records::metadata::{MetadataRecord, VersionedRecord};
+use records::{NodeId, Uuid};
+
+use super::diagnose::{findings, is_led};
+use super::facts::{QuorumFacts, old_brokers, replaced};
+use super::inventory::{Audit, Auditor, Inventory};
+use super::journey::Journey;
+use super::loss::{LogsHeld, losses};
+use super::outcome::{
+    ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,
+};
+use super::plan::{LookBack, Plan};
+use super::tools;
+use super::way_back::{Went, ways_back};
+use engine::observer;
+use engine::observer::{EventData, Happening};
+use search::cluster::Cluster;
+use world::SimDisk;
+use world::{Down, Machine, World};
+
+/// Runs the plan under its seed: the first start, then each step; after each, waits until the cluster is quiet, and looks.
+pub fn rehearse(plan: &Plan) -> Rehearsal {
+    rehearse_against(plan, &Inventory::cached(plan))
+}
+
+/// Like [`rehearse`], for many runs over the same directories: their inventory is read once.
+pub fn rehearse_against(plan: &Plan, given: &Inventory) -> Rehearsal {
+    go(plan, Journey::new(plan), given)
+}
+
+/// The same in a cluster that was prepared otherwise: the plan's nodes do not count.
+pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
+    go(plan, Journey::over(plan, cluster), &Inventory::default())
+}
+
+fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
+    let mut auditor = Auditor::new(given, plan);
+    let mut went = Went::default();
+    let phases = (0..=plan.steps.len()).map(|at| phase(&mut journey, &mut went, &mut auditor, at));
+    let phases = phases.collect();
+    let run = journey.run();
+    let (violations, hash) = (
+        run.observer().invariants().violations().to_vec(),
+        run.hash(),
+    );
+    Rehearsal {
+        seed: plan.seed,
+        crash: plan.crash,
+        phases,
+        violations,
+        hash,
+        script: journey.cluster.into_script().0,
+    }
+}
+
+/// Who wins the first election under the plan's seed, if anybody does within a phase.
+pub fn first_leader(plan: &Plan) -> Option<NodeId> {
+    let mut journey = Journey::new(plan);
+    journey.until_led();
+    let mut activations = journey.run().observer().activations().iter();
+    activations.next().map(|first| first.node)
+}
+
+/// What a phase began with.
+struct Before {
+    at: Time,
+    logs: LogsHeld,
+    /// How much of the journal there was.
+    journal: usize,
+}
+
+/// Phase 0 is the first start, phase 1 the first step.
+fn phase(
+    journey: &mut Journey<'_>,
+    went: &mut Went,
+    auditor: &mut Auditor<'_>,
+    at: usize,
+) -> PhaseOutcome {
+    let before = Before {
+        at: journey.run().now(),
+        logs: journey.logs(),
+        journal: journey.run().observer().journal().len(),
+    };
+    let trouble = journey.plan.troubles.get(&at);
+    if let Some(trouble) = trouble {
+        journey.begin(trouble);
+    }
+    let faults = journey.cluster.director.faults_done();
+    let step = at.checked_sub(1).map(|step| &journey.plan.steps[step]);
+    if let Some(step) = step {
+        auditor.took(step);
+    }
+    let old_brokers = old_brokers(journey.run(), step);
+    let mut quiet = journey.go(step);
+    let troubled = trouble.is_some_and(|trouble| journey.end(trouble, faults));
+    if troubled {
+        quiet = journey.settle();
+    }
+    let mut outcome = looked_at(journey, &before, quiet);
+    outcome.troubled = troubled;
+    outcome.audit = Audit {
+        no_quorum_without: std::mem::take(&mut journey.no_quorum_without),
+        old_brokers,
+        ..auditor.compare(journey.run(), &mut outcome.losses)
+    };
+    went.through(journey.run());
+    if journey.plan.way_back == LookBack::Tried {
+        outcome.way_back = ways_back(journey, went, auditor);
+        outcome.tools = tools::outputs(journey);
+    }
+    outcome
+}
+
+/// Removes the directory id behind the id of a replica, such as `2@…`: it is random, and different in each run.
+fn without_directory_ids(text: &str) -> String {
+    let mut parts = text.split('@');
+    let mut shown = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let is_of_id = |c: &char| c.is_ascii_alphanumeric() || "-_".contains(*c);
+        let length = part.chars().take_while(is_of_id).count();
+        if length == Uuid::ZERO.to_string().len() {
+            shown.push_str(&part[length..]);
+        } else {
+            shown.push('@');
+            shown.push_str(part);
+        }
+    }
+    shown
+}
+
+fn looked_at(journey: &Journey<'_>, before: &Before, quiet: bool) -> PhaseOutcome {
+    let run = journey.run();
+    let (world, leader) = (run.world(), run.active());
+    let lives =
+        |machine: &Machine| machine.node().is_some() || machine.down().is_some_and(Down::hangs);
+    let any_lives = world.machines().any(lives);
+    let answers = run.observer().journal()[before.journal..].iter();
+    let answers = answers.filter_map(|entry| match (&entry.what, &entry.data) {
+        (Happening::Answered { command, outcome }, EventData::Response(_, code)) => {
+            Some(((command.clone(), without_directory_ids(outcome)), *code))
+        }
+        _ => None,
+    });
+    let (answers, codes) = answers.unzip();
+    PhaseOutcome {
+        verdict: match (leader, any_lives) {
+            (Some(_), _) => PhaseVerdict::Active,
+            (None, true) => PhaseVerdict::NoLeader,
+            (None, false) => PhaseVerdict::Exited,
+        },
+        leader,
+        end: if quiet {
+            PhaseEnd::Quiet
+        } else {
+            PhaseEnd::TimeLimit
+        },
+        took: run.now().since(before.at),
+        hash: run.hash(),
+        findings: findings(world),
+        facts: QuorumFacts::of(run),
+        replaced: replaced(run),
+        losses: losses(&before.logs, run, leader),
+        answers,
+        codes,
+        stopped_after: journey.stopped_after,
+        audit: Audit::default(),
+        way_back: Vec::new(),
+        tools: Vec::new(),
+        troubled: false,
+        nodes: world
+            .machines()
+            .map(|machine| outcome(world, machine))
+            .collect(),
+    }
+}
+
+fn outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
+    let controller = machine.last_node().and_then(node::Node::controller);
+    let activations = controller.map_or(&[][..], |controller| controller.activations());
+    let warnings = controller.map_or(&[][..], |controller| controller.warnings());
+    let outcome = NodeOutcome {
+        release: machine.rules().release,
+        refusal: machine
+            .down()
+            .filter(|down| down.by_itself())
+            .map(ToString::to_string),
+        exit: machine.exit_reason(),
+        leader: machine
+            .node()
+            .filter(|node| is_led(world, node))
+            .and_then(|node| node.leader_and_epoch().leader),
+        hangs: machine
+            .down()
+            .filter(|down| down.hangs())
+            .map(ToString::to_string),
+        warnings: warnings.to_vec(),
+        activations: activations.iter().map(activation).collect(),
+        disk: left(machine),
+    };
+    (machine.id(), outcome)
+}
+
+fn activation(of: &quorum_controller::Activation) -> ActivationOutcome {
+    let is_marker = |record: &&VersionedRecord| {
+        matches!(
+            record.record,
+            MetadataRecord::AbortTransaction(_) | MetadataRecord::BeginTransaction(_)
+        )
+    };
+    ActivationOutcome {
+        epoch: of.epoch,
+        source: observer::source(of),
+        records: of
+            .records
+            .iter()
+            .skip_while(is_marker)
+            .take(of.bootstrap_records)
+            .cloned()
+            .collect(),
+        text: of.message.clone(),
+    }
+}
+
+/// The disk as the next process would find it.
+fn left(machine: &Machine) -> SimDisk {
+    let mut disk = machine.disk().clone();
+    disk.disarm();
+    disk.recover();
+    disk
+}
+
+#[cfg(test)]
+mod tests {
+    use super::without_directory_ids;
+
+    #[test]
+    fn answers_of_different_runs_are_equal() {
+        for (answer, shown) in [
+            (
+                "2@pNeJbCeRQlGQ0mtC-0B31A is not caught up",
+                "2 is not caught up",
+            ),
+            (
+                "at user@host, 3@pNeJbCeRQlGQ0mtC_0B31A.",
+                "at user@host, 3.",
+            ),
+            ("none", "none"),
+        ] {
+            assert_eq!(without_directory_ids(answer), shown);
+        }
+    }
+}

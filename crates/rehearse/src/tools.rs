@@ -1,0 +1,185 @@
+//! What Kafka's own tools print of a cluster, line for line.
+
+use raft::message::{DescribeQuorumResponse, ReplicaStateInfo, Response, VoterListeners};
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
+use records::{NodeId, Uuid};
+use releases::client::{ClientForms, FeatureTableForm};
+
+use super::facts::level_name;
+use super::journey::Journey;
+use engine::describe::visible;
+use engine::run::Run;
+use scenario::action::ClientAction;
+use world::AdministratorAnswer;
+
+/// What a tool prints when it asks the controllers.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ToolOutput {
+    /// The tool and its arguments, without the address of the cluster.
+    pub command: &'static str,
+    pub lines: Vec<String>,
+}
+
+/// Asks a copy of the cluster; nothing where nobody leads.
+pub(super) fn outputs(journey: &Journey<'_>) -> Vec<ToolOutput> {
+    let mut asked = journey.clone();
+    asked.ask(ClientAction::DescribeQuorum);
+    let run = asked.run();
+    let mut outputs = Vec::new();
+    if let Some((_, AdministratorAnswer::Raft(Response::DescribeQuorum(quorum)))) =
+        run.answers().last()
+    {
+        let printed =
+            |command, lines: Option<Vec<String>>| lines.map(|lines| ToolOutput { command, lines });
+        outputs.extend(printed(
+            "kafka-metadata-quorum describe --status",
+            status(run, quorum),
+        ));
+        outputs.extend(printed(
+            "kafka-metadata-quorum describe --replication",
+            replication(quorum),
+        ));
+    }
+    outputs.extend(features(run).map(|lines| ToolOutput {
+        command: "kafka-features describe",
+        lines,
+    }));
+    outputs
+}
+
+/// `tools/…/MetadataQuorumCommand.java`, `handleDescribeStatus`.
+fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
+    let quorum = response.partition.as_ref()?;
+    let voters = &quorum.current_voters;
+    let leader = voters
+        .iter()
+        .find(|voter| voter.replica.id.0 == quorum.leader_id)?;
+    // The first of those that are equally far behind counts.
+    let last = voters.iter().min_by_key(|voter| voter.log_end_offset)?;
+    let behind_ms = if last.replica.id == leader.replica.id {
+        0
+    } else if last.last_caught_up_timestamp < 0 {
+        -1
+    } else {
+        leader.last_caught_up_timestamp - last.last_caught_up_timestamp
+    };
+    let machine = run.world().machine(leader.replica.id)?;
+    let cluster_id = &machine.node()?.replica().config().cluster_id;
+    let lines = [
+        ("ClusterId", visible(cluster_id).into_owned()),
+        ("LeaderId", quorum.leader_id.to_string()),
+        ("LeaderEpoch", quorum.leader_epoch.to_string()),
+        ("HighWatermark", quorum.high_watermark.to_string()),
+        (
+            "MaxFollowerLag",
+            (leader.log_end_offset - last.log_end_offset).to_string(),
+        ),
+        ("MaxFollowerLagTimeMs", behind_ms.to_string()),
+        ("CurrentVoters", listed(voters, &response.nodes)),
+        (
+            "CurrentObservers",
+            listed(&quorum.observers, &response.nodes),
+        ),
+    ];
+    let lines = lines.map(|(name, value)| format!("{:24}{value}", format!("{name}:")));
+    Some(lines.to_vec())
+}
+
+fn listed(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> String {
+    let each = replicas.iter().map(|state| {
+        let id = state.replica.id;
+        let directory = match known(state) {
+            Some(directory) => format!("\"{directory}\""),
+            None => "null".to_owned(),
+        };
+        let node = nodes.iter().find(|node| node.node_id == id);
+        let at = node.into_iter().flat_map(|node| node.listeners.iter());
+        let at = at.map(|(name, at)| format!("\"{}://{at}\"", name.as_str()));
+        let at: Vec<String> = at.collect();
+        let endpoints = if at.is_empty() {
+            String::new()
+        } else {
+            format!(", \"endpoints\": [{}]", at.join(", "))
+        };
+        format!("{{\"id\": {id}, \"directoryId\": {directory}{endpoints}}}")
+    });
+    format!("[{}]", each.collect::<Vec<_>>().join(", "))
+}
+
+fn known(state: &ReplicaStateInfo) -> Option<Uuid> {
+    state.replica.directory_id.filter(|id| *id != Uuid::ZERO)
+}
+
+/// `tools/…/MetadataQuorumCommand.java`, `handleDescribeReplication`; the columns are those of `ToolsUtils.prettyPrintTable`.
+fn replication(response: &DescribeQuorumResponse) -> Option<Vec<String>> {
+    let quorum = response.partition.as_ref()?;
+    let leads = |state: &&ReplicaStateInfo| state.replica.id == NodeId(quorum.leader_id);
+    let leader = quorum.current_voters.iter().find(leads)?;
+    let row = |state: &ReplicaStateInfo, status: &str| {
+        [
+            state.replica.id.to_string(),
+            known(state).unwrap_or(Uuid::ZERO).to_string(),
+            state.log_end_offset.to_string(),
+            (leader.log_end_offset - state.log_end_offset).to_string(),
+            state.last_fetch_timestamp.to_string(),
+            state.last_caught_up_timestamp.to_string(),
+            status.to_owned(),
+        ]
+    };
+    let head = [
+        "NodeId",
+        "DirectoryId",
+        "LogEndOffset",
+        "Lag",
+        "LastFetchTimestamp",
+        "LastCaughtUpTimestamp",
+        "Status",
+    ];
+    let followers = quorum.current_voters.iter().filter(|state| !leads(state));
+    let mut rows = vec![head.map(str::to_owned), row(leader, "Leader")];
+    rows.extend(followers.map(|state| row(state, "Follower")));
+    rows.extend(quorum.observers.iter().map(|state| row(state, "Observer")));
+    let width = |at: usize| rows.iter().map(|row| row[at].len()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..head.len()).map(width).collect();
+    let line = |row: &[String; 7]| {
+        let cells = row.iter().zip(&widths);
+        let cells = cells.map(|(cell, width)| format!("{cell:width$}\t"));
+        cells.collect::<Vec<_>>().concat()
+    };
+    Some(rows.iter().map(line).collect())
+}
+
+/// `tools/…/FeatureCommand.java`, `handleDescribe`; nothing where no metadata.version is finalized.
+fn features(run: &Run) -> Option<Vec<String>> {
+    let machine = run.world().machine(run.active()?)?;
+    let (node, rules) = (machine.node()?, machine.rules());
+    let finalized = node.image().features();
+    let metadata_version = finalized.metadata_version()?.0;
+    let mut supported = rules
+        .features
+        .supported_features(UnstableFeatureVersions::Disabled);
+    supported.sort_unstable_by_key(|(name, _)| *name);
+    let epoch = node.features_epoch()?;
+    let form = ClientForms::of(rules.features.line).feature_table;
+    let line = |(name, range): (&str, records::feature::VersionRange)| {
+        let level = match name {
+            METADATA_VERSION => metadata_version,
+            // A level that a record only pretends (3.9, 4.0) is told all the same.
+            KRAFT_VERSION => node
+                .replica()
+                .log_kraft_version()
+                .max(finalized.level(name)),
+            _ => finalized.level(name),
+        };
+        let [min, max, level] = [range.min, range.max, level].map(|level| level_name(name, level));
+        match form {
+            FeatureTableForm::Tabs => format!(
+                "Feature: {name}\tSupportedMinVersion: {min}\tSupportedMaxVersion: {max}\tFinalizedVersionLevel: {level}\tEpoch: {epoch}"
+            ),
+            FeatureTableForm::Columns => format!(
+                "Feature: {name:42}SupportedMinVersion: {min:17}SupportedMaxVersion: {max:17}FinalizedVersionLevel: {level:17}Epoch: {epoch}"
+            ),
+        }
+    };
+    Some(supported.into_iter().map(line).collect())
+}

@@ -1,0 +1,206 @@
+//! Paths that are written by hand.
+
+use disk::Operation;
+use records::NodeId;
+use records::feature::METADATA_VERSION;
+use releases::Release;
+
+use super::path::{Checkpoints, Leg, Path, Start};
+use crate::{Exchange, RollOrder, StartOrder, Step, Trouble};
+use scenario::action::{Change, DiskPoint, QuorumKind};
+use scenario::limits::MOST_NODES;
+
+/// Why a path cannot be run.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum PathError {
+    #[error("a path needs at least one voter, and has at most {MOST_NODES} nodes")]
+    NodeCount,
+    /// Step 0 is the first start.
+    #[error("step {step} names node {node}, which the path does not have")]
+    UnknownNode { step: usize, node: NodeId },
+    #[error("{release} has no metadata.version `{name}`")]
+    UnknownMetadataVersion { release: Release, name: String },
+}
+
+/// Makes a [`Path`] step by step. A fault belongs to the step before it, or to the first start.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct PathBuilder {
+    path: Path,
+    /// What the nodes run after the steps so far.
+    release: Release,
+    error: Option<PathError>,
+}
+
+impl Path {
+    /// Begins a path: a static quorum of three, formatted by and started on this release.
+    pub fn builder(release: Release) -> PathBuilder {
+        let path = Path {
+            quorum: QuorumKind::Static,
+            voters: 3,
+            observers: 0,
+            tool: release,
+            metadata_version: None,
+            checkpoints: Checkpoints::Hourly,
+            start: Start {
+                release,
+                trouble: None,
+            },
+            legs: Vec::new(),
+        };
+        PathBuilder {
+            path,
+            release,
+            error: None,
+        }
+    }
+
+    /// Checks that the path has voters, and names only its own nodes.
+    pub fn check(&self) -> Result<(), PathError> {
+        if self.voters == 0 || self.voters.saturating_add(self.observers) > MOST_NODES {
+            return Err(PathError::NodeCount);
+        }
+        let legs = self.legs.iter().map(|leg| (Some(&leg.step), &leg.trouble));
+        for (step, (action, trouble)) in std::iter::once((None, &self.start.trouble))
+            .chain(legs)
+            .enumerate()
+        {
+            let mut named = match action {
+                Some(
+                    Step::AddVoter(id)
+                    | Step::RemoveVoter(id)
+                    | Step::Kill(id)
+                    | Step::Reformat(id),
+                ) => vec![*id],
+                Some(Step::Roll(_, RollOrder::Given(ids))) => ids.clone(),
+                _ => Vec::new(),
+            };
+            if let Some(Trouble::Crash(id, _)) = trouble {
+                named.push(*id);
+            }
+            if let Some(node) = named.into_iter().find(|id| !self.nodes().contains(id)) {
+                return Err(PathError::UnknownNode { step, node });
+            }
+        }
+        Ok(())
+    }
+}
+
+impl PathBuilder {
+    /// Nodes 1 to `voters` are voters; `observers` more controllers are not.
+    pub fn nodes(mut self, voters: usize, observers: usize) -> Self {
+        (self.path.voters, self.path.observers) = (voters, observers);
+        self
+    }
+
+    /// Whether the voters are static or dynamic.
+    pub fn quorum(mut self, quorum: QuorumKind) -> Self {
+        self.path.quorum = quorum;
+        self
+    }
+
+    /// How often controllers write snapshots.
+    pub fn checkpoints(mut self, checkpoints: Checkpoints) -> Self {
+        self.path.checkpoints = checkpoints;
+        self
+    }
+
+    /// The release of `kafka-storage`, and its `--release-version`.
+    pub fn formatted_by(mut self, tool: Release, metadata_version: Option<&str>) -> Self {
+        self.path.tool = tool;
+        self.path.metadata_version =
+            metadata_version.map(|name| records::feature::MetadataVersion(self.level(tool, name)));
+        self
+    }
+
+    /// Restarts one node after the other on a release, the leader last.
+    pub fn roll(mut self, release: Release) -> Self {
+        let exchange = self.exchange(release);
+        self.step(Step::Roll(exchange, RollOrder::LeaderLast))
+    }
+
+    /// Stops all nodes, and starts them on a release.
+    pub fn restart(mut self, release: Release) -> Self {
+        let exchange = self.exchange(release);
+        self.step(Step::Restart(exchange, StartOrder::default()))
+    }
+
+    /// Raises metadata.version to a level such as `4.4-IV2`.
+    pub fn upgrade_metadata_version(mut self, name: &str) -> Self {
+        let level = self.level(self.release, name);
+        self.upgrade_feature(METADATA_VERSION, level)
+    }
+
+    /// Adds a step that raises a feature to a level.
+    pub fn upgrade_feature(self, feature: &str, level: i16) -> Self {
+        let (feature, change) = (feature.to_owned(), Change::Upgrade);
+        self.step(Step::UpdateFeature {
+            feature,
+            level,
+            change,
+        })
+    }
+
+    /// Any other step, such as [`Step::AddVoter`] or [`Step::Kill`].
+    pub fn step(mut self, step: Step) -> Self {
+        self.path.legs.push(Leg {
+            step,
+            trouble: None,
+        });
+        self
+    }
+
+    /// A node crashes at its first such disk operation: see [`CRASH_POINTS`](super::CRASH_POINTS).
+    pub fn with_crash(self, node: NodeId, (operation, file): (Operation, &str)) -> Self {
+        let what = Some((operation, file.to_owned()));
+        self.with_fault(Trouble::Crash(node, DiskPoint { what, nth: 1 }))
+    }
+
+    /// New leaders are cut off for some seconds.
+    pub fn with_leaders_cut_off(self) -> Self {
+        self.with_fault(Trouble::LeadersCutOff)
+    }
+
+    pub fn build(mut self) -> Result<Path, PathError> {
+        self.error.map_or(Ok(()), Err)?;
+        self.path.check()?;
+        // `nodes` may come after a roll.
+        let nodes = self.path.nodes();
+        for leg in &mut self.path.legs {
+            if let Step::Roll(exchange, _) | Step::Restart(exchange, _) = &mut leg.step
+                && let Some(release) = exchange.releases.remove(&ALL_NODES)
+            {
+                exchange.releases = nodes.iter().map(|id| (*id, release)).collect();
+            }
+        }
+        Ok(self.path)
+    }
+
+    fn with_fault(mut self, fault: Trouble) -> Self {
+        let last = self.path.legs.last_mut().map(|leg| &mut leg.trouble);
+        *last.unwrap_or(&mut self.path.start.trouble) = Some(fault);
+        self
+    }
+
+    fn exchange(&mut self, release: Release) -> Exchange {
+        self.release = release;
+        Exchange {
+            releases: [(ALL_NODES, release)].into(),
+            ..Exchange::default()
+        }
+    }
+
+    fn level(&mut self, release: Release, name: &str) -> i16 {
+        let found = release.rules().features.metadata_version_named(name);
+        if found.is_none() {
+            let name = name.to_owned();
+            self.error
+                .get_or_insert(PathError::UnknownMetadataVersion { release, name });
+        }
+        found.map_or(0, |info| info.version.0)
+    }
+}
+
+/// Stands for all nodes until their number is known.
+const ALL_NODES: NodeId = NodeId(-1);

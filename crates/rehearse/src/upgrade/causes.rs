@@ -1,0 +1,242 @@
+//! Whether the ending of a path is stated for it, and which known bugs and findings explain it otherwise.
+
+use determinism::Time;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use releases::{Mutant, Quirk, Rules};
+
+use super::beyond::Beyond;
+use super::finding::{FINDINGS, failures_of};
+use super::outcome::{Ending, Outcome, run_with};
+use crate::{PhaseVerdict, Step};
+use engine::observer::ResponseCode;
+use invariants::Symptom;
+use search::{Evidence, Failure, Subject, attribute, is_independent_of_mutants};
+
+/// The id of the failure of a path that has neither a violation nor an exit.
+const ENDING: &str = "ending";
+/// The cause of what follows when the disk of a voter is erased while the others cannot replace its content.
+const FORMATTED_IN_OUTAGE: &str = "formatted-during-an-outage";
+/// How many known bugs can hide each other on one path.
+const MAX_DEPTH: usize = 3;
+
+impl Outcome {
+    /// Whether such a path is said to end so: as asked, or, where it leads beyond what is supported, in one of the endings of
+    /// [`Beyond::may_end`], after a healthy cluster, and with no other exits than that step explains.
+    pub fn is_stated(&self) -> bool {
+        self.failures().is_empty()
+    }
+
+    /// Everything that needs an explanation.
+    fn failures(&self) -> Vec<(Failure, Time)> {
+        if self.is_as_asked() {
+            return Vec::new();
+        }
+        let mut unsupported = self.path.unsupported();
+        // A static voter stays one although it was to be removed, so later steps can do more harm than was meant.
+        let (mut effective, mut phase) = (self.path.clone(), 0);
+        effective.legs.retain(|_| {
+            phase += 1;
+            !unsupported.contains(&(phase, Beyond::StaticVoters))
+        });
+        unsupported.extend(effective.unsupported());
+        let phases = &self.rehearsal.phases;
+        let is_excused = unsupported
+            .first()
+            .is_some_and(|(first, _)| self.is_healthy_before(*first));
+        let excuses = || {
+            unsupported
+                .iter()
+                .map(|(_, beyond)| *beyond)
+                .filter(|_| is_excused)
+        };
+        let mut failures = failures_of(&self.rehearsal);
+        failures.retain(|(failure, _)| {
+            failure
+                .exit
+                .is_none_or(|reason| !excuses().any(|beyond| beyond.may_exit(reason)))
+        });
+        let is_allowed =
+            excuses().any(|beyond| beyond.may_end(self.ending)) && !self.ignores_a_granted_update();
+        if failures.is_empty() && !is_allowed {
+            let last = phases.last().and_then(|phase| phase.facts.as_ref());
+            let symptom = match last {
+                _ if self.ending == Ending::NoLeader => Symptom::NoActiveController,
+                Some(facts) if facts.voters != self.path.meant().0.facts.voters => {
+                    Symptom::VoterChangePending
+                }
+                Some(_) => Symptom::FeatureChangePending,
+                None => Symptom::NoProgress,
+            };
+            failures.push((
+                Failure {
+                    id: ENDING,
+                    symptom,
+                    exit: None,
+                    place: String::new(),
+                },
+                Time::ZERO,
+            ));
+        }
+        failures
+    }
+
+    /// Whether a feature lacks the level that was just granted. kraft.version does that before 4.1.
+    fn ignores_a_granted_update(&self) -> bool {
+        self.path
+            .legs
+            .iter()
+            .zip(&self.rehearsal.phases[1..])
+            .any(|(leg, phase)| {
+                let (Step::UpdateFeature { feature, level, .. }, Some(facts)) =
+                    (&leg.step, &phase.facts)
+                else {
+                    return false;
+                };
+                let found = if feature == METADATA_VERSION {
+                    facts.metadata_version.unwrap_or(0)
+                } else {
+                    facts.level(feature)
+                };
+                feature != KRAFT_VERSION
+                    && phase.codes.last() == Some(&ResponseCode::NONE)
+                    && found != *level
+            })
+    }
+
+    fn is_healthy_before(&self, phase: usize) -> bool {
+        let before = self.rehearsal.phases.iter().take(phase).next_back();
+        before.is_none_or(|phase| {
+            phase.verdict == PhaseVerdict::Active
+                && phase.nodes.values().all(|node| node.exit.is_none())
+        })
+    }
+
+    /// The causes of the path up to a step that formats a node during an outage, if that step is needed for the failure.
+    fn before_format_in_outage(
+        &self,
+        failure: &Failure,
+        depth: usize,
+    ) -> Option<Vec<&'static str>> {
+        let unsupported = self.path.unsupported();
+        let leg = (1..).zip(&self.path.legs).position(|(phase, leg)| {
+            // A leader may count an acknowledgement that was in flight when the majority was erased.
+            let erases_majority = failure.symptom == Symptom::NoMajority
+                && unsupported.contains(&(phase, Beyond::MajorityLost));
+            matches!(leg.step, Step::Reformat(_))
+                && (erases_majority || !self.is_healthy_before(phase))
+        })?;
+        let mut path = self.path.clone();
+        path.legs.truncate(leg);
+        let before = run_with(&path, self.rehearsal.seed, &self.quirks);
+        let mut causes = before.explained(depth.checked_sub(1)?)?;
+        causes.push(FORMATTED_IN_OUTAGE);
+        is_independent_of_mutants(self, failure).then_some(causes)
+    }
+
+    /// The known bugs among [`Self::causes`].
+    pub fn known_bugs(&self) -> Vec<&'static str> {
+        let mut causes = self.causes();
+        causes.retain(|cause| Quirk::named(cause).is_ok_and(|bug| bug.id == *cause));
+        causes
+    }
+
+    /// Why it does not end as stated: ids of known bugs, and names of findings. The list is empty if any violation, any exit
+    /// or the ending has no known cause.
+    ///
+    /// A bug counts if its [`Signature`](search::Signature) matches, and the failure disappears without just this bug. The path must then end as
+    /// stated, or for known causes. A finding counts if its exit reason or symptom matches, the path does what the finding
+    /// needs, and the releases fail in the same way without the added bugs.
+    pub fn causes(&self) -> Vec<&'static str> {
+        self.explained(MAX_DEPTH).unwrap_or_default()
+    }
+
+    fn explained(&self, depth: usize) -> Option<Vec<&'static str>> {
+        let run = self.evidence();
+        let mut causes = Vec::new();
+        for ((failure, _), bugs) in run.failures.iter().zip(attribute(self, &run)) {
+            let hides_nothing = |bug: &&Quirk| {
+                depth > 0
+                    && self
+                        .without(&[bug.id], self.rehearsal.seed)
+                        .explained(depth - 1)
+                        .is_some()
+            };
+            let mut found: Vec<&str> = bugs
+                .into_iter()
+                .filter(hides_nothing)
+                .map(|bug| bug.id)
+                .collect();
+            if found.is_empty() {
+                let finding = self.finding_for(failure).map(|name| vec![name]);
+                found = finding.or_else(|| self.before_format_in_outage(failure, depth))?;
+            }
+            found.retain(|cause| !causes.contains(cause));
+            causes.extend(found);
+        }
+        Some(causes)
+    }
+
+    fn finding_for(&self, failure: &Failure) -> Option<&'static str> {
+        let mut findings = FINDINGS.iter();
+        let finding =
+            findings.find(|one| one.matches(failure) && one.is_reachable_on(&self.path))?;
+        if !self.quirks.with.is_empty() {
+            let mut published = self.quirks.clone();
+            published.with.clear();
+            let published = run_with(&self.path, self.rehearsal.seed, &published);
+            published
+                .failures()
+                .iter()
+                .find(|(one, _)| one == failure)?;
+        }
+        Some(finding.name)
+    }
+
+    fn evidence(&self) -> Evidence {
+        Evidence {
+            failures: self.failures(),
+            events: None,
+            stuck_at: None,
+        }
+    }
+
+    fn without(&self, bugs: &[&str], seed: u64) -> Outcome {
+        let mut quirks = self.quirks.clone();
+        quirks
+            .without
+            .extend(bugs.iter().map(|id| (*id).to_owned()));
+        run_with(&self.path, seed, &quirks)
+    }
+}
+
+impl Subject for Outcome {
+    fn may_reach(&self, bug: &Quirk) -> bool {
+        let names = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
+        let is_present = names(&self.quirks.with)
+            || self
+                .path
+                .releases()
+                .iter()
+                .any(|release| bug.is_in(*release));
+        is_present && !names(&self.quirks.without)
+    }
+
+    /// No path has a power loss.
+    fn loses_unsynced_tail(&self) -> bool {
+        false
+    }
+
+    fn mutants(&self) -> Vec<&'static str> {
+        self.quirks
+            .with
+            .iter()
+            .filter_map(|id| Mutant::named(id))
+            .map(Mutant::name)
+            .collect()
+    }
+
+    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+        let seed = self.rehearsal.seed.wrapping_add(schedule.unwrap_or(0));
+        Some(self.without(without, seed).evidence())
+    }
+}

@@ -1,0 +1,120 @@
+use std::collections::BTreeMap;
+
+use disk::Operation;
+use releases::Release;
+
+use super::drawn::CRASH_POINTS;
+use super::outcome::Outcome;
+use crate::{Step, Trouble};
+
+/// One phase of a path: a step between two releases, and what went wrong meanwhile.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Passage {
+    /// The release before the step; before the first start, the one whose kafka-storage formatted.
+    pub from: Release,
+    pub to: Release,
+    /// One of [`STEPS`].
+    pub step: &'static str,
+    /// One of [`troubles`], if it came; `crash at sync of quorum-state`.
+    pub trouble: Option<String>,
+}
+
+/// The kinds of steps of drawn paths. The first three go from one release to another.
+pub const STEPS: [&str; 7] = [
+    "first start",
+    "restart",
+    "roll",
+    "feature",
+    "add voter",
+    "remove voter",
+    "reformat",
+];
+
+/// What can go wrong during a step of a drawn path.
+pub fn troubles() -> Vec<String> {
+    let crashes = CRASH_POINTS.iter();
+    let crashes = crashes.map(|(operation, file)| crash(*operation, file));
+    crashes.chain([CUT_OFF.to_owned()]).collect()
+}
+
+const CUT_OFF: &str = "new leaders cut off";
+
+fn crash(operation: Operation, file: &str) -> String {
+    format!("crash at {} of {file}", operation.name())
+}
+
+/// How many paths went through each passage.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Coverage(BTreeMap<Passage, u64>);
+
+impl Coverage {
+    /// Counts the passages of one more path.
+    pub fn add(&mut self, outcome: &Outcome) {
+        for passage in outcome.passages() {
+            *self.0.entry(passage).or_default() += 1;
+        }
+    }
+
+    /// Adds what another one counted.
+    pub fn merge(&mut self, other: Coverage) {
+        for (passage, count) in other.0 {
+            *self.0.entry(passage).or_default() += count;
+        }
+    }
+
+    /// Every passage that was taken, with how often.
+    pub fn passages(&self) -> impl Iterator<Item = (&Passage, u64)> {
+        self.0.iter().map(|(passage, count)| (passage, *count))
+    }
+}
+
+impl Outcome {
+    /// The passages of the path, in order.
+    pub fn passages(&self) -> Vec<Passage> {
+        let mut running = self.path.start.release;
+        let mut passages = vec![Passage {
+            from: self.path.tool,
+            to: running,
+            step: STEPS[0],
+            trouble: self.came(0, self.path.start.trouble.as_ref()),
+        }];
+        for (leg, phase) in self.path.legs.iter().zip(1..) {
+            let from = running;
+            if let Step::Restart(exchange, _) | Step::Roll(exchange, _) = &leg.step {
+                running = exchange.releases.values().next().copied().unwrap_or(from);
+            }
+            passages.push(Passage {
+                from,
+                to: running,
+                step: kind(&leg.step),
+                trouble: self.came(phase, leg.trouble.as_ref()),
+            });
+        }
+        passages
+    }
+
+    /// What went wrong in a phase, unless it waited for an operation that nobody made.
+    fn came(&self, phase: usize, planned: Option<&Trouble>) -> Option<String> {
+        let phase = self.rehearsal.phases.get(phase)?;
+        let planned = planned.filter(|_| phase.troubled)?;
+        Some(match planned {
+            Trouble::Crash(_, point) => match &point.what {
+                Some((operation, file)) => crash(*operation, file),
+                None => point.to_string(),
+            },
+            Trouble::LeadersCutOff => CUT_OFF.to_owned(),
+        })
+    }
+}
+
+fn kind(step: &Step) -> &'static str {
+    match step {
+        Step::Restart(..) => "restart",
+        Step::Roll(..) => "roll",
+        Step::UpdateFeature { .. } => "feature",
+        Step::AddVoter(_) => "add voter",
+        Step::RemoveVoter(_) => "remove voter",
+        Step::Reformat(_) => "reformat",
+        Step::Kill(_) => "kill",
+    }
+}

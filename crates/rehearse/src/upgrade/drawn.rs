@@ -1,0 +1,229 @@
+//! Paths from a seed.
+
+use determinism::Rng;
+use disk::Operation;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
+use releases::Release;
+
+use super::path::{Checkpoints, Leg, Path, Start};
+use super::standing::Standing;
+use crate::{Exchange, RollOrder, StartOrder, Step, Trouble};
+use scenario::action::{Change, DiskPoint, QuorumKind};
+
+/// Where paths may lead.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scope {
+    /// Only where Kafka's documentation supports it.
+    Supported,
+    /// Once on the way, further than that.
+    Beyond,
+}
+
+/// Disk operations at which a process dies, each the first to the fourth of its kind.
+pub const CRASH_POINTS: [(Operation, &str); 7] = [
+    (Operation::Create, "*.log"),
+    (Operation::Append, "*.log"),
+    (Operation::Sync, "*.log"),
+    (Operation::Sync, "quorum-state"),
+    (Operation::Rename, "quorum-state"),
+    (Operation::Sync, "leader-epoch-checkpoint"),
+    (Operation::Rename, "leader-epoch-checkpoint"),
+];
+
+/// What kraft.version 1 depends on; some releases format with less, and others do not (KAFKA-19719).
+const FIRST_OF_DYNAMIC_QUORUMS: &str = "3.9-IV0";
+const MOST_STEPS: u64 = 5;
+/// How many steps are drawn until one is within the scope.
+const TRIES: usize = 16;
+
+impl Path {
+    /// The path of a seed, among all published releases.
+    pub fn drawn(seed: u64, scope: Scope) -> Self {
+        Path::drawn_among(seed, scope, &published())
+    }
+
+    /// The path of a seed, among at least one release.
+    pub fn drawn_among(seed: u64, scope: Scope, releases: &[Release]) -> Self {
+        let mut draw = Draw {
+            rng: Rng::from_seed(seed).fork("upgrade path"),
+            scope,
+            releases,
+            is_beyond: false,
+        };
+        loop {
+            if let Some(path) = draw.path() {
+                return path;
+            }
+        }
+    }
+}
+
+/// Every release but the drafts of KIP-1170, which never was one.
+pub fn published() -> Vec<Release> {
+    let published = Release::ALL.into_iter();
+    published.filter(|one| one.published() == *one).collect()
+}
+
+struct Draw<'a> {
+    rng: Rng,
+    scope: Scope,
+    releases: &'a [Release],
+    /// Whether the path has left what is supported.
+    is_beyond: bool,
+}
+
+impl Draw<'_> {
+    fn path(&mut self) -> Option<Path> {
+        self.is_beyond = false;
+        let quorum = self.one(&[QuorumKind::Static, QuorumKind::Dynamic]);
+        let tool = self.release();
+        let mut path = Path {
+            quorum,
+            voters: self.one(&[1, 3, 3, 3, 5]),
+            observers: usize::from(quorum == QuorumKind::Dynamic && self.rng.chance(1, 3)),
+            tool,
+            metadata_version: self
+                .rng
+                .chance(1, 2)
+                .then(|| self.first_version(tool, quorum)),
+            checkpoints: self.one(&[Checkpoints::Hourly, Checkpoints::Hourly, Checkpoints::Often]),
+            start: Start {
+                release: self.release(),
+                trouble: None,
+            },
+            legs: Vec::new(),
+        };
+        let mut standing = Standing::formatted(&path);
+        let started = standing.start(path.start.release);
+        self.accepts(started.is_ok()).then_some(())?;
+        path.start.trouble = self.trouble(&path);
+        for _ in 0..self.rng.below(MOST_STEPS + 1) {
+            path.legs.extend(self.leg(&path, &mut standing));
+        }
+        Some(path)
+    }
+
+    /// Whether a step is taken that is supported, or is not.
+    fn accepts(&mut self, is_supported: bool) -> bool {
+        if is_supported {
+            return true;
+        }
+        let accepted = self.scope == Scope::Beyond && !self.is_beyond;
+        self.is_beyond |= accepted;
+        accepted
+    }
+
+    fn leg(&mut self, path: &Path, standing: &mut Standing) -> Option<Leg> {
+        for _ in 0..TRIES {
+            let step = self.step(path, standing);
+            let mut next = standing.clone();
+            let is_supported = next.take(&step).is_ok();
+            if self.accepts(is_supported) {
+                *standing = next;
+                // A majority has to hold everything while a directory is empty, or a voter new.
+                let is_calm = matches!(
+                    step,
+                    Step::Reformat(_) | Step::AddVoter(_) | Step::RemoveVoter(_)
+                );
+                let trouble = if is_calm || standing.lacks_voters() {
+                    None
+                } else {
+                    self.trouble(path)
+                };
+                return Some(Leg { step, trouble });
+            }
+        }
+        None
+    }
+
+    fn step(&mut self, path: &Path, standing: &Standing) -> Step {
+        let node = self.one(&path.nodes());
+        match self.rng.below(20) {
+            0..8 => Step::Roll(self.exchange(path), RollOrder::LeaderLast),
+            8..10 => Step::Restart(self.exchange(path), StartOrder::ByChance),
+            10..13 => update(
+                METADATA_VERSION,
+                standing.release.rules().features.latest_production.0,
+                Change::Upgrade,
+            ),
+            13 => {
+                let knows_it = match self.scope {
+                    Scope::Supported => standing.release,
+                    Scope::Beyond => self.release(),
+                };
+                let level = self.version(knows_it);
+                let change = if Some(level.0) < standing.facts.metadata_version {
+                    self.one(&[Change::Downgrade, Change::UnsafeDowngrade])
+                } else {
+                    Change::Upgrade
+                };
+                update(METADATA_VERSION, level.0, change)
+            }
+            14 => update(KRAFT_VERSION, 1, Change::Upgrade),
+            15 | 16 => Step::AddVoter(node),
+            17 => Step::RemoveVoter(node),
+            _ => Step::Reformat(node),
+        }
+    }
+
+    fn exchange(&mut self, path: &Path) -> Exchange {
+        let release = self.release();
+        Exchange {
+            releases: path.nodes().into_iter().map(|id| (id, release)).collect(),
+            ..Exchange::default()
+        }
+    }
+
+    fn trouble(&mut self, path: &Path) -> Option<Trouble> {
+        match self.rng.below(12) {
+            0..4 => {
+                let (operation, file) = self.one(&CRASH_POINTS);
+                let point = DiskPoint {
+                    what: Some((operation, file.to_owned())),
+                    nth: 1 + self.rng.below(4) as u32,
+                };
+                let node: NodeId = self.one(&path.nodes());
+                Some(Trouble::Crash(node, point))
+            }
+            4 => Some(Trouble::LeadersCutOff),
+            _ => None,
+        }
+    }
+
+    fn release(&mut self) -> Release {
+        self.one(self.releases)
+    }
+
+    /// A metadata.version that the release knows.
+    fn version(&mut self, release: Release) -> MetadataVersion {
+        let table = release.rules().features;
+        let versions = table.metadata_versions.iter().map(|info| info.version);
+        let versions: Vec<_> = versions.filter(|one| table.is_production(*one)).collect();
+        self.one(&versions)
+    }
+
+    /// One that the release's tool formats such a quorum with.
+    fn first_version(&mut self, tool: Release, quorum: QuorumKind) -> MetadataVersion {
+        let table = tool.rules().features;
+        let of_dynamic = table.metadata_version_named(FIRST_OF_DYNAMIC_QUORUMS);
+        let least = match (quorum, of_dynamic) {
+            (QuorumKind::Dynamic, Some(first)) => first.version,
+            _ => table.minimum_bootstrap,
+        };
+        self.version(tool).max(least)
+    }
+
+    fn one<T: Clone>(&mut self, among: &[T]) -> T {
+        let drawn = self.rng.pick(among).cloned();
+        drawn.expect("there is something to draw from")
+    }
+}
+
+fn update(feature: &str, level: i16, change: Change) -> Step {
+    Step::UpdateFeature {
+        feature: feature.to_owned(),
+        level,
+        change,
+    }
+}

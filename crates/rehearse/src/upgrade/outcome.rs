@@ -1,0 +1,240 @@
+use std::fmt;
+
+use node::ExitReason;
+
+use super::beyond::Beyond;
+use super::path::Path;
+use super::standing::Standing;
+use crate::{PhaseVerdict, Rehearsal, rehearse_in};
+use engine::observer::ResponseCode;
+use engine::run::Quirks;
+use invariants::Violation;
+use scenario::document::Scenario;
+
+/// What became of a path under one seed.
+#[derive(Clone, Debug)]
+#[must_use = "a path that fails is no error; look at its ending"]
+pub struct Outcome {
+    pub path: Path,
+    /// The first thing on the path that Kafka's documentation does not support.
+    pub beyond: Option<Beyond>,
+    pub ending: Ending,
+    pub rehearsal: Rehearsal,
+    /// The bugs that were added and removed.
+    pub quirks: Quirks,
+}
+
+/// How a path ends, the worst that is true of it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Ending {
+    AsAsked,
+    Refused,
+    NotAsAsked,
+    NodesDown,
+    AllDown,
+    NoLeader,
+    Violated,
+}
+
+impl Ending {
+    pub const ALL: [Ending; 7] = [
+        Ending::AsAsked,
+        Ending::Refused,
+        Ending::NotAsAsked,
+        Ending::NodesDown,
+        Ending::AllDown,
+        Ending::NoLeader,
+        Ending::Violated,
+    ];
+
+    /// In one or two words.
+    pub fn name(self) -> &'static str {
+        match self {
+            Ending::AsAsked => "as asked",
+            Ending::Refused => "refused",
+            Ending::NotAsAsked => "not as asked",
+            Ending::NodesDown => "nodes down",
+            Ending::AllDown => "all down",
+            Ending::NoLeader => "no leader",
+            Ending::Violated => "violated",
+        }
+    }
+
+    /// What is true of a cluster that ends so.
+    pub fn sentence(self) -> &'static str {
+        match self {
+            Ending::AsAsked => {
+                "One controller is active, every process runs, features and voters are what was asked for, and every invariant holds."
+            }
+            Ending::Refused => {
+                "The same, but a controller refused a request, and features and voters are as they were before it."
+            }
+            Ending::NotAsAsked => {
+                "A controller is active, every process runs, no request was refused, and yet features or voters are not what was asked for."
+            }
+            Ending::NodesDown => {
+                "A controller is active, and the processes of other nodes end by themselves."
+            }
+            Ending::AllDown => "Every process ends by itself.",
+            Ending::NoLeader => "Processes run, and no controller becomes active.",
+            Ending::Violated => {
+                "An invariant does not hold: what was committed is lost, or was never written."
+            }
+        }
+    }
+
+    fn of(path: &Path, rehearsal: &Rehearsal) -> Self {
+        let last = rehearsal.phases.last().expect("there is a first start");
+        let is_down = last
+            .nodes
+            .values()
+            .any(|node| node.refusal.is_some() || node.hangs.is_some());
+        let (meant, _) = path.meant();
+        match last.verdict {
+            _ if !rehearsal.violations.is_empty() => Ending::Violated,
+            PhaseVerdict::NoLeader => Ending::NoLeader,
+            PhaseVerdict::Exited => Ending::AllDown,
+            PhaseVerdict::Active if is_down => Ending::NodesDown,
+            PhaseVerdict::Active if last.facts.as_ref() == Some(&meant.facts) => Ending::AsAsked,
+            PhaseVerdict::Active if is_as_refused(path, rehearsal) => Ending::Refused,
+            PhaseVerdict::Active => Ending::NotAsAsked,
+        }
+    }
+}
+
+/// Whether a request was refused, and the steps that were granted lead to the final features and voters.
+fn is_as_refused(path: &Path, rehearsal: &Rehearsal) -> bool {
+    let mut possible = vec![Standing::formatted(path)];
+    for (leg, phase) in path.legs.iter().zip(&rehearsal.phases[1..]) {
+        // A request that timed out may have taken effect, and one that nobody could answer has not.
+        let is_granted = phase
+            .codes
+            .last()
+            .map_or(phase.verdict == PhaseVerdict::Active, |code| {
+                *code == ResponseCode::NONE
+            });
+        let skipped = if is_granted {
+            Vec::new()
+        } else {
+            possible.clone()
+        };
+        for standing in &mut possible {
+            standing.take(&leg.step).ok();
+        }
+        for standing in skipped {
+            if possible.iter().all(|other| other.facts != standing.facts) {
+                possible.push(standing);
+            }
+        }
+    }
+    let facts = rehearsal
+        .phases
+        .last()
+        .and_then(|phase| phase.facts.as_ref());
+    let mut codes = rehearsal.phases.iter().flat_map(|phase| &phase.codes);
+    codes.any(|code| *code != ResponseCode::NONE)
+        && possible
+            .iter()
+            .any(|standing| Some(&standing.facts) == facts)
+}
+
+impl Beyond {
+    /// Whether a path on which somebody does so may end like this; `docs/upgrade-paths.md` shows how often it does. No step
+    /// excuses a violation.
+    pub fn may_end(self, ending: Ending) -> bool {
+        use Ending::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};
+        let endings: &[Ending] = match self {
+            Beyond::OlderThanTool | Beyond::UnknownLevel => {
+                &[AsAsked, Refused, NotAsAsked, NodesDown, AllDown, NoLeader]
+            }
+            Beyond::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked],
+            // The level stays what it was, and a server that comes later may not know it.
+            Beyond::UnsupportedLevel | Beyond::Downgrade => {
+                &[AsAsked, Refused, NodesDown, AllDown, NoLeader]
+            }
+            Beyond::StaticVoters => &[AsAsked, Refused],
+            Beyond::ImpossibleVoters => &[AsAsked, Refused, NoLeader],
+            Beyond::MajorityLost => &[AsAsked, Refused, NotAsAsked, NoLeader],
+        };
+        endings.contains(&ending)
+    }
+
+    /// Whether a process on such a path may exit for this reason.
+    pub(super) fn may_exit(self, reason: ExitReason) -> bool {
+        let is_level = matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew);
+        match self {
+            Beyond::OlderThanTool => is_level || reason == ExitReason::NoMetadataVersion,
+            Beyond::UnknownLevel | Beyond::UnsupportedLevel | Beyond::Downgrade => is_level,
+            _ => false,
+        }
+    }
+}
+
+/// Runs a path under a seed, which decides delays, elections and pauses between starts.
+pub fn run(path: &Path, seed: u64) -> Outcome {
+    run_with(path, seed, &Quirks::default())
+}
+
+/// The same with known bugs planted, or mended.
+///
+/// # Panics
+///
+/// If [`Path::check`] fails, or if a name in `quirks` is not known.
+pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
+    if let Err(error) = path.check() {
+        panic!("{error}");
+    }
+    // A misspelled name would give a run without the bug, which passes.
+    if let Err(error) = quirks.rules(path.tool) {
+        panic!("{error}");
+    }
+    let cluster = path.cluster(seed, quirks);
+    let rehearsal = rehearse_in(cluster, &path.plan(seed, quirks));
+    Outcome {
+        path: path.clone(),
+        beyond: path.meant().1,
+        ending: Ending::of(path, &rehearsal),
+        rehearsal,
+        quirks: quirks.clone(),
+    }
+}
+
+impl Outcome {
+    /// Whether the cluster is what was asked for.
+    pub fn is_as_asked(&self) -> bool {
+        self.ending == Ending::AsAsked
+    }
+
+    /// What did not hold, each invariant at most once.
+    pub fn violations(&self) -> &[Violation] {
+        &self.rehearsal.violations
+    }
+
+    /// The run as a scenario, which has the same events and the same hash.
+    pub fn scenario(&self) -> Scenario {
+        Scenario::made(&self.path.to_string(), &self.rehearsal.script)
+    }
+}
+
+impl fmt::Display for Outcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}: {}", self.ending.name(), self.path)?;
+        for violation in self.violations() {
+            writeln!(f, "  {violation}")?;
+        }
+        for phase in &self.rehearsal.phases {
+            for (id, node) in &phase.nodes {
+                if let Some(refusal) = node.refusal.as_ref().or(node.hangs.as_ref()) {
+                    writeln!(f, "  node {id} on {} ends: {refusal}", node.release)?;
+                }
+            }
+            for finding in &phase.findings {
+                writeln!(f, "  {finding}")?;
+            }
+            for (request, answer) in &phase.answers {
+                writeln!(f, "  {request}: {answer}")?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,147 @@
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use determinism::Time;
+use records::NodeId;
+use records::feature::MetadataVersion;
+use releases::Release;
+
+use crate::{Plan, Step, Trouble};
+use engine::run::Quirks;
+use engine::run::version_name;
+use scenario::action::QuorumKind;
+use search::cluster::{Cluster, ClusterShape, Supervision};
+
+/// Simulated time that a phase may take.
+const PHASE_LIMIT: Time = Time::from_secs(30);
+
+/// A leader grants kraft.version 1 once every voter has told it what it supports, which takes some seconds.
+const ATTEMPTS: u32 = 4;
+
+/// A cluster as it is formatted, the release that it is first started on, and what happens to it then.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Path {
+    /// How nodes learn the voters.
+    pub quorum: QuorumKind,
+    /// Nodes 1 to so many are voters from the beginning.
+    pub voters: usize,
+    /// So many controllers more are none.
+    pub observers: usize,
+    /// Whose kafka-storage formats.
+    pub tool: Release,
+    /// Its `--release-version`; `None` for the tool's default.
+    pub metadata_version: Option<MetadataVersion>,
+    pub checkpoints: Checkpoints,
+    /// The first start of all nodes.
+    pub start: Start,
+    pub legs: Vec<Leg>,
+}
+
+/// How often nodes write a checkpoint of their metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Checkpoints {
+    /// As Kafka does by default: once an hour, so that a path ends before the first.
+    Hourly,
+    /// Every few seconds.
+    Often,
+}
+
+/// The first start of all nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Start {
+    pub release: Release,
+    pub trouble: Option<Trouble>,
+}
+
+/// A step, and what goes wrong meanwhile.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Leg {
+    pub step: Step,
+    pub trouble: Option<Trouble>,
+}
+
+impl Path {
+    /// All nodes, by number.
+    pub fn nodes(&self) -> Vec<NodeId> {
+        let count = self.voters + self.observers;
+        (1..=count as i32).map(NodeId).collect()
+    }
+
+    /// Every release on the path, the tool's included.
+    pub fn releases(&self) -> BTreeSet<Release> {
+        let exchanged = self.legs.iter().flat_map(|leg| match &leg.step {
+            Step::Restart(exchange, _) | Step::Roll(exchange, _) => {
+                exchange.releases.values().copied().collect()
+            }
+            _ => Vec::new(),
+        });
+        exchanged.chain([self.tool, self.start.release]).collect()
+    }
+
+    pub(super) fn plan(&self, seed: u64, quirks: &Quirks) -> Plan {
+        let mut plan = Plan::new(Vec::new());
+        plan.seed = seed;
+        plan.quirks = quirks.clone();
+        plan.phase_limit = PHASE_LIMIT;
+        plan.attempts = ATTEMPTS;
+        plan.steps = self.legs.iter().map(|leg| leg.step.clone()).collect();
+        let troubles = std::iter::once(&self.start.trouble);
+        let troubles = troubles.chain(self.legs.iter().map(|leg| &leg.trouble));
+        let troubles = troubles.enumerate();
+        plan.troubles = troubles
+            .filter_map(|(at, trouble)| Some((at, trouble.clone()?)))
+            .collect::<BTreeMap<_, _>>();
+        plan
+    }
+
+    /// The formatted nodes, none of them started.
+    pub(super) fn cluster(&self, seed: u64, quirks: &Quirks) -> Cluster {
+        let rules = self.start.release.rules();
+        let shape = ClusterShape::plain(seed, self.quorum, self.voters as u64, &rules);
+        let shape = (0..self.observers).fold(shape, |shape, _| shape.with_observer(rules.clone()));
+        let shape = match self.checkpoints {
+            Checkpoints::Hourly => shape,
+            Checkpoints::Often => shape.with_small_checkpoints(),
+        };
+        let release_version = self.metadata_version.map(version_name);
+        let shape = shape.formatted_by(self.tool, release_version);
+        shape
+            .with_quirks(quirks.clone())
+            .cluster(Supervision::OfTheKilled)
+    }
+}
+
+impl fmt::Display for Path {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (quorum, voters) = (self.quorum.name(), self.voters);
+        write!(f, "{quorum} quorum of {voters}")?;
+        if self.observers > 0 {
+            write!(f, " with {} beside it", self.observers)?;
+        }
+        write!(f, ", formatted by {}", self.tool)?;
+        if let Some(version) = self.metadata_version {
+            write!(f, " at {}", version_name(version))?;
+        }
+        if self.checkpoints == Checkpoints::Often {
+            f.write_str(", with frequent checkpoints")?;
+        }
+        write!(f, "; start on {}", self.start.release)?;
+        let trouble = |f: &mut fmt::Formatter<'_>, trouble: &Option<Trouble>| match trouble {
+            Some(trouble) => write!(f, " while {trouble}"),
+            None => Ok(()),
+        };
+        trouble(f, &self.start.trouble)?;
+        for leg in &self.legs {
+            write!(f, "; {}", leg.step)?;
+            trouble(f, &leg.trouble)?;
+        }
+        Ok(())
+    }
+}
+
+/// As [`fmt::Display`]: what a property prints when it fails.
+impl fmt::Debug for Path {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}

@@ -1,0 +1,65 @@
+//! Paths with less in them: how a path that fails becomes short.
+
+use std::collections::BTreeSet;
+
+use records::NodeId;
+
+use super::path::{Checkpoints, Leg, Path};
+use crate::{Step, Trouble};
+
+impl Path {
+    /// Paths that have one thing less, the greatest first. Of a path that Kafka's documentation supports, all are supported.
+    pub fn simpler(&self) -> Vec<Path> {
+        let changed = |change: &dyn Fn(&mut Path)| {
+            let mut path = self.clone();
+            change(&mut path);
+            path
+        };
+        let mut paths = vec![
+            changed(&|path| path.keep_nodes(1, 0)),
+            changed(&|path| path.keep_nodes(3, 0)),
+            changed(&|path| path.keep_nodes(path.voters, 0)),
+        ];
+        for at in (0..self.legs.len()).rev() {
+            paths.push(changed(&|path| _ = path.legs.remove(at)));
+        }
+        paths.push(changed(&|path| path.start.trouble = None));
+        for at in 0..self.legs.len() {
+            paths.push(changed(&|path| path.legs[at].trouble = None));
+        }
+        paths.push(changed(&|path| path.checkpoints = Checkpoints::Hourly));
+        paths.push(changed(&|path| path.metadata_version = None));
+        paths.push(changed(&|path| path.tool = path.start.release));
+        let is_supported = self.meant().1.is_none();
+        paths.retain(|path| path != self && (!is_supported || path.meant().1.is_none()));
+        paths
+    }
+
+    /// With at most so many voters and controllers beside them; what happens to others does not happen.
+    fn keep_nodes(&mut self, voters: usize, observers: usize) {
+        if voters < self.voters && self.observers > 0 {
+            // Numbers above the voters mean observers.
+            return;
+        }
+        self.voters = self.voters.min(voters);
+        self.observers = self.observers.min(observers);
+        let left: BTreeSet<NodeId> = self.nodes().into_iter().collect();
+        let is_left = |trouble: &Trouble| match trouble {
+            Trouble::Crash(id, _) => left.contains(id),
+            Trouble::LeadersCutOff => true,
+        };
+        self.legs.retain(|leg| match &leg.step {
+            Step::AddVoter(id) | Step::RemoveVoter(id) | Step::Kill(id) | Step::Reformat(id) => {
+                left.contains(id)
+            }
+            Step::Restart(..) | Step::Roll(..) | Step::UpdateFeature { .. } => true,
+        });
+        self.start.trouble = self.start.trouble.take().filter(is_left);
+        for Leg { step, trouble } in &mut self.legs {
+            *trouble = trouble.take().filter(is_left);
+            if let Step::Restart(exchange, _) | Step::Roll(exchange, _) = step {
+                exchange.releases.retain(|id, _| left.contains(id));
+            }
+        }
+    }
+}

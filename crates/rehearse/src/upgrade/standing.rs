@@ -1,0 +1,207 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use records::NodeId;
+use records::feature::{
+    FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
+    UnstableFeatureVersions,
+};
+use releases::Release;
+use releases::raft::KRaftVersionUpgrade;
+use releases::storage::BootstrapFile;
+
+use super::beyond::Beyond;
+use super::path::Path;
+use crate::{Exchange, QuorumFacts, Step};
+use scenario::action::{Change, QuorumKind};
+
+/// What a cluster has to be after some steps, if Kafka does what its documentation says.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Standing {
+    /// What all nodes run.
+    pub release: Release,
+    pub facts: QuorumFacts,
+    /// The newest that formatted a directory, and the newest metadata.version that it was told.
+    formatted: (Release, MetadataVersion),
+    /// Voters whose directory is gone.
+    lost: BTreeSet<NodeId>,
+}
+
+impl Path {
+    /// What the cluster has to be at the end if everything is done that is asked for, and the first thing on the path that
+    /// Kafka's documentation does not support.
+    pub fn meant(&self) -> (Standing, Option<Beyond>) {
+        let mut standing = Standing::formatted(self);
+        let mut beyond = standing.start(self.start.release).err();
+        for leg in &self.legs {
+            beyond = beyond.or(standing.take(&leg.step).err());
+        }
+        (standing, beyond)
+    }
+
+    /// Everything on the path that is not supported, with the number of its phase.
+    pub(super) fn unsupported(&self) -> Vec<(usize, Beyond)> {
+        let mut standing = Standing::formatted(self);
+        let first = standing.start(self.start.release);
+        let phases =
+            std::iter::once(first).chain(self.legs.iter().map(|leg| standing.take(&leg.step)));
+        phases
+            .enumerate()
+            .filter_map(|(at, phase)| Some((at, phase.err()?)))
+            .collect()
+    }
+}
+
+impl Standing {
+    pub(super) fn formatted(path: &Path) -> Self {
+        let table = FeatureTable::of(path.tool.rule_set().line());
+        let version = path.metadata_version.unwrap_or(table.latest_production);
+        let kraft_version = i16::from(path.quorum == QuorumKind::Dynamic);
+        let levels = table
+            .default_levels(version)
+            .map(|(name, level)| (name.to_owned(), level));
+        let mut features: BTreeMap<String, i16> = levels.collect();
+        features.insert(KRAFT_VERSION.to_owned(), kraft_version);
+        features.retain(|_, level| *level > 0);
+        let nodes = path.nodes();
+        Standing {
+            release: path.start.release,
+            facts: QuorumFacts {
+                metadata_version: Some(version.0),
+                features,
+                voters: nodes[..path.voters].to_vec(),
+            },
+            formatted: (path.tool, version),
+            lost: BTreeSet::new(),
+        }
+    }
+
+    /// Whether a voter's directory is gone.
+    pub(super) fn lacks_voters(&self) -> bool {
+        !self.lost.is_empty()
+    }
+
+    /// All nodes run a release from now on.
+    pub(super) fn start(&mut self, release: Release) -> Result<(), Beyond> {
+        self.release = release;
+        let rules = release.rules();
+        let (tool, formatted) = self.formatted;
+        let for_itself = tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile;
+        if for_itself && release < tool {
+            return Err(Beyond::OlderThanTool);
+        }
+        if formatted > rules.features.latest_production
+            || self.facts.unsupported_by(&rules).is_some()
+        {
+            return Err(Beyond::UnknownLevel);
+        }
+        Ok(())
+    }
+
+    /// Takes a step.
+    pub(super) fn take(&mut self, step: &Step) -> Result<(), Beyond> {
+        match step {
+            Step::Restart(exchange, _) | Step::Roll(exchange, _) => self.exchange(exchange),
+            Step::UpdateFeature {
+                feature,
+                level,
+                change,
+            } => self.update(feature, *level, *change),
+            Step::AddVoter(id) => {
+                let is_voter = self.facts.voters.contains(id);
+                if !is_voter {
+                    self.facts.voters.push(*id);
+                    self.facts.voters.sort_unstable();
+                }
+                self.voter_change(!is_voter)
+            }
+            Step::RemoveVoter(id) => {
+                let possible = self.facts.voters.contains(id) && self.facts.voters.len() > 1;
+                self.facts.voters.retain(|voter| voter != id);
+                self.lost.remove(id);
+                self.voter_change(possible)
+            }
+            Step::Kill(_) => Ok(()),
+            Step::Reformat(id) => self.reformat(*id),
+        }
+    }
+
+    fn exchange(&mut self, exchange: &Exchange) -> Result<(), Beyond> {
+        let releases: BTreeSet<Release> = exchange.releases.values().copied().collect();
+        let each = releases.into_iter().map(|release| self.start(release));
+        each.fold(Ok(()), Result::and)
+    }
+
+    fn voter_change(&self, possible: bool) -> Result<(), Beyond> {
+        if self.facts.level(KRAFT_VERSION) == 0 {
+            Err(Beyond::StaticVoters)
+        } else if !possible || self.has_no_majority() {
+            Err(Beyond::ImpossibleVoters)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Whether so many voters lost their directories that the others are no majority.
+    fn has_no_majority(&self) -> bool {
+        let voters = self.facts.voters.len();
+        voters - self.lost.len() <= voters / 2
+    }
+
+    fn reformat(&mut self, id: NodeId) -> Result<(), Beyond> {
+        let newest = self.release.rules().features.latest_production;
+        let (tool, version) = self.formatted;
+        self.formatted = (tool.max(self.release), version.max(newest));
+        if !self.facts.voters.contains(&id) {
+            return Ok(());
+        }
+        self.lost.insert(id);
+        if self.has_no_majority() {
+            return Err(Beyond::MajorityLost);
+        }
+        if self.facts.level(KRAFT_VERSION) == 0 {
+            // It catches up, and is the same voter again.
+            self.lost.remove(&id);
+        }
+        Ok(())
+    }
+
+    fn update(&mut self, feature: &str, level: i16, change: Change) -> Result<(), Beyond> {
+        let before = if feature == METADATA_VERSION {
+            self.facts.metadata_version.replace(level).unwrap_or(0)
+        } else {
+            let before = self.facts.features.insert(feature.to_owned(), level);
+            self.facts.features.retain(|_, level| *level > 0);
+            before.unwrap_or(0)
+        };
+        let rules = self.release.rules();
+        let supported = rules
+            .features
+            .supported_features(UnstableFeatureVersions::Disabled);
+        let range = supported.iter().find(|(name, _)| *name == feature);
+        if !range.is_some_and(|(_, range)| range.contains(level)) {
+            return Err(Beyond::UnsupportedLevel);
+        }
+        if feature == KRAFT_VERSION
+            && rules.raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent
+        {
+            return Err(Beyond::KRaftVersionTooEarly);
+        }
+        if change != Change::Upgrade || level < before {
+            return self.downgrade(feature, (level, before));
+        }
+        Ok(())
+    }
+
+    /// A metadata.version can go back to one that knows the same records.
+    fn downgrade(&self, feature: &str, (to, from): (i16, i16)) -> Result<(), Beyond> {
+        let table = self.release.rules().features;
+        let mut between = table.metadata_versions.iter().filter(|info| {
+            info.version > MetadataVersion(to) && info.version <= MetadataVersion(from)
+        });
+        let changes = between.any(|info| info.changes_metadata == MetadataChange::Changed);
+        if feature != METADATA_VERSION || changes {
+            return Err(Beyond::Downgrade);
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,59 @@
+use super::{Beyond, Ending, Leg, Path, Scope, run};
+use crate::Step;
+use engine::playback as scenarios;
+use engine::playback::Options;
+use scenario::parse;
+
+#[test]
+fn a_path_is_a_scenario_with_the_same_hash() {
+    for (seed, scope) in (1..=12).flat_map(|seed| [(seed, Scope::Supported), (seed, Scope::Beyond)])
+    {
+        let outcome = run(&Path::drawn(seed, scope), seed);
+        let text = outcome.scenario().to_string();
+        let scenario = parse(&text).expect("a path's run can be read again");
+        let again = scenarios::run(&scenario, &Options::default(), &mut |_| {
+            unreachable!("no file is named")
+        });
+        let again = again.expect("a path's run can be run again");
+        assert_eq!(again.hash, outcome.rehearsal.hash, "seed {seed}: {text}");
+    }
+}
+
+#[test]
+fn simpler_paths_are_smaller_and_stay_supported() {
+    let weight = |path: &Path| path.to_string().len();
+    for seed in 0..200 {
+        let path = Path::drawn(seed, Scope::Supported);
+        assert_eq!(path.meant().1, None, "{path}");
+        for simpler in path.simpler() {
+            assert_eq!(simpler.meant().1, None, "{simpler}");
+            assert!(weight(&simpler) <= weight(&path), "{simpler} of {path}");
+        }
+    }
+}
+
+#[test]
+fn what_leads_beyond_is_said() {
+    let is_removal = |leg: &Leg| matches!(leg.step, Step::RemoveVoter(_));
+    let found = (0..200).find_map(|seed| {
+        let path = Path::drawn(seed, Scope::Beyond);
+        let is_wanted = path.meant().1 == Some(Beyond::StaticVoters);
+        (is_wanted && path.legs.last().is_some_and(is_removal)).then_some((seed, path))
+    });
+    let (seed, path) = found.expect("some path ends with the removal of a static voter");
+    let outcome = run(&path, seed);
+    assert_eq!(outcome.ending, Ending::Refused, "{outcome}");
+}
+
+/// KAFKA-20839 shows where new leaders are cut off, and its releases have it.
+#[test]
+fn a_known_bug_is_told_as_the_cause() {
+    let outcome = run(
+        &Path::drawn(SEED_OF_KAFKA_20839, Scope::Supported),
+        SEED_OF_KAFKA_20839,
+    );
+    assert_eq!(outcome.ending, Ending::Violated, "{outcome}");
+    assert_eq!(outcome.known_bugs(), ["KAFKA-20839"]);
+}
+
+const SEED_OF_KAFKA_20839: u64 = 633;

@@ -1,0 +1,79 @@
+//! Whether a cluster can go back to a release that it ran before.
+
+use std::collections::BTreeSet;
+
+use releases::Release;
+
+use super::facts::QuorumFacts;
+use super::inventory::{Auditor, entity_list};
+use super::journey::Journey;
+use super::loss::losses;
+use super::outcome::WayBack;
+use super::plan::{Exchange, StartOrder, Step};
+use engine::run::Run;
+use world::Machine;
+
+/// The releases that ran so far.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Went(BTreeSet<Release>);
+
+impl Went {
+    /// Adds those that run now.
+    pub(super) fn through(&mut self, run: &Run) {
+        self.0.extend(running(run));
+    }
+}
+
+fn running(run: &Run) -> impl Iterator<Item = Release> {
+    let machines = run.world().machines();
+    let machines = machines.filter(|machine| machine.node().is_some());
+    machines.map(|machine| machine.rules().release)
+}
+
+/// Tries each earlier release that is not what all nodes run, the newest first: in a copy of the cluster all nodes are stopped
+/// and started on it. Nothing is tried while nobody is active.
+pub(super) fn ways_back(journey: &Journey<'_>, went: &Went, auditor: &Auditor<'_>) -> Vec<WayBack> {
+    let run = journey.run();
+    let Some(facts) = run.active().and_then(|_| QuorumFacts::of(run)) else {
+        return Vec::new();
+    };
+    let newest = running(run).max();
+    let earlier = went.0.iter().rev().copied();
+    let earlier = earlier.filter(|release| Some(*release) < newest);
+    let way = |release: Release| WayBack {
+        release,
+        barred_by: facts
+            .unsupported_by(&run.setting().rules(release))
+            .or_else(|| barred_by(journey, release, auditor.clone())),
+    };
+    earlier.map(way).collect()
+}
+
+/// Why a start of all nodes on `release` does not end well.
+fn barred_by(journey: &Journey<'_>, release: Release, mut auditor: Auditor<'_>) -> Option<String> {
+    let mut trial = journey.clone();
+    let before = trial.logs();
+    let releases = trial.cluster.ids().into_iter().map(|id| (id, release));
+    let exchange = Exchange {
+        releases: releases.collect(),
+        ..Exchange::default()
+    };
+    trial.go(Some(&Step::Restart(exchange, StartOrder::default())));
+    let run = trial.run();
+    let refused = |machine: &Machine| {
+        let down = machine.down().filter(|down| down.by_itself())?;
+        Some(format!("node {} ends: {down}", machine.id()))
+    };
+    if let Some(refused) = run.world().machines().find_map(refused) {
+        return Some(refused);
+    }
+    let Some(active) = run.active() else {
+        return Some("no controller becomes active".to_owned());
+    };
+    let missing = auditor.compare(run, &mut Vec::new()).missing;
+    if !missing.is_empty() {
+        return Some(format!("it loses {}", entity_list(&missing)));
+    }
+    let is_lost = !losses(&before, run, Some(active)).is_empty();
+    is_lost.then(|| "records are lost".to_owned())
+}

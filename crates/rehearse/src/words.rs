@@ -1,0 +1,83 @@
+//! Steps and troubles in words.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use records::NodeId;
+use releases::Release;
+
+use super::facts::level_name;
+use super::plan::{Exchange, RollOrder, Step, Trouble};
+use engine::describe::nodes;
+use scenario::action::Change;
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Step::Restart(exchange, _) => write!(f, "restart{}", brought(exchange, " on ")),
+            Step::Roll(exchange, order) => {
+                write!(f, "roll{}, ", brought(exchange, " to "))?;
+                match order {
+                    RollOrder::LeaderLast => f.write_str("the leader last"),
+                    RollOrder::Given(ids) => write!(f, "nodes {}", sequence(ids)),
+                }
+            }
+            Step::UpdateFeature {
+                feature,
+                level,
+                change,
+            } => {
+                let verb = match change {
+                    Change::Upgrade => "upgrade",
+                    Change::Downgrade => "downgrade",
+                    Change::UnsafeDowngrade => "unsafe downgrade of",
+                };
+                write!(f, "{verb} {feature} to {}", level_name(feature, *level))
+            }
+            Step::AddVoter(id) => write!(f, "add voter {id}"),
+            Step::RemoveVoter(id) => write!(f, "remove voter {id}"),
+            Step::Kill(id) => write!(f, "kill node {id}"),
+            Step::Reformat(id) => write!(f, "format node {id} anew"),
+        }
+    }
+}
+
+impl fmt::Display for Trouble {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Trouble::Crash(node, point) => write!(f, "node {node} crashes at {point}"),
+            Trouble::LeadersCutOff => f.write_str("new leaders are cut off"),
+        }
+    }
+}
+
+fn brought(exchange: &Exchange, preposition: &str) -> String {
+    let mut text = String::new();
+    if !exchange.releases.is_empty() {
+        text.push_str(preposition);
+        text.push_str(&on(&exchange.releases));
+    }
+    if !exchange.configs.is_empty() {
+        let ids: Vec<NodeId> = exchange.configs.keys().copied().collect();
+        text.push_str(" with a new configuration of ");
+        text.push_str(&nodes(&ids));
+    }
+    text
+}
+
+/// One release, or each node's.
+pub fn on(releases: &BTreeMap<NodeId, Release>) -> String {
+    let first = releases.values().next();
+    if let Some(one) = first.filter(|first| releases.values().all(|one| one == *first)) {
+        return one.to_string();
+    }
+    let each = releases.iter();
+    let each = each.map(|(id, release)| format!("{release} (node {id})"));
+    each.collect::<Vec<_>>().join(", ")
+}
+
+/// `2, 3, 1`
+pub fn sequence(ids: &[NodeId]) -> String {
+    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+    ids.join(", ")
+}

@@ -1,0 +1,73 @@
+use quorum_controller::request::Execution;
+use records::NodeId;
+use releases::Release;
+
+use super::NodeSelector;
+use crate::Spanned;
+
+/// This word can replace the name of a feature. Then all features get their levels of one release, like with the
+/// `--release-version` option of `kafka-features`.
+pub const RELEASE_VERSION: &str = "release-version";
+
+/// A request of an administrator to the leader.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ClientAction {
+    /// `add-voter N`: adds the directory on the node's disk, with the configured address of the node.
+    AddVoter(Spanned<NodeSelector>),
+    /// `remove-voter N [directory ID]`: the default is the directory id in the voter set, or, if the node is not a
+    /// voter, the one on its disk.
+    RemoveVoter {
+        node: Spanned<NodeSelector>,
+        /// An id, or its placeholder, such as `"<dir 3>"`.
+        directory: Option<Spanned<String>>,
+    },
+    /// `upgrade-feature NAME LEVEL [dry-run]`, `downgrade-feature NAME LEVEL [unsafe] [dry-run]`
+    UpdateFeature {
+        /// The name of the feature; `release-version` means all features.
+        feature: Spanned<String>,
+        /// A number, or the name of a metadata.version or of a release.
+        level: Spanned<String>,
+        /// The allowed direction of the change.
+        change: Change,
+        /// Whether the request is carried out or, with `dry-run`, only checked.
+        execution: Execution,
+    },
+    /// `unregister-controller N`
+    UnregisterController(Spanned<NodeSelector>),
+    /// `register-brokers on RELEASE`: registers every broker in the metadata again, as a new process of this release.
+    RegisterBrokers(Release),
+    /// `register-brokers on RELEASE amend`: the same under the old incarnation ids, so that the brokers stay in their ISRs.
+    AmendBrokers(Release),
+    /// `create-topic NAME [partitions N]`
+    CreateTopic {
+        name: Spanned<String>,
+        partitions: u32,
+    },
+    /// `delete-topic NAME`
+    DeleteTopic(Spanned<String>),
+    /// `set-topic-config NAME KEY VALUE`
+    SetTopicConfig {
+        topic: Spanned<String>,
+        key: Spanned<String>,
+        value: Spanned<String>,
+    },
+    /// `broker-heartbeat ID`: a broker registers, or, if it is registered, says that it lives.
+    BrokerHeartbeat(NodeId),
+    /// `describe-features NODE`: the finalized features according to any node.
+    DescribeFeatures(Spanned<NodeSelector>),
+    /// `meet-bug`: the active controller meets an unexpected error.
+    MeetBug,
+    /// `describe-quorum`: the state of the quorum according to the leader.
+    DescribeQuorum,
+}
+
+/// The allowed direction of a feature change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// The level can only increase.
+    Upgrade,
+    /// The level can decrease if no metadata is lost.
+    Downgrade,
+    /// The level can decrease even if metadata is lost.
+    UnsafeDowngrade,
+}

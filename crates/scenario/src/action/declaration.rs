@@ -1,0 +1,74 @@
+use records::NodeId;
+use releases::Release;
+
+use crate::Spanned;
+use world::Wire;
+
+/// A command that describes the world.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Declaration {
+    /// `title "…"`: the title in reports.
+    Title(String),
+    /// `shows …`: the situation that the scenario shows, for tables.
+    Shows(Vec<String>),
+    /// `seed 7`: the seed for all random numbers of the run.
+    Seed(u64),
+    /// `controllers 1 2 3`: the voters.
+    Controllers(Vec<Spanned<NodeId>>),
+    /// `observers 4`: controllers that are not voters.
+    Observers(Vec<Spanned<NodeId>>),
+    /// `release 4.4.0`: the default release for running and formatting.
+    Release(Release),
+    /// `quorum static`: how nodes learn the voters.
+    Quorum(QuorumKind),
+    /// `set [NODE] KEY VALUE`: sets a line of server.properties.
+    Set {
+        /// The node; `None` for all nodes.
+        node: Option<Spanned<NodeId>>,
+        key: Spanned<String>,
+        value: String,
+    },
+    /// `unset [NODE] KEY`: removes the line from server.properties.
+    Unset {
+        /// The node; `None` for all nodes.
+        node: Option<Spanned<NodeId>>,
+        key: Spanned<String>,
+    },
+    /// `clock 2026-12-17T08:00:00Z`: the initial time of every node's clock, in ms since 1970.
+    Clock(i64),
+    /// `with KAFKA-…`: adds the bug to every release.
+    With(Spanned<String>),
+    /// `without KAFKA-…`: removes the bug from every release.
+    Without(Spanned<String>),
+    /// `random delays`: the seed draws a delay for each message.
+    RandomDelays,
+    /// `small appends 2`: controllers append a transaction in batches of so many records.
+    SmallAppends(u32),
+    /// `wire on`: every message is encoded and decoded.
+    Wire(Wire),
+    /// `connection errors`: the network client fails every lost request of raft.
+    ConnectionErrors,
+    /// `version 1`: the version of the file format.
+    Version(u32),
+}
+
+/// How nodes learn the voters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum QuorumKind {
+    /// `controller.quorum.voters`, kraft.version 0.
+    Static,
+    /// The zero checkpoint and `controller.quorum.bootstrap.servers`, kraft.version 1.
+    Dynamic,
+}
+
+impl QuorumKind {
+    pub const ALL: [QuorumKind; 2] = [QuorumKind::Static, QuorumKind::Dynamic];
+
+    /// `static`, `dynamic`.
+    pub fn name(self) -> &'static str {
+        match self {
+            QuorumKind::Static => "static",
+            QuorumKind::Dynamic => "dynamic",
+        }
+    }
+}

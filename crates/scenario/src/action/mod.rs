@@ -1,0 +1,68 @@
+//! The actions that change a simulated world. Scenarios, random runs, rehearsals and replays all use them.
+//!
+//! An [`Action`] happens at one moment of simulated time. It identifies nodes by their number, or by their role at
+//! this moment. [`Declaration`]s describe the world. The [scenario](crate) language defines how both are
+//! written as text.
+
+mod client;
+mod declaration;
+mod disk;
+mod file_ref;
+mod machine;
+mod network;
+mod nodes;
+mod process;
+
+pub use client::RELEASE_VERSION;
+pub use client::{Change, ClientAction};
+pub use declaration::{Declaration, QuorumKind};
+pub use disk::{DiskAction, Format, FormatVoters, Formatted, Keep};
+pub use file_ref::FileRef;
+pub use machine::{ClockChange, MachineAction};
+pub use network::{LinkEnds, MessageKind, NetworkAction, Which};
+pub use nodes::{NodeSelector, Nodes};
+pub use process::{DiskPoint, PowerLoss, ProcessAction};
+pub use world::MessageFate;
+
+/// An action that changes the world at one moment.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// A change of disks, while their nodes are down.
+    Disk(DiskAction),
+    Process(ProcessAction),
+    Network(NetworkAction),
+    /// A change of a machine under its process.
+    Machine(MachineAction),
+    /// A request of an administrator to the leader.
+    Client(ClientAction),
+}
+
+impl From<DiskAction> for Action {
+    fn from(action: DiskAction) -> Self {
+        Action::Disk(action)
+    }
+}
+
+impl From<ProcessAction> for Action {
+    fn from(action: ProcessAction) -> Self {
+        Action::Process(action)
+    }
+}
+
+impl From<NetworkAction> for Action {
+    fn from(action: NetworkAction) -> Self {
+        Action::Network(action)
+    }
+}
+
+impl From<MachineAction> for Action {
+    fn from(action: MachineAction) -> Self {
+        Action::Machine(action)
+    }
+}
+
+impl From<ClientAction> for Action {
+    fn from(action: ClientAction) -> Self {
+        Action::Client(action)
+    }
+}

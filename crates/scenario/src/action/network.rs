@@ -1,0 +1,101 @@
+use determinism::Time;
+
+use super::{NodeSelector, Nodes};
+use crate::Spanned;
+use world::MessageFate;
+
+/// A change of the network links.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NetworkAction {
+    /// `cut 1 2`: drops all messages between two nodes.
+    Cut(Spanned<NodeSelector>, Spanned<NodeSelector>),
+    /// `cut 1 to 2`: drops the messages in this direction.
+    CutOneWay(LinkEnds),
+    /// `break 1 2`: closes all connections between two nodes. The sender of each open request learns that, and new connections
+    /// are possible at once.
+    Break(Spanned<NodeSelector>, Spanned<NodeSelector>),
+    /// `isolate NODES`: cuts the nodes off from all others.
+    Isolate(Nodes),
+    /// `split 1 2 | 3 4 5`: cuts all links between the sides.
+    Split(Vec<Nodes>),
+    /// `mend 1 2`: removes cuts, delays and limits between two nodes, in both directions.
+    Mend(Spanned<NodeSelector>, Spanned<NodeSelector>),
+    /// `mend 1 to 2`: removes cuts, delays and limits in this direction.
+    MendOneWay(LinkEnds),
+    /// `heal`: removes every cut, split, delay, limit and drop.
+    Heal,
+    /// `delay 1 to 3 by 300ms`: adds a delay to the normal delay of the link.
+    Delay(LinkEnds, Time),
+    /// `resolve 2 to nothing|3|2 [on NODES]`: from now on, these nodes get another address for the name of node 2. Without `on`, all
+    /// nodes do.
+    Resolve {
+        /// The node with this name.
+        name: Spanned<NodeSelector>,
+        /// The machine with the address; `None` if there is none.
+        to: Option<Spanned<NodeSelector>>,
+        on: Option<Nodes>,
+    },
+    /// `limit 1 to 3 to 20000 bytes per second`: messages wait until those before them have left.
+    Limit(LinkEnds, u64),
+    /// `drop KIND [A to B] [next N [after K]|number K]`, `delay KIND [A to B] by TIME [next N [after K]|number K]`,
+    /// `strand KIND [A to B] for TIME [next N [after K]|number K]`
+    Single {
+        fate: MessageFate,
+        kind: MessageKind,
+        /// The link; `None` for all links.
+        link: Option<LinkEnds>,
+        /// The messages that it concerns.
+        which: Which,
+    },
+}
+
+/// One direction of the link between two nodes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkEnds {
+    pub from: Spanned<NodeSelector>,
+    /// The receiver of the messages.
+    pub to: Spanned<NodeSelector>,
+}
+
+/// The messages of a kind that `drop`, `delay` or `strand` affects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Which {
+    /// All messages from now on, until `heal`.
+    All,
+    /// `next 3`: the next three messages. `next 3 after 5`: three messages, after five others have arrived.
+    /// `number 14` means `next 1 after 13`.
+    Next {
+        /// Number of affected messages.
+        count: u32,
+        /// Number of messages that arrive before them.
+        after: u32,
+    },
+}
+
+/// A kind of message with Kafka's name. `DataFetchResponse` is a fetch response with records that raft itself did not
+/// write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum MessageKind {
+    VoteRequest,
+    VoteResponse,
+    BeginQuorumEpochRequest,
+    BeginQuorumEpochResponse,
+    EndQuorumEpochRequest,
+    EndQuorumEpochResponse,
+    FetchRequest,
+    FetchResponse,
+    DataFetchResponse,
+    FetchSnapshotRequest,
+    FetchSnapshotResponse,
+    ApiVersionsRequest,
+    ApiVersionsResponse,
+    AddRaftVoterRequest,
+    AddRaftVoterResponse,
+    RemoveRaftVoterRequest,
+    RemoveRaftVoterResponse,
+    UpdateRaftVoterRequest,
+    UpdateRaftVoterResponse,
+    ControllerRegistrationRequest,
+    ControllerRegistrationResponse,
+    Any,
+}

@@ -1,0 +1,37 @@
+use records::NodeId;
+
+use crate::Spanned;
+
+/// One node, or the nodes with a certain role at the time of the command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NodeSelector {
+    /// `3`
+    Number(NodeId),
+    /// `leader`: the replica that leads in the highest epoch.
+    Leader,
+    /// `old-leader`: the leader before the current one.
+    OldLeader,
+    /// `followers`: all running controllers except the leader.
+    Followers,
+    /// `active`: the node with the active controller of the highest epoch.
+    Active,
+    /// `all`: all nodes of the world.
+    All,
+}
+
+/// One or more selectors, in the written order.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Nodes(pub Vec<Spanned<NodeSelector>>);
+
+impl Nodes {
+    /// A single node.
+    pub fn one(id: NodeId) -> Self {
+        Nodes(vec![Spanned::made(NodeSelector::Number(id))])
+    }
+
+    /// Nodes with these numbers.
+    pub fn some(ids: impl IntoIterator<Item = NodeId>) -> Self {
+        let numbers = ids.into_iter().map(NodeSelector::Number);
+        Nodes(numbers.map(Spanned::made).collect())
+    }
+}

@@ -1,0 +1,76 @@
+use determinism::Time;
+use disk::Operation;
+use releases::Release;
+
+use super::Nodes;
+
+/// A change of processes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ProcessAction {
+    /// `start NODES [on RELEASE]`
+    Start(Nodes, Option<Release>),
+    /// `stop NODES [within TIME]`: requests a clean stop. After this time, or after 30 s, the process is killed.
+    Stop(Nodes, Option<Time>),
+    /// `crash NODES`: kills the process like `kill -9`. Written data stays, even if it was not synced.
+    Crash(Nodes),
+    /// `crash NODES at OPERATION [K] of FILE`, `crash NODES at operation K`: the process dies just before this
+    /// operation.
+    CrashAt(Nodes, DiskPoint),
+    /// `fail NODES at OPERATION [K] of FILE`, …: the file system returns an error instead of this operation. The process goes on
+    /// as far as Kafka lets it.
+    FailAt(Nodes, DiskPoint),
+    /// `ignore NODES at sync [K] of FILE`: this sync succeeds, and does nothing. The same for `sync-directory`.
+    Ignore(Nodes, DiskPoint),
+    /// `flip NODES at read [K] of FILE [bit N]`: this read returns one wrong bit. The file stays as it is.
+    Flip {
+        nodes: Nodes,
+        at: DiskPoint,
+        /// The number of the bit, counted from 0; after the last bit, the count goes on at the first.
+        bit: u64,
+    },
+    /// `disarm NODES`: cancels every fault that is planned at a disk operation.
+    Disarm(Nodes),
+    /// `lose-unsynced NODES`: a power loss. The process ends, and the data that was written but not synced is lost.
+    LoseUnsynced(Nodes, PowerLoss),
+    /// `pause NODES [for TIME]`: the process stops working, as in a long garbage collection.
+    Pause(Nodes, Option<Time>),
+    /// `resume NODES`
+    Resume(Nodes),
+}
+
+impl ProcessAction {
+    /// The nodes that it changes.
+    pub fn nodes_mut(&mut self) -> &mut Nodes {
+        match self {
+            ProcessAction::Start(nodes, _)
+            | ProcessAction::Stop(nodes, _)
+            | ProcessAction::Crash(nodes)
+            | ProcessAction::CrashAt(nodes, _)
+            | ProcessAction::FailAt(nodes, _)
+            | ProcessAction::Ignore(nodes, _)
+            | ProcessAction::Flip { nodes, .. }
+            | ProcessAction::Disarm(nodes)
+            | ProcessAction::LoseUnsynced(nodes, _)
+            | ProcessAction::Pause(nodes, _)
+            | ProcessAction::Resume(nodes) => nodes,
+        }
+    }
+}
+
+/// The time of a power loss, and what it leaves.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PowerLoss {
+    /// `at …`: just before this operation; `None` for now.
+    pub at: Option<DiskPoint>,
+    /// `torn N`: a part of the unsynced data stays. The number decides which part.
+    pub torn: Option<u64>,
+}
+
+/// A disk operation, counted from the time of the command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DiskPoint {
+    /// The operation and the name of the file; `None` for any operation that changes the disk.
+    pub what: Option<(Operation, String)>,
+    /// The number of the matching operation, counted from 1.
+    pub nth: u32,
+}

@@ -1,0 +1,467 @@
+//! Checks a scenario for errors before it runs.
+
+use std::mem::Discriminant;
+
+use determinism::Time;
+use disk::Operation;
+use records::NodeId;
+use releases::Rules;
+
+use super::command::Command;
+use super::document::{Scenario, Statement, statements};
+use super::known;
+use super::limits::{MOST_COMMANDS, MOST_NODES};
+use super::verbs::judging::Judging;
+use super::verbs::looking::Looking;
+use super::verbs::time::{Else, Timing};
+use crate::action::{
+    Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
+    NetworkAction, NodeSelector, Nodes, ProcessAction,
+};
+use crate::condition::{Condition, Fact};
+use crate::duration;
+use crate::nearest;
+use crate::{Problem, Span, Spanned, feature_level};
+use invariants::JUDGED;
+
+/// How much a wall clock gains or loses in a second at most.
+const MOST_CLOCK_GAIN: Time = Time::from_millis(500);
+
+/// Checks that the scenario has controllers and uses only declared nodes and existing quirks. Commands that describe
+/// the world must come before all others. Only commands that take no time can follow `at` and `when`.
+pub fn check(scenario: &Scenario) -> Result<(), Problem> {
+    let mut checker = Checker::default();
+    checker.part(scenario)?;
+    if checker.members.is_empty() {
+        return Err(Problem::new(0..0, "this scenario has no controllers")
+            .suggesting("begin with a line such as `controllers 1 2 3`"));
+    }
+    Ok(())
+}
+
+/// Checks the number of commands. The commands in a `repeat` count once for each repetition.
+fn commands_within_limit(scenario: &Scenario) -> Checked {
+    let mut count = 0_u64;
+    for statement in scenario.statements() {
+        count = count.saturating_add(commands(statement));
+        if count > MOST_COMMANDS {
+            let what = format!("a scenario carries out at most {MOST_COMMANDS} commands");
+            let span = statement.command.span.clone();
+            return Err(Problem::new(span, what).suggesting("repeat less, or make two scenarios"));
+        }
+    }
+    Ok(())
+}
+
+fn commands(statement: &Statement) -> u64 {
+    match &statement.command.value {
+        Command::Timing(Timing::Repeat(times, body)) => {
+            let body = statements(body).map(commands).fold(0, u64::saturating_add);
+            // An empty `repeat` also takes time.
+            let body = body.max(1).saturating_mul(u64::from(*times));
+            body.saturating_add(1)
+        }
+        _ => 1,
+    }
+}
+
+#[derive(Clone, Default)]
+pub struct Checker {
+    members: Vec<NodeId>,
+    controllers: Option<Span>,
+    begun: bool,
+    copies: Vec<String>,
+    backups: Vec<String>,
+    /// The kinds of declarations so far.
+    said: Vec<Discriminant<Declaration>>,
+}
+
+type Checked = Result<(), Problem>;
+
+impl Checker {
+    /// Checks the next commands of a scenario.
+    pub fn part(&mut self, scenario: &Scenario) -> Checked {
+        for statement in scenario.all_statements() {
+            self.command(&statement.command.value, &statement.command.span)?;
+        }
+        commands_within_limit(scenario)
+    }
+
+    fn command(&mut self, command: &Command, span: &Span) -> Checked {
+        match command {
+            Command::Declaration(declaration) => self.declaration(declaration, span),
+            Command::Action(action) => {
+                self.begin(span)?;
+                self.action(action, span)
+            }
+            Command::Timing(timing) => self.timing(timing, span),
+            Command::Looking(looking) => {
+                self.begin(span)?;
+                self.looking(looking)
+            }
+            Command::Judging(judging) => {
+                self.begin(span)?;
+                match judging {
+                    Judging::Expect(condition, broken) => {
+                        self.condition(condition)?;
+                        judged(broken)
+                    }
+                    Judging::Never(condition) => self.condition(condition),
+                    Judging::Violation(id) => known::violation(id),
+                }
+            }
+        }
+    }
+
+    fn action(&mut self, action: &Action, span: &Span) -> Checked {
+        match action {
+            Action::Disk(disk) => self.disk(disk),
+            Action::Process(process) => {
+                if let ProcessAction::Ignore(_, point) = process
+                    && !matches!(
+                        point.what,
+                        Some((Operation::Sync | Operation::SyncDirectory, _))
+                    )
+                {
+                    let problem = "only a sync can be ignored";
+                    return Err(Problem::new(span.clone(), problem)
+                        .suggesting("write `ignore 1 at sync 2 of quorum-state`"));
+                }
+                if let ProcessAction::Flip { at, .. } = process
+                    && !matches!(at.what, Some((Operation::Read, _)))
+                {
+                    let problem = "only a read returns a wrong bit";
+                    return Err(Problem::new(span.clone(), problem)
+                        .suggesting("write `flip 1 at read of *.log bit 700`"));
+                }
+                if let ProcessAction::CrashAt(_, point)
+                | ProcessAction::Flip { at: point, .. }
+                | ProcessAction::FailAt(_, point)
+                | ProcessAction::Ignore(_, point) = process
+                    && let Some((_, file)) = &point.what
+                {
+                    known::pattern(file, span)?;
+                }
+                self.nodes(process.clone().nodes_mut())
+            }
+            Action::Network(network) => self.network(network),
+            Action::Machine(machine) => {
+                if let MachineAction::Clock(_, ClockChange::Gains(by) | ClockChange::Loses(by)) =
+                    machine
+                    && *by > MOST_CLOCK_GAIN
+                {
+                    let most = duration::print(MOST_CLOCK_GAIN);
+                    let problem = format!("a clock gains or loses at most {most} in a second");
+                    return Err(Problem::new(span.clone(), problem));
+                }
+                self.nodes(machine.clone().nodes_mut())
+            }
+            Action::Client(client) => self.client(client),
+        }
+    }
+
+    /// Marks the first command that changes the world.
+    fn begin(&mut self, span: &Span) -> Checked {
+        if self.members.is_empty() {
+            return Err(
+                Problem::new(span.clone(), "no controllers are named before this line")
+                    .suggesting("begin with a line such as `controllers 1 2 3`"),
+            );
+        }
+        self.begun = true;
+        Ok(())
+    }
+
+    fn declaration(&mut self, declaration: &Declaration, span: &Span) -> Checked {
+        match declaration {
+            Declaration::Controllers(nodes) => {
+                if self.controllers.is_some() {
+                    return Err(Problem::new(
+                        span.clone(),
+                        "the controllers are named twice",
+                    ));
+                }
+                self.controllers = Some(span.clone());
+                self.join(nodes)?;
+            }
+            Declaration::Observers(nodes) => self.join(nodes)?,
+            Declaration::With(quirk) | Declaration::Without(quirk) => {
+                Rules::known_bug(&quirk.value)
+                    .map_err(|error| Problem::new(quirk.span.clone(), error.to_string()))?;
+            }
+            Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
+                if let Some(node) = node {
+                    self.number(node)?;
+                }
+                known::property(key)?;
+            }
+            _ => {}
+        }
+        let once = matches!(
+            declaration,
+            Declaration::Controllers(_)
+                | Declaration::Observers(_)
+                | Declaration::Seed(_)
+                | Declaration::Quorum(_)
+                | Declaration::Clock(_)
+                | Declaration::RandomDelays
+                | Declaration::SmallAppends(_)
+                | Declaration::Wire(_)
+                | Declaration::ConnectionErrors
+                | Declaration::Version(_)
+        );
+        let kind = std::mem::discriminant(declaration);
+        let is_single = once && !matches!(declaration, Declaration::Observers(_));
+        if (is_single || matches!(declaration, Declaration::Title(_))) && self.said.contains(&kind)
+        {
+            let what = "an earlier line already sets this";
+            return Err(Problem::new(span.clone(), what).suggesting("keep one of them"));
+        }
+        self.said.push(kind);
+        if once && self.begun {
+            return Err(Problem::new(
+                span.clone(),
+                "this describes the cluster, which exists already",
+            )
+            .suggesting("move it above the first command that does something"));
+        }
+        Ok(())
+    }
+
+    fn join(&mut self, nodes: &[Spanned<NodeId>]) -> Checked {
+        let count = self.members.len() + nodes.len();
+        if count > MOST_NODES
+            && let Some(node) = nodes.first()
+        {
+            let what = format!("the scenario has {count} nodes, and the limit is {MOST_NODES}");
+            return Err(Problem::new(node.span.clone(), what));
+        }
+        for node in nodes {
+            if self.members.contains(&node.value) {
+                return Err(Problem::new(
+                    node.span.clone(),
+                    format!("node {node} is named twice"),
+                ));
+            }
+            self.members.push(node.value);
+        }
+        Ok(())
+    }
+
+    fn number(&self, node: &Spanned<NodeId>) -> Checked {
+        if self.members.contains(&node.value) {
+            return Ok(());
+        }
+        let members: Vec<String> = self.members.iter().map(ToString::to_string).collect();
+        Err(Problem::new(
+            node.span.clone(),
+            format!("there is no node {node} in this world"),
+        )
+        .suggesting(format!("it has {}", members.join(" "))))
+    }
+
+    fn node(&self, node: &Spanned<NodeSelector>) -> Checked {
+        match node.value {
+            NodeSelector::Number(id) => self.number(&Spanned::new(id, node.span.clone())),
+            _ => Ok(()),
+        }
+    }
+
+    fn nodes(&self, nodes: &Nodes) -> Checked {
+        nodes.0.iter().try_for_each(|node| self.node(node))
+    }
+
+    fn file(&self, file: &Spanned<FileRef>) -> Checked {
+        self.node(&Spanned::new(file.value.node, file.span.clone()))
+    }
+
+    fn disk(&mut self, disk: &DiskAction) -> Checked {
+        match disk {
+            DiskAction::Format(format) => self.nodes(&format.nodes),
+            DiskAction::Load { node, .. } => self.number(node),
+            DiskAction::Copy { file, name } => {
+                self.copies.push(name.value.clone());
+                self.file(file)
+            }
+            DiskAction::Put { name, file } => {
+                is_kept(name, &self.copies, "copy 1:FILE")?;
+                self.file(file)
+            }
+            DiskAction::BackUp { node, name } => {
+                self.backups.push(name.value.clone());
+                self.number(node)
+            }
+            DiskAction::Restore { name, node } => {
+                is_kept(name, &self.backups, "back-up 1")?;
+                self.number(node)
+            }
+            DiskAction::Remove(file)
+            | DiskAction::Truncate { file, .. }
+            | DiskAction::Corrupt { file, .. } => self.file(file),
+            DiskAction::Wipe(nodes) => self.nodes(nodes),
+            DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } => {
+                self.number(a)?;
+                self.number(b)
+            }
+        }
+    }
+
+    fn timing(&mut self, timing: &Timing, span: &Span) -> Checked {
+        self.begin(span)?;
+        match timing {
+            Timing::RunUntil(condition, _, broken) | Timing::RunWhile(condition, _, broken) => {
+                self.condition(condition)?;
+                judged(broken)
+            }
+            Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } => Ok(()),
+            Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) => self.nodes(nodes),
+            Timing::At(_, command) | Timing::After(_, command) => self.later(command, span),
+            Timing::When(condition, command) => {
+                self.condition(condition)?;
+                self.later(command, span)
+            }
+        }
+    }
+
+    fn later(&mut self, command: &Command, span: &Span) -> Checked {
+        if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
+            let problem = |what: &str| Problem::new(span.clone(), what);
+            return Err(match command {
+                Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => {
+                    problem("`restart` and `upgrade` take time, so they cannot be scheduled")
+                        .suggesting("write `stop`, and later `start`")
+                }
+                _ => problem("this command cannot follow `at`, `after`, `when` or `never`"),
+            });
+        }
+        self.command(command, span)
+    }
+
+    fn network(&self, network: &NetworkAction) -> Checked {
+        match network {
+            NetworkAction::Cut(a, b) | NetworkAction::Break(a, b) | NetworkAction::Mend(a, b) => {
+                self.node(a)?;
+                self.node(b)
+            }
+            NetworkAction::CutOneWay(link)
+            | NetworkAction::MendOneWay(link)
+            | NetworkAction::Delay(link, _)
+            | NetworkAction::Limit(link, _)
+            | NetworkAction::Single {
+                link: Some(link), ..
+            } => {
+                self.node(&link.from)?;
+                self.node(&link.to)
+            }
+            NetworkAction::Resolve { name, to, on } => {
+                self.node(name)?;
+                to.iter().try_for_each(|to| self.node(to))?;
+                on.iter().try_for_each(|nodes| self.nodes(nodes))
+            }
+            NetworkAction::Isolate(nodes) => self.nodes(nodes),
+            NetworkAction::Split(sides) => sides.iter().try_for_each(|side| self.nodes(side)),
+            NetworkAction::Heal | NetworkAction::Single { link: None, .. } => Ok(()),
+        }
+    }
+
+    fn client(&self, command: &ClientAction) -> Checked {
+        match command {
+            ClientAction::AddVoter(node)
+            | ClientAction::RemoveVoter { node, .. }
+            | ClientAction::DescribeFeatures(node) => self.node(node),
+            // This request is allowed for a controller that does not exist.
+            ClientAction::UnregisterController(_)
+            | ClientAction::RegisterBrokers(_)
+            | ClientAction::AmendBrokers(_)
+            | ClientAction::DescribeQuorum
+            | ClientAction::CreateTopic { .. }
+            | ClientAction::DeleteTopic(_)
+            | ClientAction::SetTopicConfig { .. }
+            | ClientAction::BrokerHeartbeat(_)
+            | ClientAction::MeetBug => Ok(()),
+            ClientAction::UpdateFeature { feature, level, .. } => {
+                // An unknown name is only a warning: a scenario can test the response to it.
+                feature_level(&feature.value, level).map(|_| ())
+            }
+        }
+    }
+
+    fn looking(&self, looking: &Looking) -> Checked {
+        match looking {
+            Looking::Files(nodes)
+            | Looking::Log(nodes, _)
+            | Looking::Image(nodes)
+            | Looking::Registrations(nodes)
+            | Looking::Callbacks(nodes)
+            | Looking::Versions(nodes) => self.nodes(nodes),
+            Looking::Diff(a, b) => {
+                self.node(a)?;
+                self.node(b)
+            }
+            Looking::Quorum | Looking::Timeline => Ok(()),
+        }
+    }
+
+    fn condition(&self, condition: &Condition) -> Checked {
+        let mut clauses = condition.clauses.iter();
+        clauses.try_for_each(|clause| self.fact(&clause.fact))
+    }
+
+    fn fact(&self, fact: &Fact) -> Checked {
+        match fact {
+            Fact::Active(node) | Fact::Claimed(node) | Fact::Leader(node) => {
+                node.iter().try_for_each(|node| self.node(node))
+            }
+            Fact::Running(nodes)
+            | Fact::Down(nodes)
+            | Fact::MovedOn(nodes, _)
+            | Fact::Exited(nodes, _)
+            | Fact::Registered(nodes)
+            | Fact::SameLog(nodes)
+            | Fact::SameImage(nodes) => self.nodes(nodes),
+            Fact::LogEnd(_, on)
+            | Fact::Committed(_, on)
+            | Fact::MetadataVersion(_, on)
+            | Fact::Feature(_, _, on)
+            | Fact::Source(_, on)
+            | Fact::BootstrapRecords(_, on)
+            | Fact::Records(_, _, on) => on.iter().try_for_each(|node| self.node(node)),
+            Fact::File(file) => {
+                self.file(file)?;
+                known::file(&file.value.path, &file.span)
+            }
+            Fact::Voter(id) | Fact::NonVoter(id) | Fact::Leads(id, _) => self.number(id),
+            Fact::Quiet | Fact::Answered | Fact::Epoch(_) | Fact::Working | Fact::InStep => Ok(()),
+        }
+    }
+}
+
+/// Checks the name of something that an earlier command kept.
+fn is_kept(name: &Spanned<String>, kept: &[String], keeps: &str) -> Checked {
+    if kept.contains(&name.value) {
+        return Ok(());
+    }
+    let problem = Problem::new(name.span.clone(), format!("nothing is kept as `{name}`"));
+    Err(
+        match nearest(&name.value, kept.iter().map(String::as_str)) {
+            Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+            None => problem.suggesting(format!("`{keeps} as {name}` comes first")),
+        },
+    )
+}
+
+/// Only invariants that are checked by waiting can follow `else`.
+fn judged(broken: &Else) -> Checked {
+    let Some(id) = broken else { return Ok(()) };
+    let known = || JUDGED.iter().map(|judged| judged.id);
+    if known().any(|known| known == id.value) {
+        return Ok(());
+    }
+    let ids: Vec<&str> = known().collect();
+    let problem = format!("`{id}` is not an invariant that `else` accepts");
+    let problem = Problem::new(id.span.clone(), problem);
+    Err(match nearest(&id.value, known()) {
+        Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+        None => problem.suggesting(format!("`else` accepts {}", ids.join(", "))),
+    })
+}

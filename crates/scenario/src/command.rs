@@ -1,0 +1,95 @@
+//! [`Command`]: one command of any group.
+
+use std::fmt;
+
+use winnow::combinator::alt;
+use winnow::prelude::*;
+
+use super::grammar::{Input, Parsed};
+use super::verbs::client::client;
+use super::verbs::declaration::declaration;
+use super::verbs::disk::disk;
+use super::verbs::judging::judging;
+use super::verbs::looking::looking;
+use super::verbs::machine::machine;
+use super::verbs::network::network;
+use super::verbs::process::process;
+use super::verbs::time::{Timing, timing};
+use crate::Action;
+
+pub use super::syntax::Command;
+
+impl Command {
+    /// The command that follows `at`, `after` or `when`; `None` for all other commands.
+    pub fn deferred(&self) -> Option<&Command> {
+        match self {
+            Command::Timing(
+                Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+            ) => Some(inner),
+            _ => None,
+        }
+    }
+
+    /// The command that follows `at`, `after` or `when`, or else this one.
+    pub fn inner_mut(&mut self) -> &mut Command {
+        match self {
+            Command::Timing(
+                Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+            ) => inner,
+            other => other,
+        }
+    }
+}
+
+/// Parses a command.
+pub(crate) fn command(input: &mut Input<'_>) -> Parsed<Command> {
+    alt((
+        declaration.map(Command::Declaration),
+        action.map(Command::Action),
+        |input: &mut Input<'_>| timing(input, command).map(Command::Timing),
+        looking.map(Command::Looking),
+        judging.map(Command::Judging),
+    ))
+    .parse_next(input)
+}
+
+impl From<Timing> for Command {
+    fn from(timing: Timing) -> Self {
+        Command::Timing(timing)
+    }
+}
+
+fn action(input: &mut Input<'_>) -> Parsed<Action> {
+    alt((
+        disk.map(Action::Disk),
+        process.map(Action::Process),
+        network.map(Action::Network),
+        machine.map(Action::Machine),
+        client.map(Action::Client),
+    ))
+    .parse_next(input)
+}
+
+impl fmt::Display for Action {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Action::Disk(action) => action.fmt(f),
+            Action::Process(action) => action.fmt(f),
+            Action::Network(action) => action.fmt(f),
+            Action::Machine(action) => action.fmt(f),
+            Action::Client(action) => action.fmt(f),
+        }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Command::Declaration(command) => command.fmt(f),
+            Command::Action(command) => command.fmt(f),
+            Command::Timing(command) => command.fmt(f),
+            Command::Looking(command) => command.fmt(f),
+            Command::Judging(command) => command.fmt(f),
+        }
+    }
+}

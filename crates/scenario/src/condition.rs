@@ -1,0 +1,132 @@
+//! [`Condition`]: a state of the world that a run can wait for or check.
+
+use records::NodeId;
+
+use super::Spanned;
+use super::action::{FileRef, NodeSelector, Nodes};
+use invariants::SourceKind;
+
+/// A question about the world, which has a yes-or-no answer after every event. All its clauses must hold:
+/// `CLAUSE and CLAUSE`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Condition {
+    /// The clauses; there is at least one.
+    pub clauses: Vec<Clause>,
+}
+
+/// A fact that must hold, or must not hold.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Clause {
+    /// Whether the fact is negated with `no`.
+    pub sense: Sense,
+    pub fact: Fact,
+}
+
+impl Condition {
+    /// The condition that all these facts hold.
+    pub fn all(facts: impl IntoIterator<Item = Fact>) -> Self {
+        let clause = |fact| Clause {
+            sense: Sense::Holds,
+            fact,
+        };
+        Condition {
+            clauses: facts.into_iter().map(clause).collect(),
+        }
+    }
+}
+
+impl From<Fact> for Condition {
+    fn from(fact: Fact) -> Self {
+        Condition::all([fact])
+    }
+}
+
+/// Whether the fact of a clause must hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sense {
+    Holds,
+    /// `no …`
+    HoldsNot,
+}
+
+/// A required number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Count {
+    /// `7`
+    Exactly(i64),
+    /// `at-least 7`
+    AtLeast(i64),
+    /// `at-most 7`
+    AtMost(i64),
+}
+
+impl Count {
+    /// Whether `found` satisfies the requirement.
+    pub const fn admits(self, found: i64) -> bool {
+        match self {
+            Count::Exactly(wanted) => found == wanted,
+            Count::AtLeast(wanted) => found >= wanted,
+            Count::AtMost(wanted) => found <= wanted,
+        }
+    }
+}
+
+/// A fact about the world.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Fact {
+    /// This controller, or any controller, is active and has completed its activation.
+    Active(Option<Spanned<NodeSelector>>),
+    /// This controller, or any controller, has learned that it leads, but has not completed its activation.
+    Claimed(Option<Spanned<NodeSelector>>),
+    /// This replica, or any replica, leads.
+    Leader(Option<Spanned<NodeSelector>>),
+    /// This node leads this epoch, and no node leads a higher one.
+    Leads(Spanned<NodeId>, i32),
+    /// A controller is active and has committed a metadata.version.
+    Working,
+    /// One of these nodes is active, and its high watermark is above this offset.
+    MovedOn(Nodes, i64),
+    /// All nodes run, follow the same leader in the same epoch, and have the same log end offset. All records are
+    /// committed.
+    InStep,
+    /// The voter set of the leader is committed and contains this node.
+    Voter(Spanned<NodeId>),
+    /// The voter set of the leader is committed and does not contain this node.
+    NonVoter(Spanned<NodeId>),
+    Running(Nodes),
+    /// None of these nodes has a running process.
+    Down(Nodes),
+    /// The processes ended by themselves. If a text is given, the reason must contain it.
+    Exited(Nodes, Option<String>),
+    /// The committed metadata contains the registrations of these controllers.
+    Registered(Nodes),
+    /// There is no activity except timers and no-op records.
+    Quiet,
+    /// All requests were answered.
+    Answered,
+    /// The highest epoch of any running node.
+    Epoch(Count),
+    /// The log end offset.
+    LogEnd(Count, On),
+    /// The high watermark.
+    Committed(Count, On),
+    /// The committed metadata.version.
+    MetadataVersion(Option<String>, On),
+    /// A committed feature level.
+    Feature(String, i16, On),
+    /// The source of the bootstrap records of the last activation.
+    Source(SourceKind, On),
+    /// Number of bootstrap records that the last activation wrote.
+    BootstrapRecords(Count, On),
+    /// Number of committed records of a type in the log.
+    Records(String, Count, On),
+    /// The file exists on a disk.
+    File(Spanned<FileRef>),
+    /// The logs contain the same batches.
+    SameLog(Nodes),
+    /// The committed images are equal.
+    SameImage(Nodes),
+}
+
+/// `on NODE`. The default depends on the fact.
+pub type On = Option<Spanned<NodeSelector>>;

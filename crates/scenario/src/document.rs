@@ -1,0 +1,187 @@
+//! [`Scenario`]: its lines, and how it is printed and blessed.
+
+use std::fmt;
+
+use determinism::Digest;
+
+use super::command::Command;
+use super::token::word_or_quoted;
+use super::verbs::time::Timing;
+use crate::Spanned;
+use crate::action::{Action, Declaration, DiskAction};
+
+pub use super::syntax::{ScenarioLine, Statement};
+
+/// A whole scenario, including comments and blank lines.
+///
+/// Comparison ignores positions in the text. If a scenario is printed and [parsed](super::parse()) again, the result
+/// is equal.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Scenario {
+    /// The lines in order. The body of a `repeat` is part of its statement.
+    pub lines: Vec<ScenarioLine>,
+}
+
+impl Statement {
+    /// A command without a position.
+    pub fn made(command: Command) -> Self {
+        Statement {
+            command: Spanned::made(command),
+            comment: None,
+            expected: Spanned::made(Vec::new()),
+        }
+    }
+}
+
+impl Scenario {
+    /// Makes a scenario from the commands of a run, with a comment at the top.
+    pub fn made(comment: &str, script: &[Command]) -> Self {
+        let statement =
+            |command: &Command| ScenarioLine::Statement(Statement::made(command.clone()));
+        let comment = ScenarioLine::Comment(format!(" {comment}"));
+        let version = Command::Declaration(Declaration::Version(super::limits::VERSION));
+        let lines = std::iter::once(&version).chain(script).map(statement);
+        Scenario {
+            lines: std::iter::once(comment).chain(lines).collect(),
+        }
+    }
+
+    /// The same commands under another schedule: with this seed, and with random delays. Positions in the text stay.
+    #[must_use]
+    pub fn with_schedule(&self, seed: u64) -> Self {
+        let is_replaced = |line: &&ScenarioLine| {
+            matches!(line, ScenarioLine::Statement(one)
+                if matches!(one.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
+        };
+        let new = [Declaration::Seed(seed), Declaration::RandomDelays];
+        let new =
+            new.map(|one| ScenarioLine::Statement(Statement::made(Command::Declaration(one))));
+        let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
+        Scenario {
+            lines: new.into_iter().chain(rest).collect(),
+        }
+    }
+
+    /// The statements at the top level in order.
+    pub fn statements(&self) -> impl Iterator<Item = &Statement> {
+        statements(&self.lines)
+    }
+
+    /// All statements, including those in `repeat`.
+    pub fn all_statements(&self) -> Vec<&Statement> {
+        let mut all = Vec::new();
+        collect(&self.lines, &mut all);
+        all
+    }
+
+    /// A number for the commands, without comments and expected output. Two scenarios with the same number do the same.
+    pub fn digest(&self) -> u64 {
+        let mut digest = Digest::new();
+        for statement in self.statements() {
+            if !matches!(
+                statement.command.value,
+                Command::Declaration(Declaration::Version(_))
+            ) {
+                digest.write_bytes(statement.command.value.to_string().as_bytes());
+            }
+        }
+        digest.value()
+    }
+
+    /// The text with a new path in each `load` command. The rest of the text does not change.
+    pub fn with_paths(&self, text: &str, new: impl Fn(&str) -> String) -> String {
+        let mut out = String::with_capacity(text.len());
+        let mut copied = 0;
+        for statement in self.all_statements() {
+            let Command::Action(Action::Disk(DiskAction::Load { path, .. })) =
+                &statement.command.value
+            else {
+                continue;
+            };
+            out.push_str(&text[copied..path.span.start]);
+            out.push_str(&word_or_quoted(&new(&path.value)));
+            copied = path.span.end;
+        }
+        out + &text[copied..]
+    }
+
+    /// The text with the printed output in place of the expected output.
+    ///
+    /// `printed` is in the order of [`Scenario::statements`]. The rest of the text does not change.
+    pub fn bless(&self, text: &str, printed: &[Vec<String>]) -> String {
+        let mut out = String::with_capacity(text.len());
+        let mut copied = 0;
+        for (statement, lines) in self.statements().zip(printed) {
+            let span = &statement.expected.span;
+            out.push_str(&text[copied..span.start]);
+            if !out.is_empty() && !out.ends_with('\n') && !lines.is_empty() {
+                out.push('\n');
+            }
+            for line in lines {
+                out.push_str(&output_line(line));
+                out.push('\n');
+            }
+            copied = span.end;
+        }
+        out.push_str(&text[copied..]);
+        out
+    }
+}
+
+/// The statements in a list of lines.
+pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
+    lines.iter().filter_map(|line| match line {
+        ScenarioLine::Statement(statement) => Some(statement),
+        ScenarioLine::Blank | ScenarioLine::Comment(_) => None,
+    })
+}
+
+fn collect<'a>(lines: &'a [ScenarioLine], into: &mut Vec<&'a Statement>) {
+    for statement in statements(lines) {
+        into.push(statement);
+        if let Command::Timing(Timing::Repeat(_, body)) = &statement.command.value {
+            collect(body, into);
+        }
+    }
+}
+
+/// A line of output in the form of a scenario file.
+fn output_line(line: &str) -> String {
+    let line = line.trim_end();
+    if line.is_empty() {
+        "|".to_owned()
+    } else {
+        format!("| {line}")
+    }
+}
+
+impl fmt::Display for Scenario {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        print(f, &self.lines, 0)
+    }
+}
+
+fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fmt::Result {
+    let indent = "  ".repeat(depth);
+    for line in lines {
+        match line {
+            ScenarioLine::Blank => writeln!(f)?,
+            ScenarioLine::Comment(comment) => writeln!(f, "{indent}#{comment}")?,
+            ScenarioLine::Statement(statement) => {
+                write!(f, "{indent}{}", statement.command)?;
+                match &statement.comment {
+                    Some(comment) => writeln!(f, "  #{comment}")?,
+                    None => writeln!(f)?,
+                }
+                if let Command::Timing(Timing::Repeat(_, body)) = &statement.command.value {
+                    print(f, body, depth + 1)?;
+                    writeln!(f, "{indent}end")?;
+                }
+                for line in &statement.expected.value {
+                    writeln!(f, "{indent}{}", output_line(line))?;
+                }
+            }
+        }
+    }
+    Ok(())
+}

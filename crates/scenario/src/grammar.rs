@@ -1,0 +1,454 @@
+//! The parts of commands: winnow parsers for the words of one line.
+//!
+//! When a parser fails, it records the words that it would have accepted at this position ([`Furthest`]). It does
+//! this even if another alternative or an optional part then continues. The error message lists the accepted words at
+//! the furthest position.
+
+use std::collections::BTreeSet;
+use std::num::NonZeroU32;
+use std::str::FromStr;
+
+use determinism::Time;
+use records::NodeId;
+use releases::Release;
+use winnow::error::{EmptyError, ErrMode};
+use winnow::prelude::*;
+use winnow::stream::{Stateful, Stream, TokenSlice};
+
+use super::known;
+use super::limits::MOST_DEPTH;
+use super::token::{Token, TokenKind};
+use crate::Problem;
+use crate::duration;
+use crate::nearest;
+use crate::{Span, Spanned};
+
+/// The words of one line, with the accepted words at the furthest position.
+pub(crate) type Input<'t> = Stateful<TokenSlice<'t, Token>, Furthest>;
+
+/// The result of a parser.
+pub(crate) type Parsed<T> = Result<T, ErrMode<EmptyError>>;
+
+/// An accepted word, or a kind of accepted words.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Hope {
+    /// A word that the message lists, and may suggest.
+    Word(&'static str),
+    /// A kind of words that the message lists.
+    Kind(&'static str),
+    /// A word that the message may suggest, but does not list. The message lists its kind.
+    Candidate(&'static str),
+    /// A number up to this one. The word consists of digits, but its number is larger.
+    AtMost(u64),
+}
+
+/// More words than this are possible only at the beginning of a command or a condition.
+const MANY: usize = 20;
+const CONDITION: Hope = Hope::Kind("a condition");
+
+/// The furthest position that any parser reached, and the accepted words there.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Furthest {
+    /// Number of consumed words.
+    at: usize,
+    hopes: BTreeSet<Hope>,
+    refusal: Option<Problem>,
+    /// Number of commands that contain the current one.
+    depth: usize,
+}
+
+impl Furthest {
+    fn hope(&mut self, at: usize, hope: Hope) {
+        if at > self.at {
+            self.at = at;
+            self.hopes.clear();
+        }
+        if at == self.at {
+            self.hopes.insert(hope);
+        }
+    }
+
+    /// Makes the error message: the word at the furthest position, and the accepted words there.
+    pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
+        if let Some(refusal) = self.refusal {
+            return refusal;
+        }
+        let hopes: Vec<String> = self
+            .hopes
+            .iter()
+            .filter_map(|hope| match hope {
+                Hope::Word(word) => Some(format!("`{word}`")),
+                Hope::Kind(kind) => Some((*kind).to_owned()),
+                Hope::Candidate(_) | Hope::AtMost(_) => None,
+            })
+            .collect();
+        let hopes = match hopes.as_slice() {
+            [only] => only.clone(),
+            many if many.len() > MANY && self.hopes.contains(&CONDITION) => {
+                "a condition".to_owned()
+            }
+            many if many.len() > MANY => "a command".to_owned(),
+            many => format!("one of {}", many.join(", ")),
+        };
+        let Some(found) = tokens.get(self.at) else {
+            return Problem::new(line_end..line_end, format!("something is missing: {hopes}"));
+        };
+        let word = found.kind.as_written();
+        if let Some(Hope::AtMost(most)) = self.hopes.last() {
+            let problem = Problem::new(found.span.clone(), format!("`{word}` is too large"));
+            return problem.suggesting(format!("the largest number here is {most}"));
+        }
+        let problem = Problem::new(found.span.clone(), format!("`{word}` is not {hopes}"));
+        let words = self.hopes.iter().filter_map(|hope| match hope {
+            Hope::Word(word) | Hope::Candidate(word) => Some(*word),
+            Hope::Kind(_) | Hope::AtMost(_) => None,
+        });
+        match nearest(word, words) {
+            Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+            None => problem,
+        }
+    }
+}
+
+impl TokenKind {
+    /// The word as it was written, without quotes.
+    pub(crate) fn as_written(&self) -> &str {
+        match self {
+            TokenKind::Word(word) | TokenKind::Text(word) => word,
+            TokenKind::Bar => "|",
+        }
+    }
+}
+
+/// Number of consumed words.
+pub(crate) fn taken(input: &Input<'_>) -> usize {
+    input.previous_tokens().count()
+}
+
+fn fail<T>(input: &mut Input<'_>, hope: Hope) -> Parsed<T> {
+    let at = taken(input);
+    input.state.hope(at, hope);
+    Err(ErrMode::Backtrack(EmptyError))
+}
+
+/// Ends the parsing with its own error message.
+pub(crate) fn refuse<T>(input: &mut Input<'_>, problem: Problem) -> Parsed<T> {
+    input.state.refusal.get_or_insert(problem);
+    Err(ErrMode::Cut(EmptyError))
+}
+
+/// Runs `parser` for a command inside another command.
+pub(crate) fn deeper<'t, T>(
+    mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
+) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    move |input: &mut Input<'t>| {
+        let span = match input.peek_token() {
+            Some(token) if input.state.depth >= MOST_DEPTH => token.span.clone(),
+            _ => {
+                input.state.depth += 1;
+                let parsed = parser.parse_next(input);
+                input.state.depth -= 1;
+                return parsed;
+            }
+        };
+        refuse(input, too_deep(span))
+    }
+}
+
+/// The error for commands that are nested too deeply.
+pub(crate) fn too_deep(span: Span) -> Problem {
+    let what = format!("commands are nested more than {MOST_DEPTH} levels deep");
+    Problem::new(span, what).suggesting("docs/limits.md lists the limits")
+}
+
+/// Parses this word of the language.
+pub(crate) fn keyword<'t>(
+    word: &'static str,
+) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
+    move |input: &mut Input<'t>| match input.peek_token() {
+        Some(Token {
+            kind: TokenKind::Word(found),
+            span,
+        }) if found == word => {
+            input.next_token();
+            Ok(span.clone())
+        }
+        _ => fail(input, Hope::Word(word)),
+    }
+}
+
+/// Parses `word`, and then runs `parser`.
+pub(crate) fn after<'t, T>(
+    word: &'static str,
+    parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
+) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    winnow::combinator::preceded(keyword(word), winnow::combinator::cut_err(parser))
+}
+
+/// Parses a word that `read` accepts. Messages name it `kind`.
+pub(crate) fn word_of_kind<'t, T>(
+    input: &mut Input<'t>,
+    kind: &'static str,
+    read: impl FnOnce(&'t str) -> Option<T>,
+) -> Parsed<Spanned<T>> {
+    if let Some(Token {
+        kind: TokenKind::Word(word),
+        span,
+    }) = input.peek_token()
+        && let Some(value) = read(word)
+    {
+        input.next_token();
+        return Ok(Spanned::new(value, span.clone()));
+    }
+    fail(input, Hope::Kind(kind))
+}
+
+/// Runs `parser`, and adds the position of its first word.
+pub(crate) fn spanned<'t, T>(
+    mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
+) -> impl Parser<Input<'t>, Spanned<T>, ErrMode<EmptyError>> {
+    move |input: &mut Input<'t>| {
+        let span = input.peek_token().map(|token| token.span.clone());
+        let value = parser.parse_next(input)?;
+        Ok(Spanned::new(value, span.unwrap_or_default()))
+    }
+}
+
+/// Parses a word of a fixed list. Messages name it `kind`.
+pub(crate) fn one_of<'t, T: Copy + 't>(
+    kind: &'static str,
+    list: &'static [(&'static str, T)],
+) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    move |input: &mut Input<'t>| {
+        let find = |word: &str| list.iter().find(|(name, _)| *name == word);
+        let found = word_of_kind(input, kind, |word| find(word).map(|(_, value)| *value));
+        if found.is_err() {
+            let at = taken(input);
+            for (word, _) in list {
+                input.state.hope(at, Hope::Candidate(word));
+            }
+        }
+        found.map(|found| found.value)
+    }
+}
+
+/// Parses a word or a quoted text that is in the list of known words. Messages name it `kind`.
+pub(crate) fn known<'t, I: Iterator<Item = &'static str>>(
+    kind: &'static str,
+    words: fn() -> I,
+) -> impl Parser<Input<'t>, String, ErrMode<EmptyError>> {
+    move |input: &mut Input<'t>| {
+        let is_known = |text: &str| words().any(|word| word == text);
+        if let Some(Token {
+            kind: TokenKind::Word(text) | TokenKind::Text(text),
+            ..
+        }) = input.peek_token()
+            && is_known(text)
+        {
+            input.next_token();
+            return Ok(text.clone());
+        }
+        let at = taken(input);
+        for word in words() {
+            input.state.hope(at, Hope::Candidate(word));
+        }
+        fail(input, Hope::Kind(kind))
+    }
+}
+
+/// Parses `|` between the sides of a split.
+pub(crate) fn bar(input: &mut Input<'_>) -> Parsed<()> {
+    match input.peek_token() {
+        Some(Token {
+            kind: TokenKind::Bar,
+            ..
+        }) => {
+            input.next_token();
+            Ok(())
+        }
+        _ => fail(input, Hope::Word("|")),
+    }
+}
+
+/// Records that a condition is possible here.
+pub(crate) fn hope_for_condition(input: &mut Input<'_>) {
+    let at = taken(input);
+    input.state.hope(at, CONDITION);
+}
+
+/// Parses the end of the line.
+pub(crate) fn end_of_line(input: &mut Input<'_>) -> Parsed<()> {
+    if input.is_empty() {
+        Ok(())
+    } else {
+        fail(input, Hope::Kind("the end of the line"))
+    }
+}
+
+/// Parses any word or quoted text. Messages name it `kind`.
+pub(crate) fn text<'t>(
+    kind: &'static str,
+) -> impl Parser<Input<'t>, Spanned<String>, ErrMode<EmptyError>> {
+    move |input: &mut Input<'t>| match input.peek_token() {
+        Some(Token {
+            kind: TokenKind::Word(text) | TokenKind::Text(text),
+            span,
+        }) => {
+            input.next_token();
+            Ok(Spanned::new(text.clone(), span.clone()))
+        }
+        _ => fail(input, Hope::Kind(kind)),
+    }
+}
+
+/// Parses text in double quotes on one line.
+pub(crate) fn quoted_text(input: &mut Input<'_>) -> Parsed<String> {
+    match input.peek_token() {
+        Some(Token {
+            kind: TokenKind::Text(text),
+            ..
+        }) => {
+            input.next_token();
+            Ok(text.clone())
+        }
+        _ => fail(input, Hope::Kind("a text in quotes")),
+    }
+}
+
+/// A type of the numbers in scenarios.
+pub(crate) trait Number: FromStr {
+    /// The largest number.
+    const MOST: u64;
+}
+
+impl Number for u64 {
+    const MOST: u64 = u64::MAX;
+}
+
+impl Number for u32 {
+    const MOST: u64 = u32::MAX as u64;
+}
+
+impl Number for NonZeroU32 {
+    const MOST: u64 = u32::MAX as u64;
+}
+
+impl Number for i32 {
+    const MOST: u64 = i32::MAX as u64;
+}
+
+impl Number for i64 {
+    const MOST: u64 = i64::MAX as u64;
+}
+
+/// Parses a whole number. Messages name it `kind`.
+pub(crate) fn number<'t, N: Number>(
+    kind: &'static str,
+) -> impl Parser<Input<'t>, N, ErrMode<EmptyError>> {
+    move |input: &mut Input<'t>| {
+        let found = word_of_kind(input, kind, |word| word.parse().ok());
+        found
+            .map(|found| found.value)
+            .inspect_err(|_| hope_for_less(input, N::MOST))
+    }
+}
+
+/// Parses the place of a thing among others. The first one has number 1.
+pub(crate) fn ordinal(input: &mut Input<'_>) -> Parsed<u32> {
+    number("a number from 1")
+        .map(NonZeroU32::get)
+        .parse_next(input)
+}
+
+/// Parses the number of a node.
+pub(crate) fn node_number(input: &mut Input<'_>) -> Parsed<Spanned<NodeId>> {
+    let found = word_of_kind(input, "a node number", |word| {
+        is_digits(word).then(|| word.parse().ok().map(NodeId))?
+    });
+    found.inspect_err(|_| hope_for_less(input, i32::MOST))
+}
+
+fn is_digits(word: &str) -> bool {
+    word.bytes().all(|b| b.is_ascii_digit())
+}
+
+/// If a number other than 0 was refused that consists of digits, it was too large.
+fn hope_for_less(input: &mut Input<'_>, most: u64) {
+    if let Some(Token {
+        kind: TokenKind::Word(word),
+        ..
+    }) = input.peek_token()
+        && is_digits(word)
+        && word.bytes().any(|b| b != b'0')
+    {
+        let at = taken(input);
+        input.state.hope(at, Hope::AtMost(most));
+    }
+}
+
+/// Parses a duration with its unit.
+pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
+    let Some(Token {
+        kind: TokenKind::Word(word),
+        span,
+    }) = input.peek_token()
+    else {
+        return fail(input, Hope::Kind("a time such as 300ms"));
+    };
+    if !word.starts_with(|c: char| c.is_ascii_digit()) {
+        return fail(input, Hope::Kind("a time such as 300ms"));
+    }
+    match duration::parse(word) {
+        Ok(time) => {
+            input.next_token();
+            Ok(time)
+        }
+        Err(problem) => {
+            let problem = Problem {
+                span: span.clone(),
+                ..problem
+            };
+            refuse(input, problem)
+        }
+    }
+}
+
+/// Parses the name of a release.
+pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
+    let Some(Token {
+        kind: TokenKind::Word(word),
+        span,
+    }) = input.peek_token()
+    else {
+        return fail(input, Hope::Kind("a release such as 4.4.0"));
+    };
+    let unknown = match word.parse::<Release>() {
+        Ok(release) => {
+            input.next_token();
+            return Ok(release);
+        }
+        Err(unknown) => unknown,
+    };
+    let names: Vec<String> = Release::ALL.iter().map(ToString::to_string).collect();
+    let problem = Problem::new(span.clone(), format!("there is no release `{word}`"));
+    let near = nearest(word, names.iter().map(String::as_str));
+    let suggestion = match (unknown.not_modelled(), near) {
+        (Some(why), _) => format!("{why}. There are {}", names.join(", ")),
+        (None, Some(near)) => format!("did you mean {near}? There are {}", names.join(", ")),
+        (None, None) => format!("there are {}", names.join(", ")),
+    };
+    refuse(input, problem.suggesting(suggestion))
+}
+
+/// Parses the `NAME=LEVEL` of a feature.
+pub(crate) fn feature_level(input: &mut Input<'_>) -> Parsed<(String, i16)> {
+    let Spanned { value, span } =
+        word_of_kind(input, "a feature such as group.version=1", |word| {
+            let (name, level) = word.split_once('=')?;
+            (!name.is_empty()).then_some((name.to_owned(), level.parse().ok()?))
+        })?;
+    match known::feature(&value.0, &(span.start..span.start + value.0.len())) {
+        Ok(()) => Ok(value),
+        Err(problem) => refuse(input, problem),
+    }
+}

@@ -1,0 +1,184 @@
+//! Known words: records, features, metadata versions, properties, files of a controller, and invariants. An unknown
+//! word is probably a typing error, and would make a condition that never holds.
+
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::feature::{FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION};
+use records::metadata::RecordKind;
+use releases::{QUIRKS, is_known_key};
+
+use crate::action::RELEASE_VERSION;
+use crate::nearest::{nearest, nearest_key};
+use crate::{Problem, Span, Spanned};
+use invariants::Invariants;
+use world::NamePattern;
+
+/// Names of the records of the metadata log, in both forms that Kafka uses.
+pub(super) fn records() -> impl Iterator<Item = &'static str> {
+    let kinds = RecordKind::ALL.iter();
+    kinds.flat_map(|kind| [kind.name(), kind.type_name()])
+}
+
+/// Names of the levels of `metadata.version` in all releases.
+pub(super) fn metadata_versions() -> impl Iterator<Item = &'static str> {
+    let tables = Line::ALL.into_iter().map(FeatureTable::of);
+    tables.flat_map(|table| table.metadata_versions.iter().map(|info| info.name))
+}
+
+/// Names of the features in all releases.
+pub(super) fn features() -> impl Iterator<Item = &'static str> {
+    let tables = Line::ALL.into_iter().map(FeatureTable::of);
+    let others = tables.flat_map(|table| table.features.iter().map(|feature| feature.name));
+    [METADATA_VERSION, KRAFT_VERSION].into_iter().chain(others)
+}
+
+/// Checks the name of a feature.
+pub fn feature(name: &str, span: &Span) -> Result<(), Problem> {
+    if features().any(|known| known == name) {
+        return Ok(());
+    }
+    let problem = Problem::new(span.clone(), format!("there is no feature `{name}`"));
+    Err(suggesting(problem, name, features()))
+}
+
+/// Checks the name of a property of `server.properties`. It can belong to any release, even if no node runs this
+/// release.
+pub(super) fn property(key: &Spanned<String>) -> Result<(), Problem> {
+    let name = key.value.as_str();
+    if is_known_key(name) {
+        return Ok(());
+    }
+    let what = format!("no release has a property `{name}`");
+    let problem = Problem::new(key.span.clone(), what);
+    Err(match nearest_key(name) {
+        Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+        None => problem,
+    })
+}
+
+/// Checks the id of an invariant, or of a bug that violates an invariant.
+pub(super) fn violation(id: &Spanned<String>) -> Result<(), Problem> {
+    if !Invariants::named(&id.value).is_empty() {
+        return Ok(());
+    }
+    let catalogue = Invariants::catalogue();
+    let bugs = QUIRKS.iter().map(|quirk| quirk.id);
+    let ids = catalogue.iter().map(|(known, ..)| *known).chain(bugs);
+    let what = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
+    Err(suggesting(
+        Problem::new(id.span.clone(), what),
+        &id.value,
+        ids,
+    ))
+}
+
+fn suggesting<'a>(
+    problem: Problem,
+    word: &str,
+    known: impl IntoIterator<Item = &'a str>,
+) -> Problem {
+    match nearest(word, known) {
+        Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+        None => problem,
+    }
+}
+
+// ── Files ───────────────────────────────────────────────────────────────────────────────────────────────────────────
+
+/// File names of a controller, in which 0 stands for any digit.
+const FILES: [&str; 18] = [
+    "00000000000000000000.log",
+    "00000000000000000000.index",
+    "00000000000000000000.timeindex",
+    "00000000000000000000.txnindex",
+    "00000000000000000000.snapshot",
+    "00000000000000000000-0000000000.checkpoint",
+    "bootstrap.checkpoint",
+    "quorum-state",
+    "leader-epoch-checkpoint",
+    "partition.metadata",
+    "meta.properties",
+    ".lock",
+    ".kafka_cleanshutdown",
+    "recovery-point-offset-checkpoint",
+    "log-start-offset-checkpoint",
+    "replication-offset-checkpoint",
+    "cleaner-offset-checkpoint",
+    METADATA_LOG_DIR_NAME,
+];
+
+/// Suffixes that a file can have for a while.
+const ENDINGS: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
+
+/// Checks the path of a file in a node's directory. An unknown path is accepted if it is not similar to a known one,
+/// because it may come from `load` or `put`.
+pub(super) fn file(path: &str, span: &Span) -> Result<(), Problem> {
+    let name = path.strip_prefix(METADATA_LOG_DIR_NAME);
+    let name = zeroed(name.map_or(path, |rest| rest.trim_start_matches('/')));
+    let is_known = |file: &str| {
+        let rest = name.strip_prefix(file);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+    };
+    if name.is_empty() || FILES.into_iter().any(is_known) {
+        return Ok(());
+    }
+    let inside = FILES.map(|file| format!("{METADATA_LOG_DIR_NAME}/{file}"));
+    let known = FILES.into_iter().chain(inside.iter().map(String::as_str));
+    match nearest(path, known) {
+        None => Ok(()),
+        Some(near) => Err(Problem::new(
+            span.clone(),
+            format!("no file of a controller is called `{path}`"),
+        )
+        .suggesting(format!("did you mean `{near}`?"))),
+    }
+}
+
+/// Checks that a pattern can match the name of a file that a controller writes.
+pub(super) fn pattern(text: &str, span: &Span) -> Result<(), Problem> {
+    let pattern = NamePattern::new(&zeroed(text));
+    let mut names = FILES
+        .into_iter()
+        .chain(["data"])
+        .flat_map(|file| ENDINGS.iter().map(move |ending| format!("{file}{ending}")));
+    if names.any(|name| pattern.matches(&zeroed(&name))) {
+        return Ok(());
+    }
+    let what = format!("`{text}` matches no file of a controller");
+    let shown = ["*.log", "*.checkpoint", "*.index", "*.timeindex"];
+    let known = shown.into_iter().chain(FILES);
+    Err(suggesting(Problem::new(span.clone(), what), text, known))
+}
+
+fn zeroed(name: &str) -> String {
+    let zero = |c: char| if c.is_ascii_digit() { '0' } else { c };
+    name.chars().map(zero).collect()
+}
+
+/// The level for a number, for the name of a metadata.version, or for a release. A release means its
+/// metadata.version.
+pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Problem> {
+    if let Ok(number) = level.value.parse() {
+        return Ok(number);
+    }
+    let names_version = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
+    let known = |line: &Line| FeatureTable::of(*line).metadata_version_named(&level.value);
+    if names_version && let Some(info) = Line::ALL.iter().rev().find_map(known) {
+        return Ok(info.version.0);
+    }
+    let (problem, suggestion) = match feature {
+        METADATA_VERSION => (
+            format!("there is no metadata.version `{level}`"),
+            "write a name such as 4.4-IV2, or a level such as 33",
+        ),
+        RELEASE_VERSION => (
+            format!("there is no release `{level}`"),
+            "write a release such as 4.4, or the name of a metadata.version such as 4.4-IV2",
+        ),
+        KRAFT_VERSION => (
+            format!("`{level}` is not a level"),
+            "kraft.version is 0 or 1",
+        ),
+        _ => (format!("`{level}` is not a level"), "write a whole number"),
+    };
+    Err(Problem::new(level.span.clone(), problem).suggesting(suggestion))
+}

@@ -1,0 +1,65 @@
+//! Scenarios: text files that contain commands and their expected output.
+//!
+//! Each command has its own line. `#` starts a comment. Lines that begin with `|` below a command are its output. The
+//! text is [parsed](parse()) into a [`Scenario`], [checked](check()) for errors, and then executed with a world.
+//! Every error is a [`Problem`] with a position, a description and, if possible, the nearest correct word.
+//!
+//! This module does not know files or terminals. The caller passes the text of the scenario, and a function that
+//! loads the files for `load`.
+//!
+//! Reading order: [`document`] (a scenario), [`command`] (its commands; [`verbs`] has one file for each group),
+//! `condition` (the conditions), `grammar` (the parsers), [`parse`](mod@parse), [`check`](mod@check), [`limits`],
+//! [`run`] (the execution).
+//!
+//! ```
+//! use scenario::parse;
+//! let scenario = parse("controllers 1 2 3\nrun until active within 10s\n")?;
+//! assert_eq!(scenario.statements().count(), 2);
+//! let problem = parse("controlers 1\n").expect_err("a word that is not known");
+//! assert_eq!(problem.suggestion.as_deref(), Some("did you mean `controllers`?"));
+//! # Ok::<(), scenario::Problem>(())
+//! ```
+
+pub mod action;
+pub mod check;
+pub mod command;
+pub mod condition;
+mod condition_syntax;
+pub mod document;
+pub mod duration;
+mod file_ref;
+mod grammar;
+mod known;
+pub mod limits;
+pub mod moment;
+mod nearest;
+mod nodes;
+pub mod parse;
+mod problem;
+pub mod secrets;
+mod span;
+mod syntax;
+mod token;
+mod url;
+pub mod verbs;
+mod version;
+
+#[cfg(test)]
+mod tests;
+
+pub use check::check;
+pub use command::Command;
+pub use document::{Scenario, ScenarioLine, Statement};
+pub use known::feature as known_feature;
+pub use limits::VERSION;
+pub use parse::{parse, parse_command};
+pub use secrets::without_secrets;
+pub use version::versioned;
+
+pub use action::Action;
+pub use condition::Condition;
+pub use known::feature_level;
+pub use nearest::{nearest, nearest_key};
+pub use problem::Problem;
+pub use span::{Place, Span, Spanned};
+pub use url::{is_secret, mask_urls};

@@ -1,0 +1,34 @@
+//! Calendar times: `2026-12-17`, which means midnight in UTC, or `2026-12-17T08:00:00Z`.
+
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+
+/// Description of the accepted form, for error messages. `jiff` has no later day.
+pub const FORM: &str =
+    "a time from 1970-01-01 to 9999-12-30, such as 2026-12-17 or 2026-12-17T08:00:00Z";
+
+/// Reads a time and returns it in ms since 1970.
+///
+/// ```
+/// use scenario::moment::{parse, shown};
+///
+/// assert_eq!(parse("2026-12-17"), Some(1_797_465_600_000));
+/// assert_eq!(parse("2026-12-17T01:00:00+01:00"), parse("2026-12-17"));
+/// assert_eq!(parse("1969-12-31"), None);
+/// assert!(parse("9999-12-30").is_some() && parse("9999-12-31").is_none());
+/// assert_eq!(shown(1_797_465_600_000), "2026-12-17T00:00:00Z");
+/// ```
+pub fn parse(word: &str) -> Option<i64> {
+    let midnight = |date: Date| date.to_zoned_datetime(TimeZone::UTC).ok();
+    let exact = word.parse::<Timestamp>().ok();
+    let moment = exact.or_else(|| Some(midnight(word.parse().ok()?)?.timestamp()));
+    moment
+        .map(Timestamp::as_millisecond)
+        .filter(|millis| *millis >= 0)
+}
+
+/// The text for a time. If no calendar date exists for it, the result is the number.
+pub fn shown(millis: i64) -> String {
+    Timestamp::from_millisecond(millis).map_or_else(|_| millis.to_string(), |at| at.to_string())
+}

@@ -1,0 +1,83 @@
+//! The part of the syntax tree that is recursive: a command can contain commands and lines.
+
+use determinism::Time;
+use releases::Release;
+
+use super::verbs::judging::{Else, Judging};
+use super::verbs::looking::Looking;
+use crate::action::{Declaration, Nodes};
+use crate::{Action, Condition, Spanned};
+
+/// One command of the language.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Command {
+    /// Describes the world.
+    Declaration(Declaration),
+    /// Changes the world at one moment.
+    Action(Action),
+    /// Takes time, or waits for a moment.
+    Timing(Timing),
+    Looking(Looking),
+    /// Can make the scenario fail.
+    Judging(Judging),
+}
+
+/// A command that takes time, or waits for its time or condition.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Timing {
+    /// `run 5s`
+    RunFor(Time),
+    /// `run until CONDITION within 10s [else ID]`
+    RunUntil(Condition, Time, Else),
+    /// `run while CONDITION for 10s [else ID]`: the condition must hold during the whole time.
+    RunWhile(Condition, Time, Else),
+    /// `at 3.2s COMMAND`: executes the command at this simulated time, after all events up to it.
+    At(Time, Box<Command>),
+    /// `after step 40 COMMAND`: executes the command directly after this step. Each event and each action is a step.
+    After(u32, Box<Command>),
+    /// `when CONDITION COMMAND`: executes the command once, the first time that the condition holds.
+    When(Condition, Box<Command>),
+    /// `repeat 3`, commands, `end`
+    Repeat(u32, Vec<ScenarioLine>),
+    /// `restart NODES [on RELEASE]`: a clean stop and a start.
+    Restart(Nodes, Option<Release>),
+    /// `upgrade NODES to RELEASE`: a clean stop, and a start on another release.
+    Upgrade(Nodes, Release),
+    /// `write PATH [uncommitted]`: writes the batches from this path one after the other. The caller's loader
+    /// provides them.
+    Write {
+        path: Spanned<String>,
+        /// The state for which the command waits after each batch.
+        until: WriteUntil,
+    },
+}
+
+/// The state for which `write` waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum WriteUntil {
+    Committed,
+    /// `uncommitted`: the batch is in the leader's own log.
+    Logged,
+}
+
+/// A line with everything that belongs to it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ScenarioLine {
+    Blank,
+    /// A comment without its `#`.
+    Comment(String),
+    /// A command with its expected output.
+    Statement(Statement),
+}
+
+/// A command with its comment and its expected output.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Statement {
+    /// The command with its position.
+    pub command: Spanned<Command>,
+    /// The text after `#` on the same line.
+    pub comment: Option<String>,
+    /// The lines that begin with `|`, without this character. The span is their position, or the position where they
+    /// would be.
+    pub expected: Spanned<Vec<String>>,
+}

@@ -1,0 +1,5 @@
+//! Tests parsing, printing and errors.
+
+mod problems;
+mod round_trip;
+mod strategies;

@@ -1,0 +1,51 @@
+//! Credentials in URLs. Kafka does not declare `sasl.oauthbearer.token.endpoint.url` a password, but it can hold one.
+
+/// Other schemes are names of listeners, as in the voters `1@CONTROLLER://a:9093,2@CONTROLLER://b:9093`.
+const SCHEMES: [&str; 5] = ["http", "https", "ftp", "ldap", "ldaps"];
+
+/// Replaces each byte of the user information and of the query of every URL by `*`.
+pub fn mask_urls(text: &str) -> String {
+    let mut masked = text.to_owned();
+    let mut scanned = 0;
+    for (at, separator) in text.match_indices("://") {
+        let before = text[..at].trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
+        let scheme = text[before.len()..at].to_ascii_lowercase();
+        if at < scanned || before.ends_with('@') || !SCHEMES.contains(&scheme.as_str()) {
+            continue;
+        }
+        let start = at + separator.len();
+        let rest = text[start..].split(char::is_whitespace).next();
+        let rest = rest.unwrap_or_default().trim_end_matches('"');
+        scanned = start + rest.len();
+        // Passwords are often not percent-encoded, so the last `@` counts, even behind a `/`.
+        let user = rest.rfind('@').map(|end| start..start + end);
+        let query = rest.find('?').map(|mark| start + mark + 1..scanned);
+        for range in user.into_iter().chain(query) {
+            masked.replace_range(range.clone(), &"*".repeat(range.len()));
+        }
+    }
+    masked
+}
+
+/// Whether this value of a config may be a credential, or contain one.
+pub fn is_secret(key: &str, value: &str) -> bool {
+    releases::may_be_secret(key) || mask_urls(value) != value
+}
+
+#[cfg(test)]
+mod tests {
+    use super::mask_urls;
+
+    #[test]
+    fn only_credentials_are_masked() {
+        assert_eq!(mask_urls("HTTPS://u:ä/@@h/p"), "HTTPS://******@h/p");
+        assert_eq!(mask_urls("\"http://h?k=v\" a@b"), "\"http://h?***\" a@b");
+        for public in [
+            "https://h/p",
+            "1@C://a:1,2@C://b:1",
+            "1@HTTP://a:1,2@HTTP://b:1",
+        ] {
+            assert_eq!(mask_urls(public), public);
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! The requests of an administrator to the leader: `add-voter`, `remove-voter`, `upgrade-feature`,
+//! `downgrade-feature`, `unregister-controller`, `register-brokers`, `describe-quorum`, `describe-features`; and those of
+//! other clients: `create-topic`, `delete-topic`, `set-topic-config`, `broker-heartbeat`, `meet-bug`.
+
+use std::fmt;
+
+use quorum_controller::request::Execution;
+use winnow::combinator::{alt, opt};
+use winnow::prelude::*;
+
+use crate::action::{Change, ClientAction};
+use crate::grammar::{Input, Parsed, after, keyword, node_number, number, release, text};
+use crate::nodes::node;
+use crate::token::word_or_quoted;
+
+/// Parses a command of this group.
+pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
+    let level = || (text("a feature"), text("a level"));
+    alt((
+        after("add-voter", node).map(ClientAction::AddVoter),
+        after(
+            "remove-voter",
+            (node, opt(after("directory", text("a directory id")))),
+        )
+        .map(|(node, directory)| ClientAction::RemoveVoter { node, directory }),
+        after("unregister-controller", node).map(ClientAction::UnregisterController),
+        after(
+            "register-brokers",
+            (after("on", release), opt(keyword("amend"))),
+        )
+        .map(|(release, amend)| match amend {
+            Some(_) => ClientAction::AmendBrokers(release),
+            None => ClientAction::RegisterBrokers(release),
+        }),
+        keyword("describe-quorum").value(ClientAction::DescribeQuorum),
+        after("describe-features", node).map(ClientAction::DescribeFeatures),
+        others,
+        after("upgrade-feature", (level(), execution)).map(|((feature, level), execution)| {
+            ClientAction::UpdateFeature {
+                feature,
+                level,
+                change: Change::Upgrade,
+                execution,
+            }
+        }),
+        after(
+            "downgrade-feature",
+            (level(), opt(keyword("unsafe")), execution),
+        )
+        .map(
+            |((feature, level), how, execution)| ClientAction::UpdateFeature {
+                feature,
+                level,
+                change: match how {
+                    Some(_) => Change::UnsafeDowngrade,
+                    None => Change::Downgrade,
+                },
+                execution,
+            },
+        ),
+    ))
+    .parse_next(input)
+}
+
+/// Parses a request of a broker or about topics.
+fn others(input: &mut Input<'_>) -> Parsed<ClientAction> {
+    let topic = || text("a topic");
+    alt((
+        after(
+            "create-topic",
+            (
+                topic(),
+                opt(after("partitions", number("a number of partitions"))),
+            ),
+        )
+        .map(|(name, partitions)| ClientAction::CreateTopic {
+            name,
+            partitions: partitions.unwrap_or(1),
+        }),
+        keyword("meet-bug").value(ClientAction::MeetBug),
+        after("broker-heartbeat", node_number).map(|id| ClientAction::BrokerHeartbeat(id.value)),
+        after("delete-topic", topic()).map(ClientAction::DeleteTopic),
+        after(
+            "set-topic-config",
+            (topic(), text("a key"), text("a value")),
+        )
+        .map(|(topic, key, value)| ClientAction::SetTopicConfig { topic, key, value }),
+    ))
+    .parse_next(input)
+}
+
+fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
+    let dry_run = opt(keyword("dry-run")).parse_next(input)?;
+    Ok(match dry_run {
+        Some(_) => Execution::ValidateOnly,
+        None => Execution::Apply,
+    })
+}
+
+impl fmt::Display for ClientAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ClientAction::AddVoter(node) => write!(f, "add-voter {node}"),
+            ClientAction::RemoveVoter { node, directory } => {
+                write!(f, "remove-voter {node}")?;
+                match directory {
+                    Some(id) => write!(f, " directory {}", word_or_quoted(&id.value)),
+                    None => Ok(()),
+                }
+            }
+            ClientAction::UnregisterController(node) => write!(f, "unregister-controller {node}"),
+            ClientAction::RegisterBrokers(release) => write!(f, "register-brokers on {release}"),
+            ClientAction::AmendBrokers(release) => write!(f, "register-brokers on {release} amend"),
+            ClientAction::DescribeQuorum => f.write_str("describe-quorum"),
+            ClientAction::CreateTopic { name, partitions } => {
+                write!(f, "create-topic {}", word_or_quoted(&name.value))?;
+                match partitions {
+                    1 => Ok(()),
+                    count => write!(f, " partitions {count}"),
+                }
+            }
+            ClientAction::DeleteTopic(name) => {
+                write!(f, "delete-topic {}", word_or_quoted(&name.value))
+            }
+            ClientAction::SetTopicConfig { topic, key, value } => {
+                let [topic, key, value] =
+                    [topic, key, value].map(|text| word_or_quoted(&text.value));
+                write!(f, "set-topic-config {topic} {key} {value}")
+            }
+            ClientAction::BrokerHeartbeat(id) => write!(f, "broker-heartbeat {id}"),
+            ClientAction::DescribeFeatures(node) => write!(f, "describe-features {node}"),
+            ClientAction::MeetBug => f.write_str("meet-bug"),
+            ClientAction::UpdateFeature {
+                feature,
+                level,
+                change,
+                execution,
+            } => {
+                let dry_run = match execution {
+                    Execution::Apply => "",
+                    Execution::ValidateOnly => " dry-run",
+                };
+                let (verb, how) = match change {
+                    Change::Upgrade => ("upgrade-feature", ""),
+                    Change::Downgrade => ("downgrade-feature", ""),
+                    Change::UnsafeDowngrade => ("downgrade-feature", " unsafe"),
+                };
+                let (feature, level) =
+                    (word_or_quoted(&feature.value), word_or_quoted(&level.value));
+                write!(f, "{verb} {feature} {level}{how}{dry_run}")
+            }
+        }
+    }
+}

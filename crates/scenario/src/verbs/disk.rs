@@ -1,0 +1,237 @@
+//! The commands that change disks before a start and between runs: `format`, `load`, `copy`, `put`, `truncate`, …
+
+use std::fmt;
+
+use winnow::combinator::{alt, opt, preceded, repeat};
+use winnow::prelude::*;
+
+use crate::action::{DiskAction, Format, FormatVoters, Formatted, Keep};
+use crate::condition_syntax::metadata_version;
+use crate::file_ref::file_ref;
+use crate::grammar::{
+    Input, Parsed, after, feature_level, keyword, node_number, number, refuse, release, spanned,
+    text,
+};
+use crate::nodes::nodes;
+use crate::token::word_or_quoted;
+use crate::{Problem, Spanned};
+
+/// Parses a command of this group.
+pub(crate) fn disk(input: &mut Input<'_>) -> Parsed<DiskAction> {
+    alt((whole_disks, files)).parse_next(input)
+}
+
+fn whole_disks(input: &mut Input<'_>) -> Parsed<DiskAction> {
+    alt((
+        after("format", format).map(DiskAction::Format),
+        after(
+            "load",
+            (
+                node_number,
+                after("from", text("a path")),
+                opt(after("into", text("a directory"))),
+            ),
+        )
+        .map(|(node, path, into)| DiskAction::Load {
+            node,
+            path,
+            into: into.map(|it| it.value),
+        }),
+        after("wipe", nodes).map(DiskAction::Wipe),
+        after("swap", (node_number, node_number)).map(|(a, b)| DiskAction::Swap(a, b)),
+        after("back-up", (node_number, after("as", text("a name"))))
+            .map(|(node, name)| DiskAction::BackUp { node, name }),
+        after("restore", (text("a name"), after("to", node_number)))
+            .map(|(name, node)| DiskAction::Restore { name, node }),
+        after("clone", (node_number, after("to", node_number)))
+            .map(|(from, to)| DiskAction::Clone { from, to }),
+    ))
+    .parse_next(input)
+}
+
+fn files(input: &mut Input<'_>) -> Parsed<DiskAction> {
+    alt((
+        after("copy", (file_ref, after("as", text("a name"))))
+            .map(|(file, name)| DiskAction::Copy { file, name }),
+        after("put", (text("a name"), after("at", file_ref)))
+            .map(|(name, file)| DiskAction::Put { name, file }),
+        after("remove", file_ref).map(DiskAction::Remove),
+        after("truncate", (file_ref, after("to", keep)))
+            .map(|(file, keep)| DiskAction::Truncate { file, keep }),
+        after(
+            "corrupt",
+            (
+                file_ref,
+                keyword("at"),
+                after("byte", number("a byte position")),
+            ),
+        )
+        .map(|(file, _, byte)| DiskAction::Corrupt { file, byte }),
+    ))
+    .parse_next(input)
+}
+
+fn keep(input: &mut Input<'_>) -> Parsed<Keep> {
+    let batches = (
+        number("a number"),
+        keyword("batches"),
+        opt(preceded(
+            keyword("and"),
+            (number("a number"), keyword("records")),
+        )),
+    );
+    alt((
+        (keyword("control"), keyword("batches")).value(Keep::ControlBatches),
+        (number("a number"), keyword("bytes")).map(|(bytes, _)| Keep::Bytes(bytes)),
+        batches.map(|(batches, _, records)| match records {
+            Some((records, _)) => Keep::Records { batches, records },
+            None => Keep::Batches(batches),
+        }),
+    ))
+    .parse_next(input)
+}
+
+enum FormatOption {
+    ClusterId(Spanned<String>),
+    MetadataVersion(Spanned<String>),
+    Feature((String, i16)),
+    Scram(String),
+}
+
+fn format(input: &mut Input<'_>) -> Parsed<Format> {
+    let voters = alt((
+        keyword("standalone").value(FormatVoters::Standalone),
+        keyword("initial-controllers").value(FormatVoters::InitialControllers),
+        keyword("no-initial-controllers").value(FormatVoters::NoInitialControllers),
+    ));
+    let options = repeat(
+        0..,
+        alt((
+            after("cluster-id", text("a cluster id")).map(FormatOption::ClusterId),
+            after("metadata-version", spanned(metadata_version)).map(FormatOption::MetadataVersion),
+            after("feature", feature_level).map(FormatOption::Feature),
+            after("scram", text("a user")).map(|user| FormatOption::Scram(user.value)),
+        )),
+    );
+    let formatted = alt((
+        keyword("again").value(Formatted::Again),
+        keyword("ignore-formatted").value(Formatted::IgnoreFormatted),
+    ));
+    let (nodes, release, voters, options, formatted): (_, _, _, Vec<FormatOption>, _) = (
+        nodes,
+        opt(after("with", release)),
+        opt(voters),
+        options,
+        opt(formatted),
+    )
+        .parse_next(input)?;
+    let mut format = Format {
+        nodes,
+        release,
+        voters,
+        cluster_id: None,
+        metadata_version: None,
+        features: Vec::new(),
+        scram: Vec::new(),
+        formatted,
+    };
+    for option in options {
+        let (place, what, given) = match option {
+            FormatOption::ClusterId(id) => (&mut format.cluster_id, "cluster id", id),
+            FormatOption::MetadataVersion(version) => {
+                (&mut format.metadata_version, "metadata.version", version)
+            }
+            FormatOption::Feature(feature) => {
+                format.features.push(feature);
+                continue;
+            }
+            FormatOption::Scram(user) => {
+                format.scram.push(user);
+                continue;
+            }
+        };
+        if place.replace(given.value).is_some() {
+            let problem = Problem::new(given.span, format!("the {what} is given twice"));
+            return refuse(input, problem.suggesting("keep one of them"));
+        }
+    }
+    Ok(format)
+}
+
+impl fmt::Display for DiskAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            DiskAction::Format(format) => format.fmt(f),
+            DiskAction::Load { node, path, into } => {
+                write!(f, "load {node} from {}", word_or_quoted(&path.value))?;
+                match into {
+                    Some(directory) => write!(f, " into {}", word_or_quoted(directory)),
+                    None => Ok(()),
+                }
+            }
+            DiskAction::Copy { file, name } => {
+                write!(f, "copy {file} as {}", word_or_quoted(&name.value))
+            }
+            DiskAction::Put { name, file } => {
+                write!(f, "put {} at {file}", word_or_quoted(&name.value))
+            }
+            DiskAction::Remove(file) => write!(f, "remove {file}"),
+            DiskAction::Truncate { file, keep } => write!(f, "truncate {file} to {keep}"),
+            DiskAction::Corrupt { file, byte } => write!(f, "corrupt {file} at byte {byte}"),
+            DiskAction::Wipe(nodes) => write!(f, "wipe {nodes}"),
+            DiskAction::Swap(a, b) => write!(f, "swap {a} {b}"),
+            DiskAction::BackUp { node, name } => {
+                write!(f, "back-up {node} as {}", word_or_quoted(&name.value))
+            }
+            DiskAction::Restore { name, node } => {
+                write!(f, "restore {} to {node}", word_or_quoted(&name.value))
+            }
+            DiskAction::Clone { from, to } => write!(f, "clone {from} to {to}"),
+        }
+    }
+}
+
+impl fmt::Display for Keep {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Keep::Bytes(bytes) => write!(f, "{bytes} bytes"),
+            Keep::Batches(batches) => write!(f, "{batches} batches"),
+            Keep::ControlBatches => f.write_str("control batches"),
+            Keep::Records { batches, records } => {
+                write!(f, "{batches} batches and {records} records")
+            }
+        }
+    }
+}
+
+impl fmt::Display for Format {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "format {}", self.nodes)?;
+        if let Some(release) = &self.release {
+            write!(f, " with {release}")?;
+        }
+        match self.voters {
+            Some(FormatVoters::Standalone) => f.write_str(" standalone")?,
+            Some(FormatVoters::InitialControllers) => f.write_str(" initial-controllers")?,
+            Some(FormatVoters::NoInitialControllers) => f.write_str(" no-initial-controllers")?,
+            None => {}
+        }
+        if let Some(id) = &self.cluster_id {
+            write!(f, " cluster-id {}", word_or_quoted(id))?;
+        }
+        if let Some(version) = &self.metadata_version {
+            write!(f, " metadata-version {version}")?;
+        }
+        for (name, level) in &self.features {
+            write!(f, " feature {name}={level}")?;
+        }
+        for user in &self.scram {
+            write!(f, " scram {}", word_or_quoted(user))?;
+        }
+        match self.formatted {
+            Some(Formatted::Again) => f.write_str(" again"),
+            Some(Formatted::IgnoreFormatted) => f.write_str(" ignore-formatted"),
+            None => Ok(()),
+        }
+    }
+}

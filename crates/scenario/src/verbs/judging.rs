@@ -1,0 +1,70 @@
+//! The commands that check something: `expect CONDITION`, `never CONDITION`, `expect violation ID`.
+
+use std::fmt;
+
+use winnow::combinator::{alt, opt};
+use winnow::prelude::*;
+
+use crate::condition_syntax::condition;
+use crate::grammar::{Input, Parsed, after, text};
+use crate::token::word_or_quoted;
+use crate::{Condition, Spanned};
+
+/// A command that can make the scenario fail.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Judging {
+    /// `expect CONDITION [else ID]`: the condition must hold now.
+    Expect(Condition, Else),
+    /// `never CONDITION`: the condition must not hold at any moment from here to the end.
+    Never(Condition),
+    /// `expect violation ID`: this invariant, or an invariant that this bug violates, must be violated by the end.
+    Violation(Spanned<String>),
+}
+
+/// Parses a command of this group.
+pub(crate) fn judging(input: &mut Input<'_>) -> Parsed<Judging> {
+    let violation = after("violation", text("an invariant, or a KAFKA id"));
+    alt((
+        after(
+            "expect",
+            alt((
+                violation.map(Judging::Violation),
+                (condition, otherwise)
+                    .map(|(condition, broken)| Judging::Expect(condition, broken)),
+            )),
+        ),
+        after("never", condition).map(Judging::Never),
+    ))
+    .parse_next(input)
+}
+
+impl fmt::Display for Judging {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Judging::Expect(condition, broken) => {
+                write!(f, "expect {condition}{}", Otherwise(broken))
+            }
+            Judging::Never(condition) => write!(f, "never {condition}"),
+            Judging::Violation(id) => write!(f, "expect violation {}", word_or_quoted(&id.value)),
+        }
+    }
+}
+
+/// `else ID`: the invariant that counts as violated if the condition does not hold. Without it, the scenario fails.
+pub type Else = Option<Spanned<String>>;
+
+pub(super) fn otherwise(input: &mut Input<'_>) -> Parsed<Else> {
+    opt(after("else", text("an invariant"))).parse_next(input)
+}
+
+/// Prints ` else ID` if an invariant is given.
+pub(super) struct Otherwise<'a>(pub(super) &'a Else);
+
+impl fmt::Display for Otherwise<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Some(id) => write!(f, " else {}", word_or_quoted(&id.value)),
+            None => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The commands for machines: `clock`, `disk`.
+
+use std::fmt;
+
+use winnow::combinator::alt;
+use winnow::prelude::*;
+
+use crate::action::{ClockChange, MachineAction};
+use crate::duration;
+use crate::grammar::{Input, Parsed, after, keyword, time};
+use crate::nodes::nodes;
+use world::DiskState;
+
+/// Parses a command of this group.
+pub(crate) fn machine(input: &mut Input<'_>) -> Parsed<MachineAction> {
+    alt((
+        after("clock", (nodes, clock_change))
+            .map(|(nodes, change)| MachineAction::Clock(nodes, change)),
+        after("disk", (nodes, disk_state)).map(|(nodes, state)| MachineAction::Disk(nodes, state)),
+    ))
+    .parse_next(input)
+}
+
+fn clock_change(input: &mut Input<'_>) -> Parsed<ClockChange> {
+    alt((
+        after("forward", time).map(ClockChange::Forward),
+        after("back", time).map(ClockChange::Back),
+        after("gains", time).map(ClockChange::Gains),
+        after("loses", time).map(ClockChange::Loses),
+        keyword("steady").value(ClockChange::Steady),
+    ))
+    .parse_next(input)
+}
+
+fn disk_state(input: &mut Input<'_>) -> Parsed<DiskState> {
+    alt((
+        keyword("full").value(DiskState::Full),
+        keyword("read-only").value(DiskState::ReadOnly),
+        after("slow", time).map(DiskState::Slow),
+        keyword("works").value(DiskState::Works),
+    ))
+    .parse_next(input)
+}
+
+impl fmt::Display for MachineAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            MachineAction::Clock(nodes, change) => write!(f, "clock {nodes} {change}"),
+            MachineAction::Disk(nodes, state) => write!(f, "disk {nodes} {state}"),
+        }
+    }
+}
+
+impl fmt::Display for ClockChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (word, time) = match self {
+            ClockChange::Forward(by) => ("forward", by),
+            ClockChange::Back(by) => ("back", by),
+            ClockChange::Gains(by) => ("gains", by),
+            ClockChange::Loses(by) => ("loses", by),
+            ClockChange::Steady => return f.write_str("steady"),
+        };
+        write!(f, "{word} {}", duration::print(*time))
+    }
+}

@@ -1,0 +1,273 @@
+//! The commands for the network: `cut`, `isolate`, `split`, `heal`, `delay`, `limit`, `drop`, `strand`,
+//! `resolve`.
+
+use std::fmt;
+
+use winnow::combinator::{alt, opt, separated, terminated};
+use winnow::prelude::*;
+
+use crate::action::{LinkEnds, MessageFate, MessageKind, NetworkAction, Which};
+use crate::duration;
+use crate::grammar::{Input, Parsed, after, bar, keyword, number, one_of, ordinal, time};
+use crate::nodes::{node, nodes};
+
+/// The words for kinds of messages.
+pub const MESSAGE_KINDS: [(&str, MessageKind); 22] = [
+    ("vote-request", MessageKind::VoteRequest),
+    ("vote-response", MessageKind::VoteResponse),
+    (
+        "begin-quorum-epoch-request",
+        MessageKind::BeginQuorumEpochRequest,
+    ),
+    (
+        "begin-quorum-epoch-response",
+        MessageKind::BeginQuorumEpochResponse,
+    ),
+    (
+        "end-quorum-epoch-request",
+        MessageKind::EndQuorumEpochRequest,
+    ),
+    (
+        "end-quorum-epoch-response",
+        MessageKind::EndQuorumEpochResponse,
+    ),
+    ("fetch-request", MessageKind::FetchRequest),
+    ("fetch-response", MessageKind::FetchResponse),
+    ("data-fetch-response", MessageKind::DataFetchResponse),
+    ("fetch-snapshot-request", MessageKind::FetchSnapshotRequest),
+    (
+        "fetch-snapshot-response",
+        MessageKind::FetchSnapshotResponse,
+    ),
+    ("api-versions-request", MessageKind::ApiVersionsRequest),
+    ("api-versions-response", MessageKind::ApiVersionsResponse),
+    ("add-raft-voter-request", MessageKind::AddRaftVoterRequest),
+    ("add-raft-voter-response", MessageKind::AddRaftVoterResponse),
+    (
+        "remove-raft-voter-request",
+        MessageKind::RemoveRaftVoterRequest,
+    ),
+    (
+        "remove-raft-voter-response",
+        MessageKind::RemoveRaftVoterResponse,
+    ),
+    (
+        "update-raft-voter-request",
+        MessageKind::UpdateRaftVoterRequest,
+    ),
+    (
+        "update-raft-voter-response",
+        MessageKind::UpdateRaftVoterResponse,
+    ),
+    (
+        "controller-registration-request",
+        MessageKind::ControllerRegistrationRequest,
+    ),
+    (
+        "controller-registration-response",
+        MessageKind::ControllerRegistrationResponse,
+    ),
+    ("any", MessageKind::Any),
+];
+
+/// Parses a command of this group.
+pub(crate) fn network(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+    alt((links, messages)).parse_next(input)
+}
+
+fn links(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+    alt((
+        after("cut", cut),
+        after("break", (node, node)).map(|(a, b)| NetworkAction::Break(a, b)),
+        after("isolate", nodes).map(NetworkAction::Isolate),
+        after("split", separated(2.., nodes, bar)).map(NetworkAction::Split),
+        after("mend", mend),
+        keyword("heal").value(NetworkAction::Heal),
+        after("limit", (link, after("to", bytes_per_second)))
+            .map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
+        after("resolve", resolve),
+    ))
+    .parse_next(input)
+}
+
+fn messages(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+    alt((
+        after("delay", alt((delay_of_link, single(delayed)))),
+        after("drop", single(|_| Ok(MessageFate::Dropped))),
+        after("strand", single(stranded)),
+    ))
+    .parse_next(input)
+}
+
+fn cut(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+    (node, opt(keyword("to")), node)
+        .map(|(from, one_way, to)| match one_way {
+            Some(_) => NetworkAction::CutOneWay(LinkEnds { from, to }),
+            None => NetworkAction::Cut(from, to),
+        })
+        .parse_next(input)
+}
+
+fn mend(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+    (node, opt(keyword("to")), node)
+        .map(|(from, one_way, to)| match one_way {
+            Some(_) => NetworkAction::MendOneWay(LinkEnds { from, to }),
+            None => NetworkAction::Mend(from, to),
+        })
+        .parse_next(input)
+}
+
+fn link(input: &mut Input<'_>) -> Parsed<LinkEnds> {
+    (node, after("to", node))
+        .map(|(from, to)| LinkEnds { from, to })
+        .parse_next(input)
+}
+
+fn delay_of_link(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+    (link, after("by", time))
+        .map(|(link, by)| NetworkAction::Delay(link, by))
+        .parse_next(input)
+}
+
+fn bytes_per_second(input: &mut Input<'_>) -> Parsed<u64> {
+    let unit = (keyword("bytes"), keyword("per"), keyword("second"));
+    terminated(number("a number"), unit).parse_next(input)
+}
+
+fn delayed(input: &mut Input<'_>) -> Parsed<MessageFate> {
+    let by = after("by", time);
+    by.map(MessageFate::Delayed).parse_next(input)
+}
+
+fn stranded(input: &mut Input<'_>) -> Parsed<MessageFate> {
+    let by = after("for", time);
+    by.map(MessageFate::Stranded).parse_next(input)
+}
+
+/// The messages of `delay`, `drop` and `strand`, and what happens to them.
+fn single<'i>(
+    mut fate: impl FnMut(&mut Input<'i>) -> Parsed<MessageFate>,
+) -> impl FnMut(&mut Input<'i>) -> Parsed<NetworkAction> {
+    move |input| {
+        let (kind, link) = (message_kind, opt(link)).parse_next(input)?;
+        let (fate, which) = (fate(input)?, which.parse_next(input)?);
+        Ok(NetworkAction::Single {
+            fate,
+            kind,
+            link,
+            which,
+        })
+    }
+}
+
+fn resolve(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+    let target = alt((keyword("nothing").value(None), node.map(Some)));
+    (node, after("to", target), opt(after("on", nodes)))
+        .map(|(name, to, on)| NetworkAction::Resolve { name, to, on })
+        .parse_next(input)
+}
+
+fn message_kind(input: &mut Input<'_>) -> Parsed<MessageKind> {
+    one_of("a kind of message", &MESSAGE_KINDS).parse_next(input)
+}
+
+fn which(input: &mut Input<'_>) -> Parsed<Which> {
+    let some = alt((
+        after(
+            "next",
+            (number("a number"), opt(after("after", number("a number")))),
+        )
+        .map(|(count, after): (u32, Option<u32>)| Which::Next {
+            count,
+            after: after.unwrap_or(0),
+        }),
+        after("number", ordinal).map(|number| Which::Next {
+            count: 1,
+            after: number - 1,
+        }),
+    ));
+    opt(some)
+        .map(|which| which.unwrap_or(Which::All))
+        .parse_next(input)
+}
+
+impl MessageKind {
+    /// The word of the language.
+    pub fn name(self) -> &'static str {
+        MESSAGE_KINDS
+            .iter()
+            .find(|(_, kind)| *kind == self)
+            .map_or("any", |(name, _)| name)
+    }
+}
+
+impl fmt::Display for LinkEnds {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} to {}", self.from, self.to)
+    }
+}
+
+impl fmt::Display for NetworkAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            NetworkAction::Cut(a, b) => write!(f, "cut {a} {b}"),
+            NetworkAction::CutOneWay(link) => write!(f, "cut {link}"),
+            NetworkAction::Break(a, b) => write!(f, "break {a} {b}"),
+            NetworkAction::Isolate(nodes) => write!(f, "isolate {nodes}"),
+            NetworkAction::Split(sides) => {
+                f.write_str("split ")?;
+                for (i, side) in sides.iter().enumerate() {
+                    let bar = if i == 0 { "" } else { " | " };
+                    write!(f, "{bar}{side}")?;
+                }
+                Ok(())
+            }
+            NetworkAction::Mend(a, b) => write!(f, "mend {a} {b}"),
+            NetworkAction::MendOneWay(link) => write!(f, "mend {link}"),
+            NetworkAction::Heal => f.write_str("heal"),
+            NetworkAction::Delay(link, by) => write!(f, "delay {link} by {}", duration::print(*by)),
+            NetworkAction::Resolve { name, to, on } => {
+                write!(f, "resolve {name} to ")?;
+                match to {
+                    Some(to) => to.fmt(f)?,
+                    None => f.write_str("nothing")?,
+                }
+                on.as_ref().map_or(Ok(()), |nodes| write!(f, " on {nodes}"))
+            }
+            NetworkAction::Limit(link, bytes) => {
+                write!(f, "limit {link} to {bytes} bytes per second")
+            }
+            NetworkAction::Single {
+                fate,
+                kind,
+                link,
+                which,
+            } => {
+                let (verb, by) = match fate {
+                    MessageFate::Dropped => ("drop", None),
+                    MessageFate::Delayed(by) => ("delay", Some(("by", by))),
+                    MessageFate::Stranded(by) => ("strand", Some(("for", by))),
+                };
+                write!(f, "{verb} {}", kind.name())?;
+                if let Some(link) = link {
+                    write!(f, " {link}")?;
+                }
+                if let Some((word, by)) = by {
+                    write!(f, " {word} {}", duration::print(*by))?;
+                }
+                which.fmt(f)
+            }
+        }
+    }
+}
+
+impl fmt::Display for Which {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Which::All => Ok(()),
+            Which::Next { count, after: 0 } => write!(f, " next {count}"),
+            Which::Next { count: 1, after } => write!(f, " number {}", u64::from(*after) + 1),
+            Which::Next { count, after } => write!(f, " next {count} after {after}"),
+        }
+    }
+}

@@ -1,0 +1,154 @@
+//! The commands for processes: `start`, `stop`, `crash`, `fail`, `ignore`, `flip`, `disarm`, `lose-unsynced`, `pause`, `resume`.
+
+use std::fmt;
+
+use disk::Operation;
+use releases::Release;
+use winnow::combinator::{alt, opt};
+use winnow::prelude::*;
+
+use crate::action::{DiskPoint, PowerLoss, ProcessAction};
+use crate::duration;
+use crate::grammar::{Input, Parsed, after, number, one_of, ordinal, release, text, time};
+use crate::nodes::nodes;
+use crate::token::word_or_quoted;
+
+/// The disk operations at which a crash can be planned.
+pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
+    ("list", Operation::List),
+    ("create-directory", Operation::CreateDirectory),
+    ("create", Operation::Create),
+    ("append", Operation::Append),
+    ("sync", Operation::Sync),
+    ("rename", Operation::Rename),
+    ("sync-directory", Operation::SyncDirectory),
+    ("truncate", Operation::Truncate),
+    ("remove", Operation::Remove),
+    ("read", Operation::Read),
+    ("set-read-only", Operation::SetReadOnly),
+];
+
+/// Parses a command of this group.
+pub(crate) fn process(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+    alt((lives, faults)).parse_next(input)
+}
+
+fn lives(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+    alt((
+        after("start", (nodes, on)).map(|(nodes, on)| ProcessAction::Start(nodes, on)),
+        after("stop", (nodes, opt(after("within", time))))
+            .map(|(nodes, limit)| ProcessAction::Stop(nodes, limit)),
+        after("crash", (nodes, opt(after("at", disk_point)))).map(|(nodes, at)| match at {
+            Some(point) => ProcessAction::CrashAt(nodes, point),
+            None => ProcessAction::Crash(nodes),
+        }),
+        after("pause", (nodes, opt(after("for", time))))
+            .map(|(nodes, length)| ProcessAction::Pause(nodes, length)),
+        after("resume", nodes).map(ProcessAction::Resume),
+    ))
+    .parse_next(input)
+}
+
+fn faults(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+    alt((
+        after("fail", (nodes, after("at", disk_point)))
+            .map(|(nodes, point)| ProcessAction::FailAt(nodes, point)),
+        after("ignore", (nodes, after("at", disk_point)))
+            .map(|(nodes, point)| ProcessAction::Ignore(nodes, point)),
+        after("flip", flip),
+        after("disarm", nodes).map(ProcessAction::Disarm),
+        after("lose-unsynced", (nodes, power_loss))
+            .map(|(nodes, how)| ProcessAction::LoseUnsynced(nodes, how)),
+    ))
+    .parse_next(input)
+}
+
+pub(super) fn on(input: &mut Input<'_>) -> Parsed<Option<Release>> {
+    opt(after("on", release)).parse_next(input)
+}
+
+fn power_loss(input: &mut Input<'_>) -> Parsed<PowerLoss> {
+    let torn = opt(after("torn", number("a whole number")));
+    (opt(after("at", disk_point)), torn)
+        .map(|(at, torn)| PowerLoss { at, torn })
+        .parse_next(input)
+}
+
+fn flip(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+    let bit = opt(after("bit", number("a number")));
+    (nodes, after("at", disk_point), bit)
+        .map(|(nodes, at, bit)| ProcessAction::Flip {
+            nodes,
+            at,
+            bit: bit.unwrap_or(0),
+        })
+        .parse_next(input)
+}
+
+fn disk_point(input: &mut Input<'_>) -> Parsed<DiskPoint> {
+    let on_file = (
+        one_of("a disk operation", &OPERATIONS),
+        opt(ordinal),
+        after("of", text("a file name")),
+    )
+        .map(|(operation, nth, file)| DiskPoint {
+            what: Some((operation, file.value)),
+            nth: nth.unwrap_or(1),
+        });
+    let any = after("operation", ordinal).map(|nth| DiskPoint { what: None, nth });
+    alt((any, on_file)).parse_next(input)
+}
+
+/// Prints ` on RELEASE` if a release is given.
+pub(super) fn on_release(f: &mut fmt::Formatter<'_>, release: Option<&Release>) -> fmt::Result {
+    match release {
+        Some(release) => write!(f, " on {release}"),
+        None => Ok(()),
+    }
+}
+
+impl fmt::Display for ProcessAction {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ProcessAction::Start(nodes, release) => {
+                write!(f, "start {nodes}")?;
+                on_release(f, release.as_ref())
+            }
+            ProcessAction::Stop(nodes, None) => write!(f, "stop {nodes}"),
+            ProcessAction::Stop(nodes, Some(limit)) => {
+                write!(f, "stop {nodes} within {}", duration::print(*limit))
+            }
+            ProcessAction::Crash(nodes) => write!(f, "crash {nodes}"),
+            ProcessAction::CrashAt(nodes, point) => write!(f, "crash {nodes} at {point}"),
+            ProcessAction::FailAt(nodes, point) => write!(f, "fail {nodes} at {point}"),
+            ProcessAction::Ignore(nodes, point) => write!(f, "ignore {nodes} at {point}"),
+            ProcessAction::Flip { nodes, at, bit: 0 } => write!(f, "flip {nodes} at {at}"),
+            ProcessAction::Flip { nodes, at, bit } => write!(f, "flip {nodes} at {at} bit {bit}"),
+            ProcessAction::Disarm(nodes) => write!(f, "disarm {nodes}"),
+            ProcessAction::LoseUnsynced(nodes, PowerLoss { at, torn }) => {
+                write!(f, "lose-unsynced {nodes}")?;
+                if let Some(at) = at {
+                    write!(f, " at {at}")?;
+                }
+                torn.map_or(Ok(()), |draw| write!(f, " torn {draw}"))
+            }
+            ProcessAction::Pause(nodes, None) => write!(f, "pause {nodes}"),
+            ProcessAction::Pause(nodes, Some(time)) => {
+                write!(f, "pause {nodes} for {}", duration::print(*time))
+            }
+            ProcessAction::Resume(nodes) => write!(f, "resume {nodes}"),
+        }
+    }
+}
+
+impl fmt::Display for DiskPoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.what {
+            Some((operation, file)) => {
+                let file = word_or_quoted(file);
+                write!(f, "{} {} of {file}", operation.name(), self.nth)
+            }
+            None => write!(f, "operation {}", self.nth),
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! The commands for time: `run 5s`, `run until CONDITION within 10s`, `run while CONDITION for 10s`,
+//! `at 3.2s COMMAND`, `after step 40 COMMAND`, `when CONDITION COMMAND`, `repeat 3 … end`; and the other commands that
+//! take time: `restart`, `upgrade`, `write`.
+
+use std::fmt;
+
+use winnow::combinator::{alt, opt};
+use winnow::prelude::*;
+
+use super::judging::{Otherwise, otherwise};
+use super::process::{on, on_release};
+use crate::condition_syntax::condition;
+use crate::duration;
+use crate::grammar::{Input, Parsed, after, deeper, keyword, number, release, text, time};
+use crate::nodes::nodes;
+use crate::syntax::Command;
+use crate::token::word_or_quoted;
+
+pub use super::judging::Else;
+pub use crate::syntax::{Timing, WriteUntil};
+
+/// Parses a command of this group; `command` parses the one inside it. A `repeat` is returned without its body, which is on the following lines.
+pub(crate) fn timing(
+    input: &mut Input<'_>,
+    command: fn(&mut Input<'_>) -> Parsed<Command>,
+) -> Parsed<Timing> {
+    alt((
+        after("run", run),
+        after("at", (time, deeper(command)))
+            .map(|(time, command)| Timing::At(time, Box::new(command))),
+        after(
+            "after",
+            (after("step", number("a number")), deeper(command)),
+        )
+        .map(|(step, command)| Timing::After(step, Box::new(command))),
+        after("when", (condition, deeper(command)))
+            .map(|(condition, command)| Timing::When(condition, Box::new(command))),
+        after("repeat", number("a number of times")).map(|times| Timing::Repeat(times, Vec::new())),
+        after("restart", (nodes, on)).map(|(nodes, on)| Timing::Restart(nodes, on)),
+        after("upgrade", (nodes, after("to", release)))
+            .map(|(nodes, release)| Timing::Upgrade(nodes, release)),
+        after("write", (text("a path"), opt(keyword("uncommitted")))).map(|(path, how)| {
+            Timing::Write {
+                path,
+                until: match how {
+                    Some(_) => WriteUntil::Logged,
+                    None => WriteUntil::Committed,
+                },
+            }
+        }),
+    ))
+    .parse_next(input)
+}
+
+fn run(input: &mut Input<'_>) -> Parsed<Timing> {
+    alt((
+        (after("until", condition), after("within", time), otherwise)
+            .map(|(condition, within, broken)| Timing::RunUntil(condition, within, broken)),
+        (after("while", condition), after("for", time), otherwise)
+            .map(|(condition, length, broken)| Timing::RunWhile(condition, length, broken)),
+        time.map(Timing::RunFor),
+    ))
+    .parse_next(input)
+}
+
+/// Parses the `end` of a `repeat`.
+pub(crate) fn end(input: &mut Input<'_>) -> Parsed<()> {
+    keyword("end").void().parse_next(input)
+}
+
+impl fmt::Display for Timing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Timing::RunFor(time) => write!(f, "run {}", duration::print(*time)),
+            Timing::RunUntil(condition, within, broken) => {
+                let within = duration::print(*within);
+                write!(
+                    f,
+                    "run until {condition} within {within}{}",
+                    Otherwise(broken)
+                )
+            }
+            Timing::RunWhile(condition, length, broken) => {
+                let length = duration::print(*length);
+                write!(f, "run while {condition} for {length}{}", Otherwise(broken))
+            }
+            Timing::At(time, command) => write!(f, "at {} {command}", duration::print(*time)),
+            Timing::After(step, command) => write!(f, "after step {step} {command}"),
+            Timing::When(condition, command) => write!(f, "when {condition} {command}"),
+            Timing::Repeat(times, _) => write!(f, "repeat {times}"),
+            Timing::Restart(nodes, release) => {
+                write!(f, "restart {nodes}")?;
+                on_release(f, release.as_ref())
+            }
+            Timing::Upgrade(nodes, release) => write!(f, "upgrade {nodes} to {release}"),
+            Timing::Write { path, until } => {
+                write!(f, "write {}", word_or_quoted(&path.value))?;
+                match until {
+                    WriteUntil::Committed => Ok(()),
+                    WriteUntil::Logged => f.write_str(" uncommitted"),
+                }
+            }
+        }
+    }
+}

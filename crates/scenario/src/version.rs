@@ -1,0 +1,45 @@
+//! The version of the scenario format.
+
+use super::command::Command;
+use super::document::Scenario;
+use super::limits::VERSION;
+use crate::action::Declaration;
+
+impl Scenario {
+    /// The number in its `version` line.
+    pub fn version(&self) -> Option<u32> {
+        self.statements().find_map(|one| match one.command.value {
+            Command::Declaration(Declaration::Version(version)) => Some(version),
+            _ => None,
+        })
+    }
+
+    /// Its text with this declaration in place of one of the same kind, or else above the first command.
+    pub fn with_declaration(&self, text: &str, new: &Declaration) -> String {
+        let same = self.statements().find(|one| {
+            matches!(&one.command.value, Command::Declaration(old) if std::mem::discriminant(old) == std::mem::discriminant(new))
+        });
+        let mut text = text.to_owned();
+        if let Some(old) = same {
+            text.replace_range(old.command.span.clone(), &new.to_string());
+        } else {
+            let first = self
+                .statements()
+                .next()
+                .map_or(0, |one| one.command.span.start);
+            let line = text[..first].rfind('\n').map_or(0, |end| end + 1);
+            let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
+            text.insert_str(line, &format!("{new}{end}"));
+        }
+        text
+    }
+}
+
+/// The text of a scenario with the current version in it. A text that is no scenario stays as it is.
+pub fn versioned(text: &str) -> String {
+    let new = Declaration::Version(VERSION);
+    super::parse(text).map_or_else(
+        |_| text.to_owned(),
+        |scenario| scenario.with_declaration(text, &new),
+    )
+}

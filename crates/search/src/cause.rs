@@ -1,0 +1,208 @@
+//! The events that led to a violation, out of all events of a run.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use determinism::Time;
+use records::NodeId;
+
+use engine::observer::{Happening, JournalEntry, Weight};
+use world::Sight;
+
+/// For each node, the position of its last change in the journal.
+type Known = BTreeMap<NodeId, usize>;
+
+/// A message on its way: when it arrives, where it was sent in the journal, and what its sender knew.
+struct Message {
+    arrives: Time,
+    sent: usize,
+    known: Known,
+}
+
+/// The positions of the journal entries that led to the first violation, in order; the violation is the last one.
+///
+/// These are starts and ends of processes, new leaders, activations, truncations, and the messages that told a node of another node's change, if a chain
+/// of messages leads from them to the violation. The triggering event is always there: what the node did at that moment, the last
+/// message that it received, and the last change of its role and of that message's sender. The journal must contain messages
+/// ([`Detail`](world::Detail)); otherwise only events of the node that violated the invariant are found.
+pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
+    let is_violation = |entry: &JournalEntry| matches!(entry.what, Happening::Violation(_));
+    let Some(violation) = journal.iter().position(is_violation) else {
+        return Vec::new();
+    };
+    let news = news(&journal[..violation]);
+    // Up to which position each node could influence the violation.
+    let mut until = Known::new();
+    match journal[violation].node {
+        Some(node) => drop(until.insert(node, violation)),
+        None => until.extend(
+            journal
+                .iter()
+                .filter_map(|one| Some((one.node?, violation))),
+        ),
+    }
+    let mut cause = vec![violation];
+    for (at, entry) in journal[..violation].iter().enumerate().rev() {
+        let Some(node) = entry.node else { continue };
+        if until.get(&node).is_none_or(|until| at > *until) {
+            continue;
+        }
+        if let (Happening::Saw(Sight::Arrived { from, .. }), Some(sent)) =
+            (&entry.what, news.get(&at))
+        {
+            let until = until.entry(*from).or_default();
+            *until = (*until).max(*sent);
+            cause.push(at);
+        } else if is_change(entry) {
+            cause.push(at);
+        }
+    }
+    cause.extend(trigger(&journal[..=violation]));
+    cause.sort_unstable();
+    cause.dedup();
+    cause
+}
+
+/// The positions of the entries that led directly to the last entry, which is a violation.
+fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
+    let Some((last, before)) = journal.split_last() else {
+        return Vec::new();
+    };
+    let latest = |node: Option<NodeId>, is: fn(&Happening) -> bool| {
+        before
+            .iter()
+            .rposition(|one| one.node == node && is(&one.what))
+    };
+    let is_role = |what: &Happening| matches!(what, Happening::Role(..) | Happening::Leads(_));
+    let arrival = latest(last.node, |what| {
+        matches!(what, Happening::Saw(Sight::Arrived { .. }))
+    });
+    let sender = arrival.and_then(|at| match before[at].what {
+        Happening::Saw(Sight::Arrived { from, .. }) => latest(Some(from), is_role),
+        _ => None,
+    });
+    let moment = before
+        .iter()
+        .enumerate()
+        .rev()
+        .take_while(|(_, one)| one.at == last.at);
+    let own = moment.filter(|(_, one)| {
+        let is_input = matches!(
+            one.what,
+            Happening::Saw(Sight::Arrived { .. }) | Happening::Claimed(_)
+        );
+        one.node == last.node && (is_input || is_role(&one.what))
+    });
+    let earlier = [arrival, sender, latest(last.node, is_role)];
+    own.map(|(at, _)| at)
+        .chain(earlier.into_iter().flatten())
+        .collect()
+}
+
+/// The arrivals that told a node of a change that it did not know, each with the position where the message was sent.
+fn news(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
+    let mut known: BTreeMap<NodeId, Known> = BTreeMap::new();
+    let mut on_their_way: BTreeMap<(NodeId, NodeId, &str), VecDeque<Message>> = BTreeMap::new();
+    let mut news = BTreeMap::new();
+    for (at, entry) in journal.iter().enumerate() {
+        let Some(node) = entry.node else { continue };
+        match &entry.what {
+            Happening::Saw(Sight::Sent { to, kind, arrives }) => {
+                let message = Message {
+                    arrives: *arrives,
+                    sent: at,
+                    known: known.get(&node).cloned().unwrap_or_default(),
+                };
+                on_their_way
+                    .entry((node, *to, kind))
+                    .or_default()
+                    .push_back(message);
+            }
+            Happening::Saw(Sight::Arrived { from, kind }) => {
+                let messages = on_their_way.entry((*from, node, kind)).or_default();
+                // A paused process receives its messages later.
+                let exact = messages.iter().position(|one| one.arrives == entry.at);
+                let Some(message) = messages.remove(exact.unwrap_or(0)) else {
+                    continue;
+                };
+                let mine = known.entry(node).or_default();
+                for (other, change) in message.known {
+                    if mine.get(&other).is_none_or(|last| change > *last) {
+                        mine.insert(other, change);
+                        news.insert(at, message.sent);
+                    }
+                }
+            }
+            _ if is_change(entry) => drop(known.entry(node).or_default().insert(node, at)),
+            _ => {}
+        }
+    }
+    news
+}
+
+/// Roles other than the leader's change in every election, and rarely say more than the votes do.
+fn is_change(entry: &JournalEntry) -> bool {
+    let is_start = matches!(entry.what, Happening::Started(_) | Happening::DiskChanged);
+    is_start || entry.what.weight() == Weight::Headline
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(millis: u64, node: i32, what: Happening) -> JournalEntry {
+        JournalEntry {
+            at: Time::from_millis(millis),
+            node: Some(NodeId(node)),
+            what,
+            data: engine::observer::EventData::None,
+        }
+    }
+
+    fn sent(millis: u64, from: i32, to: i32) -> JournalEntry {
+        let (to, kind, arrives) = (NodeId(to), "vote-request", Time::from_millis(millis + 5));
+        entry(
+            millis,
+            from,
+            Happening::Saw(Sight::Sent { to, kind, arrives }),
+        )
+    }
+
+    fn arrived(millis: u64, from: i32, at: i32) -> JournalEntry {
+        let (from, kind) = (NodeId(from), "vote-request");
+        entry(millis, at, Happening::Saw(Sight::Arrived { from, kind }))
+    }
+
+    #[test]
+    fn what_no_message_told_is_no_cause() {
+        let journal = [
+            entry(1, 1, Happening::Leads(1)),
+            entry(1, 3, Happening::Leads(7)),
+            sent(2, 1, 2),
+            entry(3, 1, Happening::Renounced(1)), // after the message was sent
+            arrived(7, 1, 2),
+            sent(8, 1, 2),
+            entry(9, 2, Happening::Leads(2)),
+            arrived(13, 1, 2),
+            sent(14, 1, 2),
+            arrived(15, 1, 2), // nothing new
+            arrived(19, 1, 2), // nothing new, but the trigger
+            entry(20, 2, Happening::Violation("of X-1".to_owned())),
+            entry(21, 2, Happening::Leads(3)),
+        ];
+        assert_eq!(cause_of_violation(&journal), [0, 3, 4, 6, 7, 10, 11]);
+        assert!(cause_of_violation(&journal[..11]).is_empty());
+    }
+
+    #[test]
+    fn a_violation_of_the_whole_cluster_has_the_changes_of_all_nodes() {
+        let mut journal = vec![
+            entry(1, 1, Happening::Leads(1)),
+            entry(1, 3, Happening::Leads(7)),
+        ];
+        journal.push(JournalEntry {
+            node: None,
+            ..entry(2, 1, Happening::Violation("of LIVE-1".to_owned()))
+        });
+        assert_eq!(cause_of_violation(&journal), [0, 1, 2]);
+    }
+}

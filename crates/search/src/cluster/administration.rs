@@ -1,0 +1,161 @@
+//! Random changes by an administrator while faults happen.
+
+use determinism::{Rng, Time};
+use node::Node;
+use quorum_controller::request::Execution;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
+use records::{NodeId, ReplicaKey};
+use releases::Release;
+
+use engine::run::Run;
+use scenario::Spanned;
+use scenario::action::{Change, ClientAction, NodeSelector};
+
+/// Chooses the administrator's next action and its time.
+#[derive(Clone, Debug)]
+pub(crate) struct Administration {
+    rng: Rng,
+    pause_ms: u64,
+    /// The minimum number of voters that must remain, because of the fault contract.
+    least: usize,
+    /// The releases that nodes can run.
+    releases: Vec<Release>,
+}
+
+/// An action of the administrator.
+#[derive(Clone, Debug)]
+pub(crate) enum Act {
+    /// A request to the leader.
+    Ask(ClientAction),
+    /// A new release for the next process of a node.
+    Exchange(NodeId, Release),
+}
+
+impl Administration {
+    pub(crate) fn drawn(mut rng: Rng, least: usize, releases: Vec<Release>) -> Self {
+        let pause_ms = *rng.pick(&[800, 3_000]).expect("there are two paces");
+        Administration {
+            rng,
+            pause_ms,
+            least,
+            releases,
+        }
+    }
+
+    /// The action to take now, if there is a possible one, and the time until the next action.
+    pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<Act>, Time) {
+        let acts = self.possible(run, ids);
+        let pause = self.rng.range(20, self.pause_ms);
+        let act = if self.rng.chance(1, 4) {
+            self.feature(run)
+        } else {
+            self.rng.pick(&acts).cloned()
+        };
+        (act, Time::from_millis(pause))
+    }
+
+    /// A request for another level of any feature, which the controller may refuse.
+    fn feature(&mut self, run: &Run) -> Option<Act> {
+        let leader = run.world().machine(run.leader()?)?;
+        let node = leader.node()?;
+        let table = leader.rules().features;
+        let mut features = table.supported_features(UnstableFeatureVersions::Disabled);
+        features.retain(|(name, _)| ![METADATA_VERSION, KRAFT_VERSION].contains(name));
+        let (name, range) = *self.rng.pick(&features)?;
+        let levels = (
+            range.min.max(0).unsigned_abs(),
+            range.max.max(0).unsigned_abs(),
+        );
+        let level = self.rng.range(levels.0.into(), levels.1.into()) as i16;
+        let change = if level < node.image().features().level(name) {
+            Change::Downgrade
+        } else {
+            Change::Upgrade
+        };
+        let execution = if self.rng.chance(1, 4) {
+            Execution::ValidateOnly
+        } else {
+            Execution::Apply
+        };
+        Some(Act::Ask(ClientAction::UpdateFeature {
+            feature: Spanned::made(name.to_owned()),
+            level: Spanned::made(level.to_string()),
+            change,
+            execution,
+        }))
+    }
+
+    /// The actions that are possible now from the leader's point of view; empty if there is no leader.
+    fn possible(&self, run: &Run, ids: &[NodeId]) -> Vec<Act> {
+        let Some((voters, dynamic)) = led(run) else {
+            return Vec::new();
+        };
+        let mut acts = Vec::new();
+        if dynamic {
+            let outside = outsiders(ids, &voters).into_iter();
+            acts.extend(outside.map(|id| Act::Ask(add(id))));
+            if voters.len() > self.least {
+                acts.extend(voters.iter().map(|voter| Act::Ask(remove(voter.id))));
+            }
+        } else {
+            acts.push(Act::Ask(ClientAction::UpdateFeature {
+                feature: Spanned::made(KRAFT_VERSION.to_owned()),
+                level: Spanned::made("1".to_owned()),
+                change: Change::Upgrade,
+                execution: Execution::Apply,
+            }));
+        }
+        let leader = run.leading_node();
+        let readers = self.releases.iter().copied();
+        let readers: Vec<Release> = readers
+            .filter(|release| leader.is_some_and(|leader| can_read(*release, leader)))
+            .collect();
+        for id in ids {
+            let own = run
+                .world()
+                .machine(*id)
+                .map(|machine| machine.rules().release);
+            let mut others = readers.iter().copied();
+            let other = others.find(|other| Some(*other) != own);
+            acts.extend(other.map(|other| Act::Exchange(*id, other)));
+        }
+        acts
+    }
+}
+
+/// Whether a process of this release can start with the metadata that a leader knows.
+fn can_read(release: Release, leader: &Node) -> bool {
+    let (table, features) = (release.rules().features, leader.image().features());
+    let supported = table.supported_features(UnstableFeatureVersions::Disabled);
+    let is_supported = |(name, level): (&str, i16)| {
+        let mut known = supported.iter();
+        level == 0 || known.any(|(known, range)| *known == name && range.contains(level))
+    };
+    let version = features.metadata_version();
+    version.is_none_or(|version| table.metadata_version(version).is_some())
+        && features.levels().all(is_supported)
+}
+
+pub(crate) fn add(id: NodeId) -> ClientAction {
+    ClientAction::AddVoter(Spanned::made(NodeSelector::Number(id)))
+}
+
+/// The removal of a voter, which can be the leader.
+pub(crate) fn remove(id: NodeId) -> ClientAction {
+    ClientAction::RemoveVoter {
+        node: Spanned::made(NodeSelector::Number(id)),
+        directory: None,
+    }
+}
+
+/// The voters according to the leader, and whether the log contains them.
+pub(crate) fn led(run: &Run) -> Option<(Vec<ReplicaKey>, bool)> {
+    let replica = run.leading_node()?.replica();
+    let voters = replica.voters().voter_keys().collect();
+    Some((voters, replica.log_kraft_version() > 0))
+}
+
+pub(crate) fn outsiders(ids: &[NodeId], voters: &[ReplicaKey]) -> Vec<NodeId> {
+    let is_outside = |id: &NodeId| voters.iter().all(|voter| voter.id != *id);
+    ids.iter().copied().filter(is_outside).collect()
+}

@@ -1,0 +1,81 @@
+//! Random requests of clients while faults happen.
+
+use determinism::{Rng, Time};
+use node::Node;
+use records::NodeId;
+
+use engine::run::Run;
+use scenario::Spanned;
+use scenario::action::{ClientAction, NodeSelector};
+
+/// The brokers that register. They only send heartbeats.
+const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];
+/// Settings of a topic for which small numbers are allowed.
+const SETTINGS: [&str; 3] = ["min.insync.replicas", "max.message.bytes", "retention.ms"];
+
+/// Chooses the next request, and its time: topics are created, configured and deleted, and nodes are asked for the finalized
+/// features.
+#[derive(Clone, Debug)]
+pub(crate) struct Clients {
+    rng: Rng,
+    pause_ms: u64,
+    /// Number of topics whose creation was requested. Each of them has another name.
+    topics: u64,
+    meets_bugs: bool,
+}
+
+impl Clients {
+    pub(crate) fn drawn(mut rng: Rng) -> Self {
+        let pause_ms = *rng.pick(&[300, 2_000]).expect("there are two paces");
+        Clients {
+            pause_ms,
+            topics: 0,
+            meets_bugs: rng.chance(1, 4),
+            rng,
+        }
+    }
+
+    /// The request to send now, and the time until the next one.
+    pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<ClientAction>, Time) {
+        let pause = Time::from_millis(self.rng.range(20, self.pause_ms));
+        let broker = BROKERS.into_iter().find(|id| !is_in_service(run, *id));
+        let request = match self.rng.below(12) {
+            0..=3 => self.rng.pick(ids).map(|id| {
+                let node = Spanned::made(NodeSelector::Number(*id));
+                ClientAction::DescribeFeatures(node)
+            }),
+            0..=7 if broker.is_some() => broker.map(ClientAction::BrokerHeartbeat),
+            4..=6 => {
+                self.topics += 1;
+                Some(ClientAction::CreateTopic {
+                    name: Spanned::made(format!("t{}", self.topics)),
+                    partitions: self.rng.range(1, 3) as u32,
+                })
+            }
+            7 => self.topic().map(ClientAction::DeleteTopic),
+            11 if self.meets_bugs && self.rng.chance(1, 5) => Some(ClientAction::MeetBug),
+            _ => self.topic().map(|topic| ClientAction::SetTopicConfig {
+                topic,
+                key: Spanned::made((*self.rng.pick(&SETTINGS).expect("there are some")).to_owned()),
+                value: Spanned::made(self.rng.range(1, 3).to_string()),
+            }),
+        };
+        (request, pause)
+    }
+
+    /// One of the latest topics. It may not exist.
+    fn topic(&mut self) -> Option<Spanned<String>> {
+        let first = self.topics.saturating_sub(5);
+        let number = self.rng.range(first + 1, self.topics.max(first + 1));
+        (self.topics > 0).then(|| Spanned::made(format!("t{number}")))
+    }
+}
+
+/// Whether the leader knows this broker, and can give it replicas.
+fn is_in_service(run: &Run, broker: NodeId) -> bool {
+    let known = run
+        .leading_node()
+        .map(Node::image)
+        .and_then(|image| image.cluster().broker(broker));
+    known.is_some_and(|known| !known.fenced)
+}

@@ -1,0 +1,191 @@
+use std::collections::BTreeMap;
+
+use determinism::Time;
+use records::NodeId;
+use releases::Release;
+
+use super::director::{Director, Supervision};
+use engine::run::{Run, Setting};
+use scenario::Command;
+use scenario::action::{Action, Declaration, Nodes, ProcessAction};
+use scenario::verbs::judging::Judging;
+use scenario::verbs::time::{Else, Timing};
+use scenario::{Condition, Spanned};
+use world::Machine;
+
+/// A run with its director. The run is recorded: the commands from [`Cluster::into_script`] are a scenario with the
+/// same events and the same hash.
+#[derive(Clone, Debug)]
+pub struct Cluster {
+    pub run: Run,
+    pub director: Director,
+    preamble: Vec<Command>,
+}
+
+impl Cluster {
+    /// Makes a cluster from some declarations and disk actions, without starting a process. `releases` contains the
+    /// release of each node's next process.
+    pub(crate) fn new(
+        preamble: Vec<Command>,
+        releases: BTreeMap<NodeId, Release>,
+        supervision: Supervision,
+    ) -> Self {
+        let mut setting = Setting::default();
+        for command in &preamble {
+            if let Command::Declaration(declaration) = command {
+                setting.take(declaration, &(0..0));
+            }
+        }
+        let mut run = Run::new(setting).expect("every release takes a plain configuration");
+        for command in &preamble {
+            if let Command::Action(format) = command {
+                run.perform(format, &(0..0))
+                    .expect("every release formats a plain configuration");
+            }
+        }
+        run.take_said();
+        Self::over(run, preamble, releases, supervision)
+    }
+
+    /// Takes over a prepared run. `preamble` contains the commands that prepared it.
+    pub fn over(
+        run: Run,
+        preamble: Vec<Command>,
+        releases: BTreeMap<NodeId, Release>,
+        supervision: Supervision,
+    ) -> Self {
+        let supervisor = run.world().stream("supervisor");
+        Cluster {
+            director: Director::new(releases, supervision, supervisor),
+            run,
+            preamble,
+        }
+    }
+
+    pub fn ids(&self) -> Vec<NodeId> {
+        self.run.world().machines().map(Machine::id).collect()
+    }
+
+    /// All nodes except one.
+    pub(crate) fn others(&self, gone: NodeId) -> Vec<NodeId> {
+        let mut ids = self.ids();
+        ids.retain(|id| *id != gone);
+        ids
+    }
+
+    pub fn machine(&self, id: NodeId) -> &Machine {
+        let machine = self.run.world().machine(id);
+        machine.expect("every node of the cluster has a machine")
+    }
+
+    // A director meets no problems. Only a signal ends these runs early, and then nobody uses their outcome.
+
+    // ── Letting time pass ───────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Waits until a condition holds, and returns the waiting time. If it does not hold in time, the invariant
+    /// `broken` is violated.
+    pub fn wait(
+        &mut self,
+        condition: impl Into<Condition>,
+        within: Time,
+        broken: Option<&str>,
+    ) -> Option<Time> {
+        let (condition, began) = (condition.into(), self.run.now());
+        let waited = self
+            .run
+            .wait(&condition, within, broken, &mut self.director);
+        let came = waited.is_ok_and(|waited| waited.is_ok());
+        let command = Timing::RunUntil(condition, within, named(broken));
+        self.director.write_down(command.into());
+        came.then(|| self.run.now().since(began))
+    }
+
+    /// Advances time by a fixed length. If the condition stops holding in this time, the invariant `broken` is
+    /// violated.
+    pub(crate) fn stay(&mut self, condition: impl Into<Condition>, length: Time, broken: &str) {
+        let condition = condition.into();
+        // The violations already contain the result.
+        let _ = self
+            .run
+            .stay(&condition, length, Some(broken), &mut self.director);
+        let command = Timing::RunWhile(condition, length, named(Some(broken)));
+        self.director.write_down(command.into());
+    }
+
+    /// Checks that a condition holds now. If not, the invariant `broken` is violated.
+    pub(crate) fn expect(&mut self, condition: impl Into<Condition>, broken: &str) {
+        let condition = condition.into();
+        // The violations already contain the result.
+        let _ = self.run.expect(&condition, Some(broken));
+        let command = Judging::Expect(condition, named(Some(broken)));
+        self.director.write_down(Command::Judging(command));
+    }
+
+    pub fn run_for(&mut self, length: Time) {
+        let deadline = self.run.now() + length;
+        let _ = self.run.advance(deadline, &mut self.director, |_| false);
+        self.director.write_down(Timing::RunFor(length).into());
+    }
+
+    /// Advances time until `until` holds, but at most by `within`, and returns whether it holds. The script records
+    /// only the elapsed time.
+    pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
+        let began = self.run.now();
+        let ended = self.run.advance(began + within, &mut self.director, until);
+        // Other events at the same moment happen before the next command.
+        let _ = self
+            .run
+            .advance(self.run.now(), &mut self.director, |_| false);
+        let length = self.run.now().since(began);
+        self.director.write_down(Timing::RunFor(length).into());
+        ended.unwrap_or(false)
+    }
+
+    // ── Doing ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Performs an action after all events of the current moment.
+    pub fn act(&mut self, action: impl Into<Action>) {
+        self.director.act_at(self.run.now(), action);
+    }
+
+    /// Records a declaration. The caller makes the corresponding change.
+    pub fn note(&mut self, declaration: Declaration) {
+        self.run.take_in(&declaration);
+        self.director.write_down(Command::Declaration(declaration));
+    }
+
+    /// Changes the description of the world, such as a line of `server.properties`.
+    pub(crate) fn declare(&mut self, declaration: Declaration) {
+        let declared = self.run.declare(&declaration, &(0..0));
+        declared.expect("a director declares only what every release accepts");
+        self.director.write_down(Command::Declaration(declaration));
+    }
+
+    /// Starts all nodes, each after its own pause.
+    pub(crate) fn start_all(&mut self, mut pause: impl FnMut() -> Time) {
+        for id in self.ids() {
+            self.director.start_at(self.run.now() + pause(), id);
+        }
+    }
+
+    /// Crashes a process. The supervisor will not restart it.
+    pub fn hold_down(&mut self, id: NodeId) {
+        self.director.hold(id);
+        self.act(ProcessAction::Crash(Nodes::one(id)));
+    }
+
+    /// Allows the supervisor to restart a node.
+    pub(crate) fn let_go(&mut self, id: NodeId, after: Time) {
+        self.director.let_go(self.run.now() + after, id);
+    }
+
+    /// The run as commands, and the number of faults.
+    pub fn into_script(self) -> (Vec<Command>, u64) {
+        let (script, faults) = self.director.into_script();
+        (self.preamble.into_iter().chain(script).collect(), faults)
+    }
+}
+
+fn named(id: Option<&str>) -> Else {
+    id.map(|id| Spanned::made(id.to_owned()))
+}

@@ -1,0 +1,376 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::{Rng, Time};
+use records::NodeId;
+use releases::Release;
+
+use super::administration::{Act, Administration};
+use super::clients::Clients;
+use super::faults::Faults;
+use engine::run::{Agent, Run};
+use scenario::Command;
+use scenario::action::{
+    ClockChange, MachineAction, NetworkAction, NodeSelector, Nodes, ProcessAction,
+};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Problem, Spanned};
+use world::DiskState;
+use world::Machine;
+
+/// A planned task of the director.
+#[derive(Clone, Debug)]
+enum Deed {
+    /// Perform this action.
+    Act(Action),
+    /// Start this process, if the supervisor is allowed to.
+    Start(NodeId),
+    /// Cause a fault on any node.
+    Fault,
+    /// Cause a fault on a node that has just reached a new stage.
+    Strike(NodeId),
+    /// Let the administrator make a change.
+    Administer,
+    /// Let a client send a request.
+    Serve,
+}
+
+/// The progress of a process: the epoch in which it leads, and the epoch in which its controller is active.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Stage {
+    leads: Option<i32>,
+    active: Option<i32>,
+}
+
+/// The processes that a supervisor restarts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Supervision {
+    /// All processes that ended, for any reason.
+    OfAll,
+    /// Only killed processes. Processes that ended by themselves or were stopped stay down.
+    OfTheKilled,
+}
+
+/// Decides what happens in the run of a seed. It contains a supervisor that restarts processes, the faults, and an
+/// administrator.
+///
+/// The director changes the world only through actions, and records each action with its time. The run is therefore a
+/// scenario.
+#[derive(Clone, Debug)]
+pub struct Director {
+    /// All nodes, with the release of their next processes.
+    nodes: BTreeMap<NodeId, Release>,
+    supervision: Supervision,
+    /// Nodes that the supervisor does not start.
+    held: BTreeSet<NodeId>,
+    faults: Option<Faults>,
+    administration: Option<Administration>,
+    clients: Option<Clients>,
+    deeds: BTreeMap<(Time, u64), Deed>,
+    planned: u64,
+    starting: BTreeSet<NodeId>,
+    stages: BTreeMap<NodeId, Stage>,
+    supervisor: Rng,
+    script: Vec<Command>,
+    faults_done: u64,
+    /// Number of journal entries that were already read.
+    journal_read: usize,
+}
+
+impl Director {
+    pub(crate) fn new(
+        nodes: BTreeMap<NodeId, Release>,
+        supervision: Supervision,
+        supervisor: Rng,
+    ) -> Self {
+        Director {
+            nodes,
+            supervision,
+            held: BTreeSet::new(),
+            faults: None,
+            administration: None,
+            clients: None,
+            deeds: BTreeMap::new(),
+            planned: 0,
+            starting: BTreeSet::new(),
+            stages: BTreeMap::new(),
+            supervisor,
+            script: Vec::new(),
+            faults_done: 0,
+            journal_read: 0,
+        }
+    }
+
+    // ── Planning ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    fn plan(&mut self, at: Time, deed: Deed) {
+        self.planned += 1;
+        self.deeds.insert((at, self.planned), deed);
+    }
+
+    /// Plans an action.
+    pub fn act_at(&mut self, at: Time, action: impl Into<Action>) {
+        self.plan(at, Deed::Act(action.into()));
+    }
+
+    /// Plans the start of a process, unless its start is already planned.
+    pub(crate) fn start_at(&mut self, at: Time, id: NodeId) {
+        if !self.held.contains(&id) && self.starting.insert(id) {
+            self.plan(at, Deed::Start(id));
+        }
+    }
+
+    /// From now on, the supervisor does not start this node.
+    pub fn hold(&mut self, id: NodeId) {
+        self.held.insert(id);
+    }
+
+    /// Sets the release for the next process of a node.
+    pub fn next_runs(&mut self, id: NodeId, release: Release) {
+        self.nodes.insert(id, release);
+    }
+
+    /// Allows the supervisor to start a node again.
+    pub fn let_go(&mut self, at: Time, id: NodeId) {
+        self.held.remove(&id);
+        self.start_at(at, id);
+    }
+
+    /// From now on, faults happen at random times.
+    pub(crate) fn begin_faults(&mut self, now: Time, faults: Faults) {
+        self.faults = Some(faults);
+        self.plan(now, Deed::Fault);
+    }
+
+    /// Enables faults only at the moments when a node reaches a new stage.
+    pub fn begin_strikes(&mut self, faults: Faults) {
+        self.faults = Some(faults);
+    }
+
+    /// Number of faults so far.
+    pub fn faults_done(&self) -> u64 {
+        self.faults_done
+    }
+
+    /// Enables changes by an administrator.
+    pub(crate) fn begin_administration(&mut self, now: Time, administration: Administration) {
+        self.administration = Some(administration);
+        self.plan(now, Deed::Administer);
+    }
+
+    /// Enables requests of clients.
+    pub(crate) fn begin_clients(&mut self, now: Time, clients: Clients) {
+        self.clients = Some(clients);
+        self.plan(now, Deed::Serve);
+    }
+
+    /// Ends all faults. All processes run, or will be started.
+    pub fn end_faults(&mut self, run: &Run) {
+        let now = run.now();
+        self.faults = None;
+        self.administration = None;
+        self.clients = None;
+        self.held.clear();
+        self.deeds.retain(|_, deed| matches!(deed, Deed::Start(_)));
+        self.act_at(now, NetworkAction::Heal);
+        let all = Nodes(vec![Spanned::made(NodeSelector::All)]);
+        self.act_at(now, ProcessAction::Disarm(all));
+        for machine in run.world().machines() {
+            if machine.is_paused() {
+                self.act_at(now, ProcessAction::Resume(Nodes::one(machine.id())));
+            }
+            if !machine.wall_clock().keeps_pace() {
+                let steady = MachineAction::Clock(Nodes::one(machine.id()), ClockChange::Steady);
+                self.act_at(now, steady);
+            }
+            if machine.disk().disk_state() != DiskState::Works {
+                let works = MachineAction::Disk(Nodes::one(machine.id()), DiskState::Works);
+                self.act_at(now, works);
+            }
+            if machine.node().is_none() {
+                self.start_at(now + Time::from_millis(10), machine.id());
+            }
+        }
+    }
+
+    // ── What was done ───────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Records a command that takes time. The actions during this time are already recorded before it.
+    pub(crate) fn write_down(&mut self, command: Command) {
+        self.script.push(command);
+    }
+
+    /// The actions so far.
+    pub(crate) fn actions(&self) -> impl Iterator<Item = &Action> {
+        self.script.iter().filter_map(|command| match command {
+            Command::Timing(Timing::At(_, command)) => match &**command {
+                Command::Action(action) => Some(action),
+                _ => None,
+            },
+            _ => None,
+        })
+    }
+
+    /// The run as commands.
+    pub(crate) fn into_script(self) -> (Vec<Command>, u64) {
+        (self.script, self.faults_done)
+    }
+
+    // ── Doing ───────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    fn perform(&mut self, run: &mut Run, action: Action) {
+        let done = run.perform(&action, &(0..0));
+        done.expect("a director does only what makes sense");
+        run.take_said();
+        let command = Box::new(Command::Action(action));
+        self.script.push(Timing::At(run.now(), command).into());
+        for id in self.nodes.keys().copied().collect::<Vec<_>>() {
+            self.notice(run, id);
+        }
+    }
+
+    fn fault(&mut self, run: &Run, id: NodeId) {
+        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let Some(faults) = &mut self.faults else {
+            return;
+        };
+        let Some(strike) = faults.strike(run, &ids, id) else {
+            return;
+        };
+        self.faults_done += 1;
+        let now = run.now();
+        for action in strike.now {
+            self.act_at(now, action);
+        }
+        for action in strike.later {
+            self.act_at(now + strike.length, action);
+        }
+    }
+
+    fn administer(&mut self, run: &Run) {
+        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let Some(administration) = &mut self.administration else {
+            return;
+        };
+        let (act, pause) = administration.next(run, &ids);
+        let now = run.now();
+        match act {
+            Some(Act::Ask(client)) => self.act_at(now, client),
+            Some(Act::Exchange(id, release)) => {
+                self.nodes.insert(id, release);
+            }
+            None => {}
+        }
+        self.plan(now + pause, Deed::Administer);
+    }
+
+    fn serve(&mut self, run: &Run) {
+        let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+        let Some(clients) = &mut self.clients else {
+            return;
+        };
+        let (request, pause) = clients.next(run, &ids);
+        let now = run.now();
+        if let Some(request) = request {
+            self.act_at(now, request);
+        }
+        self.plan(now + pause, Deed::Serve);
+    }
+
+    /// Checks a node after an event: causes a fault if the node has reached a new stage, and restarts a process that
+    /// has ended.
+    fn notice(&mut self, run: &Run, id: NodeId) {
+        let Some(machine) = run.world().machine(id) else {
+            return;
+        };
+        let stage = machine.node().map_or_else(Stage::default, |node| Stage {
+            leads: (node.replica().role() == raft::Role::Leader).then(|| node.epoch()),
+            active: node
+                .controller()
+                .and_then(quorum_controller::Controller::claim_epoch),
+        });
+        let before = self.stages.get(&id).copied().unwrap_or_default();
+        let has_ended = self.starts_again(machine);
+        if stage == before && !has_ended {
+            return;
+        }
+        self.stages.insert(id, stage);
+        let now = run.now();
+        if (stage.leads.is_some() && stage.leads != before.leads)
+            || (stage.active.is_some() && stage.active != before.active)
+        {
+            let strike = self.faults.as_mut().and_then(Faults::stage_reached);
+            if let Some(after) = strike {
+                self.plan(now + after, Deed::Strike(id));
+            }
+        }
+        if has_ended && !self.held.contains(&id) && !self.starting.contains(&id) {
+            let pause = Time::from_millis(self.supervisor_pause());
+            self.start_at(now + pause, id);
+        }
+    }
+
+    /// Whether the supervisor must start a process on this machine.
+    fn starts_again(&self, machine: &Machine) -> bool {
+        match (self.supervision, machine.down()) {
+            (_, None) => false,
+            (Supervision::OfAll, Some(_)) => machine.starts() > 0,
+            (Supervision::OfTheKilled, Some(down)) => down.was_killed(),
+        }
+    }
+
+    fn supervisor_pause(&mut self) -> u64 {
+        if self.faults.is_some() {
+            self.supervisor.range(50, 3_000)
+        } else {
+            1_000
+        }
+    }
+}
+
+impl Agent for Director {
+    fn next_at(&self) -> Option<Time> {
+        self.deeds.keys().next().map(|(at, _)| *at)
+    }
+
+    fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
+        let Some((_, deed)) = self.deeds.pop_first() else {
+            return Ok(());
+        };
+        match deed {
+            Deed::Act(action) => self.perform(run, action),
+            Deed::Start(id) => {
+                self.starting.remove(&id);
+                if !self.held.contains(&id) && !run.is_up(id) {
+                    let release = self.nodes.get(&id).copied();
+                    let start = ProcessAction::Start(Nodes::one(id), release);
+                    self.perform(run, Action::Process(start));
+                }
+            }
+            Deed::Fault => {
+                let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
+                let Some(faults) = &mut self.faults else {
+                    return Ok(());
+                };
+                let (pause, node) = faults.next(&ids);
+                self.plan(run.now() + pause, Deed::Fault);
+                if let Some(node) = node {
+                    self.fault(run, node);
+                }
+            }
+            Deed::Strike(id) => self.fault(run, id),
+            Deed::Administer => self.administer(run),
+            Deed::Serve => self.serve(run),
+        }
+        Ok(())
+    }
+
+    fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem> {
+        // The relevant events are in the journal, and most events add no entry to it.
+        let length = run.observer().journal().len();
+        let read = std::mem::replace(&mut self.journal_read, length);
+        if let Some(id) = node.filter(|_| length > read) {
+            self.notice(run, id);
+        }
+        Ok(())
+    }
+}

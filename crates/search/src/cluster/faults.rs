@@ -1,0 +1,199 @@
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use determinism::{Rng, Time};
+use records::NodeId;
+
+use super::fault_kind::{DRAWN_KINDS, FaultKind, KINDS, UnknownFault, fault_names};
+
+/// When faults happen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Strikes {
+    /// At random times, and also shortly after a node became leader or its controller became active.
+    AtStages,
+    /// At random times.
+    AtAnyTime,
+}
+
+/// Whether the faults of a run keep to the fault contract (docs/explore.md).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultContract {
+    /// Only a minority can lose unsynced data, and no process dies there between an append and its sync.
+    Kept,
+    /// Every node can, so that the cluster need not recover.
+    Left,
+}
+
+/// The kinds of faults in a run, and their frequency.
+#[derive(Clone, Debug)]
+pub struct Faults {
+    pub(super) kinds: Vec<(FaultKind, &'static str)>,
+    /// Maximum time between two faults.
+    pause_ms: u64,
+    strikes: Strikes,
+    /// Nodes that can lose unsynced data; they are a minority. On these nodes, no process dies between an append to
+    /// the log and its sync. The next process would treat the unsynced batch as durable, as Kafka does, and a power
+    /// loss would then remove it.
+    pub(super) fragile: BTreeSet<NodeId>,
+    pub(super) contract: FaultContract,
+    pub(super) rng: Rng,
+}
+
+/// Which kinds of faults a run can have, how often each of them, and when.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FaultPlan {
+    /// A kind that stands here twice is drawn twice as often.
+    kinds: Vec<(FaultKind, &'static str)>,
+    pause_ms: u64,
+    strikes: Strikes,
+    contract: FaultContract,
+}
+
+impl FaultPlan {
+    /// Faults with these names, each with its frequency relative to the others.
+    pub(crate) fn new(
+        weights: &BTreeMap<String, u32>,
+        pause_ms: u64,
+        strikes: Strikes,
+        contract: FaultContract,
+    ) -> Result<Self, UnknownFault> {
+        let mut kinds = Vec::new();
+        for (name, weight) in weights {
+            let at = fault_names().position(|known| known == *name);
+            let at = at.ok_or_else(|| UnknownFault(name.clone()))?;
+            kinds.extend(std::iter::repeat_n(KINDS[at], *weight as usize));
+        }
+        Ok(FaultPlan {
+            kinds,
+            pause_ms,
+            strikes,
+            contract,
+        })
+    }
+}
+
+impl Faults {
+    /// First draws which kinds of faults are possible at all. A run with only a few kinds explores each of them more
+    /// thoroughly.
+    pub(crate) fn drawn(mut rng: Rng, mut ids: Vec<NodeId>, strikes: Strikes) -> Self {
+        let mut kinds = KINDS[..DRAWN_KINDS].to_vec();
+        kinds.retain(|_| rng.chance(1, 2));
+        rng.shuffle(&mut ids);
+        let power_fails = kinds.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss);
+        let minority = if power_fails { (ids.len() - 1) / 2 } else { 0 };
+        ids.truncate(minority);
+        let pause_ms = *rng
+            .pick(&[300, 1_500, 4_000])
+            .expect("there are three paces");
+        let strikes = match strikes {
+            Strikes::AtStages if rng.chance(3, 4) => Strikes::AtStages,
+            _ => Strikes::AtAnyTime,
+        };
+        Faults {
+            kinds,
+            pause_ms,
+            strikes,
+            fragile: ids.into_iter().collect(),
+            contract: FaultContract::Kept,
+            rng,
+        }
+    }
+
+    /// The faults of a plan, of which each run draws some kinds.
+    pub(crate) fn planned(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
+        let missing: Vec<bool> = KINDS.iter().map(|_| rng.chance(1, 3)).collect();
+        let mut kinds = plan.kinds.clone();
+        kinds.retain(|(kind, _)| !missing[*kind as usize]);
+        rng.shuffle(&mut ids);
+        if plan.contract == FaultContract::Kept {
+            ids.truncate((ids.len() - 1) / 2);
+        }
+        Faults {
+            kinds,
+            pause_ms: rng.range(100, plan.pause_ms.max(100)),
+            strikes: plan.strikes,
+            fragile: ids.into_iter().collect(),
+            contract: plan.contract,
+            rng,
+        }
+        .without_needless_fragile()
+    }
+
+    /// Without power losses, every node can die at any disk operation.
+    fn without_needless_fragile(mut self) -> Self {
+        if self
+            .kinds
+            .iter()
+            .all(|(kind, _)| *kind != FaultKind::PowerLoss)
+        {
+            self.fragile.clear();
+        }
+        self
+    }
+
+    /// Only one kind of fault: a node that has just become leader or active is cut off from all others.
+    pub fn of_leaders(rng: Rng) -> Self {
+        Faults {
+            kinds: vec![(FaultKind::Isolate, "isolation")],
+            pause_ms: u64::MAX,
+            strikes: Strikes::AtStages,
+            fragile: BTreeSet::new(),
+            contract: FaultContract::Kept,
+            rng,
+        }
+    }
+
+    /// Whether unsynced data can be lost.
+    pub(crate) fn power_fails(&self) -> bool {
+        !self.fragile.is_empty()
+    }
+
+    /// Allows at most one node to lose unsynced data, which is a minority of any three voters.
+    pub(crate) fn with_one_fragile(mut self) -> Self {
+        while self.fragile.len() > 1 {
+            self.fragile.pop_last();
+        }
+        self
+    }
+
+    /// Allows no node to lose unsynced data, because a node has lost its whole disk.
+    pub(crate) fn with_none_fragile(mut self) -> Self {
+        self.fragile.clear();
+        self.kinds.retain(|(kind, _)| *kind != FaultKind::PowerLoss);
+        self
+    }
+
+    /// The time until the next fault, and the node for the current one.
+    pub(crate) fn next(&mut self, ids: &[NodeId]) -> (Time, Option<NodeId>) {
+        let pause = self.rng.range(20, self.pause_ms);
+        (Time::from_millis(pause), self.rng.pick(ids).copied())
+    }
+
+    /// A node has just become leader or active. Returns the delay of a fault for it, if there is one.
+    pub(crate) fn stage_reached(&mut self) -> Option<Time> {
+        let strikes = self.strikes == Strikes::AtStages && self.rng.chance(1, 2);
+        strikes.then(|| Time::from_micros(self.rng.below(40_000)))
+    }
+}
+
+impl fmt::Display for Faults {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut names: Vec<&str> = self.kinds.iter().map(|(_, name)| *name).collect();
+        names.dedup();
+        match names.as_slice() {
+            [] => f.write_str("no faults"),
+            names => {
+                write!(f, "faults: {}", names.join(", "))?;
+                if self.strikes == Strikes::AtStages {
+                    f.write_str("; some come just after an election or an activation")?;
+                }
+                match self.contract {
+                    FaultContract::Kept => Ok(()),
+                    FaultContract::Left => {
+                        f.write_str("; outside of the fault contract, so only safety is judged")
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+//! A run that a director controls and that is recorded as a scenario. Random runs and rehearsals use it.
+//!
+//! This module does not know profiles or upgrade paths. They decide what happens, and this module carries it out.
+//!
+//! Reading order: [`ClusterShape`] (the nodes and how they are formatted), [`Cluster`] (a run with its director),
+//! [`Director`] (decides about actions), [`Faults`] (the faults: their kinds, and
+//! how each is drawn), [`Administration`] (the changes by an
+//! administrator).
+
+mod administration;
+mod clients;
+#[expect(
+    clippy::module_inception,
+    reason = "the main type's file bears its name"
+)]
+mod cluster;
+mod director;
+mod fault_kind;
+mod faults;
+mod shape;
+mod strike;
+
+pub(crate) use administration::{Administration, add, led, outsiders, remove};
+pub(crate) use clients::Clients;
+pub use cluster::Cluster;
+pub use director::Supervision;
+pub use fault_kind::UnknownFault;
+pub use faults::FaultContract;
+pub use faults::{FaultPlan, Faults, Strikes};
+pub use shape::ClusterShape;

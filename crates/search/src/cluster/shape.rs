@@ -1,0 +1,384 @@
+use std::fmt;
+
+use config::AutoJoin;
+use determinism::Rng;
+use records::NodeId;
+use releases::{Definitions, Release, Rules};
+
+use super::{Cluster, Supervision};
+use engine::run::Quirks;
+use engine::run::setting::address;
+use scenario::Command;
+use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind};
+use scenario::{Action, Spanned};
+
+/// The cluster of a seed: its quorum and the releases of its nodes.
+#[derive(Clone, Debug)]
+pub struct ClusterShape {
+    quorum: QuorumKind,
+    nodes: Vec<(NodeId, Rules)>,
+    /// Number of initial voters; they are the first nodes.
+    voters: usize,
+    /// Lines for the `server.properties` of every node.
+    settings: Vec<(&'static str, &'static str)>,
+    /// Whether controllers outside the voter set add themselves, in releases that support this.
+    auto_join: AutoJoin,
+    /// Number of records in a batch of the bootstrap transaction, if it has several batches.
+    small_appends: Option<u32>,
+    quirks: Quirks,
+    seed: u64,
+    /// The release whose tool formats the directories. Without it, the oldest release is used, so that all nodes can
+    /// read the files.
+    tool: Option<Release>,
+    /// The `--release-version` option of the tool.
+    release_version: Option<String>,
+}
+
+/// Settings for small and frequent checkpoints with a short retention. They produce within seconds what normally
+/// takes a day.
+const SMALL_CHECKPOINTS: [(&str, &str); 3] = [
+    ("metadata.log.max.record.bytes.between.snapshots", "1000"),
+    ("metadata.max.retention.bytes", "4000"),
+    ("metadata.max.idle.interval.ms", "200"),
+];
+
+/// Settings for small segments: one for releases with a special key for tests, and one for releases without it.
+const SMALL_SEGMENTS: (&str, &str) = ("internal.metadata.log.segment.bytes", "3000");
+const SMALL_SEGMENTS_OF_OLD: [(&str, &str); 2] = [
+    ("metadata.log.segment.min.bytes", "3000"),
+    ("metadata.log.segment.bytes", "3000"),
+];
+
+/// How much a follower fetches at once (4.3 and later).
+const PIECES: [&str; 2] = [
+    "controller.quorum.fetch.max.bytes",
+    "controller.quorum.fetch.snapshot.max.bytes",
+];
+
+/// The known bugs that a transaction of several batches meets.
+const TRANSACTION_BUGS: [&str; 3] = [
+    "PARTIAL-BOOTSTRAP",
+    "ABORTED-RECORDS",
+    "FORGOTTEN-TRANSACTION",
+];
+
+/// An idle leader writes a record after this time.
+const SILENCE: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
+
+impl ClusterShape {
+    /// Draws a cluster in which each node runs one of `rules`, but not all nodes the same. If they are not given, it
+    /// also draws the kind of quorum and its size.
+    pub(crate) fn drawn(
+        seed: u64,
+        sizes: &[u64],
+        (rules, quirks): (&[Rules], &Quirks),
+        (quorum, voters): (Option<QuorumKind>, Option<u64>),
+    ) -> Self {
+        let mut rng = Rng::from_seed(seed).fork("shape");
+        let drawn = if rng.chance(1, 2) {
+            QuorumKind::Static
+        } else {
+            QuorumKind::Dynamic
+        };
+        let quorum = quorum.unwrap_or(drawn);
+        let drawn = rng.pick(sizes).copied().unwrap_or(3);
+        let size = voters.unwrap_or(drawn);
+        let mut shape = Self::of(seed, quorum, size, |_| {
+            rng.pick(rules).cloned().expect("some release is explored")
+        });
+        shape.mix(rules, &mut rng);
+        shape.quirks = quirks.clone();
+        shape
+    }
+
+    /// With several releases, every run mixes at least two of them.
+    fn mix(&mut self, rules: &[Rules], rng: &mut Rng) {
+        let Some((_, first)) = self.nodes.first() else {
+            return;
+        };
+        let release = first.release;
+        let others: Vec<&Rules> = rules.iter().filter(|one| one.release != release).collect();
+        let done =
+            self.nodes.len() == 1 || self.nodes.iter().any(|(_, one)| one.release != release);
+        if done {
+            return;
+        }
+        if let Some(other) = rng.pick(&others) {
+            let at = rng.below(self.nodes.len() as u64) as usize;
+            self.nodes[at].1 = (*other).clone();
+        }
+    }
+
+    /// A cluster without random choices: this number of nodes with the same rules.
+    pub fn plain(seed: u64, quorum: QuorumKind, size: u64, rules: &Rules) -> Self {
+        Self::of(seed, quorum, size, |_| rules.clone())
+    }
+
+    fn of(
+        seed: u64,
+        quorum: QuorumKind,
+        size: u64,
+        mut rules: impl FnMut(NodeId) -> Rules,
+    ) -> Self {
+        let ids = (1..=size as i32).map(NodeId);
+        let nodes = ids.map(|id| (id, rules(id))).collect();
+        ClusterShape {
+            quorum,
+            nodes,
+            voters: size as usize,
+            settings: Vec::new(),
+            auto_join: AutoJoin::Disabled,
+            small_appends: None,
+            quirks: Quirks::default(),
+            seed,
+            tool: None,
+            release_version: None,
+        }
+    }
+
+    /// Adds or removes known bugs in every release.
+    pub fn with_quirks(self, quirks: Quirks) -> Self {
+        ClusterShape { quirks, ..self }
+    }
+
+    /// Formats with the tool of this release, at this metadata.version or at the default.
+    pub fn formatted_by(self, tool: Release, release_version: Option<String>) -> Self {
+        ClusterShape {
+            tool: Some(tool),
+            release_version,
+            ..self
+        }
+    }
+
+    /// Adds a controller that is not a voter.
+    pub fn with_observer(mut self, rules: Rules) -> Self {
+        let id = NodeId(self.nodes.len() as i32 + 1);
+        self.nodes.push((id, rules));
+        self
+    }
+
+    /// Adds controllers that are not voters, and may become voters later.
+    pub(crate) fn with_observers(mut self, count: u64, rules: &[Rules]) -> Self {
+        let mut rng = Rng::from_seed(self.seed).fork("observers");
+        for _ in 0..count {
+            let own = rng.pick(rules).cloned();
+            self = self.with_observer(own.expect("some release is explored"));
+        }
+        if rng.chance(1, 2) {
+            self.auto_join = AutoJoin::Enabled;
+        }
+        self
+    }
+
+    /// Adds lines to the `server.properties` of every node.
+    pub(crate) fn with_settings(mut self, settings: &[(&'static str, &'static str)]) -> Self {
+        self.settings.extend(settings);
+        self
+    }
+
+    /// Enables checkpoints every few seconds.
+    pub fn with_small_checkpoints(mut self) -> Self {
+        self.settings.extend(SMALL_CHECKPOINTS);
+        self
+    }
+
+    /// Enables small checkpoints for some seeds, so that their logs begin at a later offset.
+    ///
+    /// `rules` are the rules of all releases that nodes run now or later.
+    pub(crate) fn with_drawn_checkpoints(mut self, rules: &[Rules]) -> Self {
+        if Rng::from_seed(self.seed).fork("checkpoints").chance(1, 5) {
+            self = self.with_short_logs(rules);
+        }
+        self
+    }
+
+    /// Enables small checkpoints and small segments, so that logs begin at a later offset.
+    pub(crate) fn with_short_logs(mut self, rules: &[Rules]) -> Self {
+        self = self.with_small_checkpoints();
+        let knows = |rules: &Rules| {
+            let definitions = Definitions::of(rules.release);
+            definitions.get(SMALL_SEGMENTS.0).is_some()
+        };
+        if rules.iter().any(knows) {
+            self.settings.push(SMALL_SEGMENTS);
+        } else {
+            self.settings.extend(SMALL_SEGMENTS_OF_OLD);
+        }
+        self
+    }
+
+    /// For some seeds, makes logs and checkpoints arrive in many pieces, and lets the bootstrap transaction have several
+    /// batches.
+    ///
+    /// Kafka does not survive a log that ends within the bootstrap transaction. Therefore all of [`TRANSACTION_BUGS`] must be
+    /// removed, or one of them must be added by name, which shows that the user wants to find it.
+    pub(crate) fn with_drawn_pieces(mut self, rules: &[Rules]) -> Self {
+        let mut rng = Rng::from_seed(self.seed).fork("pieces");
+        let (small_appends, small_fetches) = (rng.chance(1, 3), rng.chance(1, 3));
+        let records = rng.range(2, 4) as u32;
+        let bytes = rng.pick(&["100", "300", "900"]).copied();
+        let is_met = |id: &str| TRANSACTION_BUGS.contains(&id);
+        let survives = !rules
+            .iter()
+            .flat_map(Rules::quirks)
+            .any(|bug| is_met(bug.id));
+        let is_wanted = self.quirks.with.iter().any(|id| is_met(id));
+        if small_appends && (survives || is_wanted) {
+            self.small_appends = Some(records);
+        }
+        for key in PIECES {
+            let knows = |rules: &Rules| Definitions::of(rules.release).get(key).is_some();
+            if small_fetches && rules.iter().all(knows) {
+                self.settings.extend(bytes.map(|bytes| (key, bytes)));
+            }
+        }
+        self
+    }
+
+    /// For some seeds, makes an idle leader write only every few seconds. The log of a node that was cut off is then as
+    /// long as the others.
+    pub(crate) fn with_drawn_silence(mut self) -> Self {
+        let is_silent = Rng::from_seed(self.seed).fork("silence").chance(1, 4);
+        if is_silent && self.settings.is_empty() {
+            self.settings.push(SILENCE);
+        }
+        self
+    }
+
+    /// Makes the cluster with formatted nodes, and starts none of them.
+    pub fn cluster(&self, supervision: Supervision) -> Cluster {
+        let releases = self.nodes.iter().map(|(id, rules)| (*id, rules.release));
+        Cluster::new(self.preamble(), releases.collect(), supervision)
+    }
+
+    fn ids(&self) -> Vec<NodeId> {
+        self.nodes.iter().map(|(id, _)| *id).collect()
+    }
+
+    /// The commands that describe the world and format every node.
+    fn preamble(&self) -> Vec<Command> {
+        let made = |ids: &[NodeId]| ids.iter().copied().map(Spanned::made).collect();
+        let (voters, observers) = self.members();
+        let mut declarations = vec![
+            Declaration::Seed(self.seed),
+            Declaration::Controllers(made(&voters)),
+        ];
+        // The configurations are written for this release: see `SMALL_SEGMENTS_OF_OLD`.
+        declarations.extend(self.oldest_release().map(Declaration::Release));
+        if !observers.is_empty() {
+            declarations.push(Declaration::Observers(made(&observers)));
+        }
+        declarations.push(Declaration::Quorum(self.quorum));
+        declarations.push(Declaration::RandomDelays);
+        declarations.extend(self.small_appends.map(Declaration::SmallAppends));
+        declarations.extend(self.quirks.declarations());
+        declarations.extend(self.properties());
+        let declarations = declarations.into_iter().map(Command::Declaration);
+        let flag = match self.quorum {
+            QuorumKind::Static => None,
+            QuorumKind::Dynamic => Some(FormatVoters::InitialControllers),
+        };
+        let mut formats = vec![self.format(voters, flag)];
+        if !observers.is_empty() {
+            formats.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
+        }
+        let formats = formats.into_iter().map(DiskAction::Format);
+        declarations
+            .chain(formats.map(|format| Command::Action(Action::Disk(format))))
+            .collect()
+    }
+
+    /// The initial voters, and the other controllers.
+    fn members(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+        let mut voters = self.ids();
+        let observers = voters.split_off(self.voters);
+        (voters, observers)
+    }
+
+    /// The lines of `server.properties`.
+    fn properties(&self) -> Vec<Declaration> {
+        let set = |node: Option<NodeId>, key: &str, value: String| Declaration::Set {
+            node: node.map(Spanned::made),
+            key: Spanned::made(key.to_owned()),
+            value,
+        };
+        let settings = self.settings.iter();
+        let mut lines: Vec<Declaration> = settings
+            .map(|(key, value)| set(None, key, (*value).to_owned()))
+            .collect();
+        let (_, observers) = self.members();
+        // Up to 4.1, an observer that lost its leader asks only these servers, so they must include the next leader.
+        let servers: Vec<String> = self.ids().into_iter().map(address).collect();
+        for id in &observers {
+            let key = "controller.quorum.bootstrap.servers";
+            lines.push(set(Some(*id), key, servers.join(",")));
+        }
+        let joiners = match self.quorum {
+            QuorumKind::Static => observers,
+            QuorumKind::Dynamic => self.ids(),
+        };
+        if self.auto_join == AutoJoin::Enabled {
+            for id in joiners.into_iter().filter(|id| self.may_join(*id)) {
+                let key = "controller.quorum.auto.join.enable";
+                lines.push(set(Some(id), key, "true".to_owned()));
+            }
+        }
+        lines
+    }
+
+    fn may_join(&self, id: NodeId) -> bool {
+        let mut rules = self.nodes.iter().filter(|(one, _)| *one == id);
+        rules.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
+    }
+
+    fn oldest_release(&self) -> Option<Release> {
+        let releases = self.nodes.iter().map(|(_, rules)| rules.release);
+        releases.min()
+    }
+
+    fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
+        Format {
+            metadata_version: self.release_version.clone(),
+            ..Format::plain(ids, self.tool.or(self.oldest_release()), voters)
+        }
+    }
+}
+
+impl fmt::Display for ClusterShape {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let quorum = self.quorum.name();
+        let releases: Vec<String> = self
+            .nodes
+            .iter()
+            .map(|(_, rules)| rules.release.to_string())
+            .collect();
+        write!(
+            f,
+            "{quorum} quorum of {}",
+            releases[..self.voters].join(" ")
+        )?;
+        if self.voters < releases.len() {
+            let others = releases[self.voters..].join(" ");
+            write!(f, " with {others} beside it")?;
+        }
+        if self.auto_join == AutoJoin::Enabled {
+            f.write_str(", auto-join")?;
+        }
+        let has = |key: &str| self.settings.iter().any(|(known, _)| *known == key);
+        for (key, words) in [
+            (SMALL_CHECKPOINTS[0].0, "small checkpoints"),
+            (PIECES[0], "small fetches"),
+        ] {
+            if has(key) {
+                write!(f, ", {words}")?;
+            }
+        }
+        if self.settings.contains(&SILENCE) {
+            f.write_str(", mostly silent")?;
+        }
+        if let Some(records) = self.small_appends {
+            write!(f, ", transactions in batches of {records}")?;
+        }
+        Ok(())
+    }
+}

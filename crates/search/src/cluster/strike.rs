@@ -1,0 +1,289 @@
+//! Draws single faults.
+
+use determinism::{Rng, Time};
+use disk::Operation;
+use records::NodeId;
+
+use super::fault_kind::FaultKind;
+use super::faults::{FaultContract, Faults};
+use engine::run::Run;
+use scenario::action::{
+    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, NetworkAction,
+    NodeSelector, Nodes, PowerLoss, ProcessAction, Which,
+};
+use scenario::{Action, Spanned};
+use world::DiskState;
+use world::Machine;
+
+/// A random crash happens within this number of disk operations. The first start of a node makes about forty.
+const OPERATIONS_AHEAD: u64 = 60;
+/// A clock goes back by less than this, in ms. No timeout of raft ends before the clock has caught up.
+const MOST_BACK_MS: u64 = 5_000;
+/// A clock goes forward by less than this, in ms.
+const MOST_FORWARD_MS: u64 = 60_000;
+
+/// One fault: the actions that cause it, and the actions that end it later.
+#[derive(Clone, Debug)]
+pub(crate) struct Strike {
+    pub(crate) now: Vec<Action>,
+    pub(crate) later: Vec<Action>,
+    /// Duration of the fault.
+    pub(crate) length: Time,
+}
+
+/// What every fault has: the node that it hits, another one, and some random numbers.
+struct Drawn {
+    id: NodeId,
+    others: Vec<NodeId>,
+    other: Option<NodeId>,
+    length: Time,
+    few: u64,
+    many: u64,
+    coin: bool,
+    up: bool,
+    dangers: Dangers,
+}
+
+/// What can happen to the data that a node has not synced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Dangers {
+    /// A power loss, but no process dies between an append and its sync.
+    PowerLoss,
+    /// The process can die there, but power never fails.
+    Death,
+    Both,
+}
+
+/// The actions that cause a fault, and those that end it.
+type Deeds = (Vec<Action>, Vec<Action>);
+
+impl Faults {
+    /// Draws one fault for this node; `None` if the drawn fault is not possible now.
+    pub(crate) fn strike(&mut self, run: &Run, ids: &[NodeId], id: NodeId) -> Option<Strike> {
+        let (kind, _) = self.rng.pick(&self.kinds).copied()?;
+        let rng = &mut self.rng;
+        let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
+        let other = rng.pick(&others).copied();
+        let length = Time::from_millis(rng.range(100, 6_000));
+        let (few, many, coin) = (rng.below(6), rng.below(OPERATIONS_AHEAD), rng.chance(1, 2));
+        let drawn = Drawn {
+            id,
+            others,
+            other,
+            length,
+            few,
+            many,
+            coin,
+            up: run.is_up(id),
+            dangers: match self.contract {
+                FaultContract::Left => Dangers::Both,
+                FaultContract::Kept if self.fragile.contains(&id) => Dangers::PowerLoss,
+                FaultContract::Kept => Dangers::Death,
+            },
+        };
+        let (now, later) = match kind {
+            FaultKind::Crash
+            | FaultKind::CrashAtDisk
+            | FaultKind::PowerLoss
+            | FaultKind::DiskError
+            | FaultKind::ReadError
+            | FaultKind::Stop
+            | FaultKind::HastyStop
+            | FaultKind::Pause
+            | FaultKind::LongPause => only(drawn.of_process(kind, rng)?),
+            FaultKind::WrongClock => drawn.of_clock(run.world().machine(id)?, run.now(), rng)?,
+            FaultKind::FullDisk | FaultKind::SlowDisk => drawn.of_disk(kind)?,
+            FaultKind::Cut
+            | FaultKind::Isolate
+            | FaultKind::Slow
+            | FaultKind::BrokenConnections
+            | FaultKind::NarrowLink
+            | FaultKind::WrongName => drawn.of_network(kind, rng)?,
+            FaultKind::Drop | FaultKind::OfOneKind | FaultKind::Stranded => {
+                only(drawn.of_messages(kind, rng)?)
+            }
+        };
+        Some(Strike { now, later, length })
+    }
+}
+
+impl Drawn {
+    fn of_process(&self, kind: FaultKind, rng: &mut Rng) -> Option<ProcessAction> {
+        let node = Nodes::one(self.id);
+        let point = |what| DiskPoint {
+            what,
+            nth: 1 + self.many as u32,
+        };
+        let action = match kind {
+            FaultKind::Crash if self.up => ProcessAction::Crash(node),
+            FaultKind::CrashAtDisk if self.dangers != Dangers::PowerLoss => {
+                ProcessAction::CrashAt(node, point(None))
+            }
+            // What is on the disk after a power loss is durable, so the next process finds no unsynced batch.
+            FaultKind::PowerLoss if self.dangers != Dangers::Death => {
+                let at = self.coin.then_some(point(None));
+                let torn = rng.chance(3, 4).then(|| rng.below(1_000_000));
+                ProcessAction::LoseUnsynced(node, PowerLoss { at, torn })
+            }
+            FaultKind::DiskError if self.dangers != Dangers::PowerLoss => {
+                ProcessAction::FailAt(node, point(None))
+            }
+            FaultKind::ReadError => {
+                let read = (Operation::Read, "*".to_owned());
+                ProcessAction::FailAt(node, point(Some(read)))
+            }
+            FaultKind::Stop if self.up => ProcessAction::Stop(node, None),
+            FaultKind::HastyStop if self.up => {
+                let limit = Time::from_millis(1 << (self.many % 12));
+                ProcessAction::Stop(node, Some(limit))
+            }
+            FaultKind::Pause if self.up => ProcessAction::Pause(node, Some(self.length)),
+            FaultKind::LongPause if self.up => {
+                let length = Time::from_secs(60 + 3 * self.many);
+                ProcessAction::Pause(node, Some(length))
+            }
+            _ => return None,
+        };
+        Some(action)
+    }
+
+    /// An append that fails leaves unsynced batches, as a crash does, so no node that loses power has a full disk.
+    fn of_disk(&self, kind: FaultKind) -> Option<Deeds> {
+        let disk = |condition| Action::from(MachineAction::Disk(Nodes::one(self.id), condition));
+        let condition = match kind {
+            FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.many)),
+            _ if self.dangers == Dangers::PowerLoss => return None,
+            _ if self.coin => DiskState::Full,
+            _ => DiskState::ReadOnly,
+        };
+        Some((vec![disk(condition)], vec![disk(DiskState::Works)]))
+    }
+
+    /// A clock that is still behind does not go back once more: the quorum could not recover in time.
+    fn of_clock(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<Deeds> {
+        let clock = |change| Action::from(MachineAction::Clock(Nodes::one(self.id), change));
+        let jump = |most| Time::from_millis(1 + self.many * most / OPERATIONS_AHEAD);
+        let gain = Time::from_millis(1 + rng.below(50));
+        let (change, ends) = match (self.few, self.coin) {
+            (0..3, true) if machine.clock_behind_until() > now => return None,
+            (0..3, true) => (ClockChange::Back(jump(MOST_BACK_MS)), false),
+            (0..3, false) => (ClockChange::Forward(jump(MOST_FORWARD_MS)), false),
+            (_, true) => (ClockChange::Gains(gain), true),
+            (_, false) => (ClockChange::Loses(gain), true),
+        };
+        let steady = ends.then(|| clock(ClockChange::Steady));
+        Some((vec![clock(change)], steady.into_iter().collect()))
+    }
+
+    fn of_network(&self, kind: FaultKind, rng: &mut Rng) -> Option<Deeds> {
+        let (id, other) = (self.id, self.other?);
+        let (this, that) = (|| selector(id), || selector(other));
+        let both_ways = |action: &dyn Fn(LinkEnds) -> NetworkAction| {
+            let ways = [link(id, other), link(other, id)];
+            let mend = NetworkAction::Mend(this(), that());
+            let now = ways.map(|way| Action::from(action(way)));
+            (now.to_vec(), vec![mend.into()])
+        };
+        let deeds = match kind {
+            FaultKind::BrokenConnections => only(NetworkAction::Break(this(), that())),
+            FaultKind::Cut if self.coin => (
+                vec![NetworkAction::CutOneWay(link(id, other)).into()],
+                vec![NetworkAction::MendOneWay(link(id, other)).into()],
+            ),
+            FaultKind::Cut => (
+                vec![NetworkAction::Cut(this(), that()).into()],
+                vec![NetworkAction::Mend(this(), that()).into()],
+            ),
+            FaultKind::Isolate => {
+                let mend = |other: &NodeId| NetworkAction::Mend(this(), selector(*other));
+                let mended = self.others.iter().map(mend).map(Action::from);
+                let isolate = NetworkAction::Isolate(Nodes::one(id));
+                (vec![isolate.into()], mended.collect())
+            }
+            FaultKind::WrongName => {
+                let resolve = |to| {
+                    Action::from(NetworkAction::Resolve {
+                        name: that(),
+                        to,
+                        on: Some(Nodes::one(id)),
+                    })
+                };
+                let wrong = rng.pick(&self.others).copied().map(selector);
+                let wrong = wrong.filter(|wrong| self.coin && *wrong != that());
+                (vec![resolve(wrong)], vec![resolve(Some(that()))])
+            }
+            FaultKind::Slow => {
+                let by = Time::from_millis(50 * (1 + self.many));
+                both_ways(&|way| NetworkAction::Delay(way, by))
+            }
+            FaultKind::NarrowLink => {
+                let bytes_per_second = 500 << (self.many % 8);
+                both_ways(&|way| NetworkAction::Limit(way, bytes_per_second))
+            }
+            _ => return None,
+        };
+        Some(deeds)
+    }
+
+    /// Something happens to a few of the next messages of a link.
+    fn of_messages(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
+        let (id, other) = (self.id, self.other?);
+        let (dropped, late) = (MessageFate::Dropped, MessageFate::Delayed(self.length));
+        let few = 1 + self.many as u32 % 3;
+        let (fate, kind, count) = match kind {
+            FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.many as u32 % 8),
+            FaultKind::Stranded => {
+                let kind = rng.pick(&OF_ONE_KIND).copied()?;
+                (MessageFate::Stranded(self.length), kind, few)
+            }
+            _ => {
+                let kind = rng.pick(&OF_ONE_KIND).copied()?;
+                let fate = if rng.chance(1, 2) { dropped } else { late };
+                (fate, kind, few)
+            }
+        };
+        let way = if self.coin {
+            link(other, id)
+        } else {
+            link(id, other)
+        };
+        Some(NetworkAction::Single {
+            fate,
+            kind,
+            link: Some(way),
+            which: Which::Next {
+                count,
+                after: self.few as u32,
+            },
+        })
+    }
+}
+
+/// The kinds of messages of which single ones are lost or late.
+const OF_ONE_KIND: [MessageKind; 12] = [
+    MessageKind::VoteRequest,
+    MessageKind::VoteResponse,
+    MessageKind::BeginQuorumEpochRequest,
+    MessageKind::BeginQuorumEpochResponse,
+    MessageKind::EndQuorumEpochRequest,
+    MessageKind::FetchRequest,
+    MessageKind::FetchResponse,
+    MessageKind::DataFetchResponse,
+    MessageKind::FetchSnapshotRequest,
+    MessageKind::FetchSnapshotResponse,
+    MessageKind::ControllerRegistrationRequest,
+    MessageKind::ControllerRegistrationResponse,
+];
+
+fn only(action: impl Into<Action>) -> Deeds {
+    (vec![action.into()], Vec::new())
+}
+
+fn selector(id: NodeId) -> Spanned<NodeSelector> {
+    Spanned::made(NodeSelector::Number(id))
+}
+
+fn link(from: NodeId, to: NodeId) -> LinkEnds {
+    let (from, to) = (selector(from), selector(to));
+    LinkEnds { from, to }
+}

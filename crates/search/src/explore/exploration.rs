@@ -1,0 +1,259 @@
+use std::collections::BTreeSet;
+
+use determinism::{Rng, Time};
+use releases::{Release, RuleInForce, Rules, UnknownQuirk};
+
+use super::liveness::{self, LIVENESS_BOUND, LIVES};
+use super::membership;
+use super::outcome::SeedOutcome;
+use super::profile::Profile;
+use super::reached::{self, Reached};
+use super::recipe::{Recipe, RecipeError};
+use super::selection::Selection;
+use super::situation::Situation;
+use crate::cluster::{
+    Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
+};
+use engine::run::Quirks;
+use scenario::condition::Fact;
+
+/// The longest pause between the first start of a process and the last.
+const START_SPREAD_MS: u64 = 3_000;
+/// How long faults strike after a situation.
+const FAULTS_AFTER: Time = Time::from_secs(5);
+/// How many controllers a first start is drawn with.
+const FIRST_STARTS: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
+/// How many voters a quorum has before they are changed.
+const CHANGED: &[u64] = &[3, 4, 5];
+
+/// So many voters cannot be brought into that situation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("situation {} is not for {voters} voters, but for {}", situation.name(), situation.voters())]
+pub struct ImpossibleSelection {
+    situation: Situation,
+    voters: u64,
+}
+
+/// What a seed is.
+#[derive(Clone, Debug)]
+enum SeedKind {
+    Profile(Profile),
+    Recipe(Box<Recipe>, FaultPlan),
+}
+
+/// What is explored: a profile, and the rule sets that a node may run.
+#[derive(Clone, Debug)]
+pub struct Exploration {
+    kind: SeedKind,
+    rules: Vec<Rules>,
+    quirks: Quirks,
+    selection: Selection,
+}
+
+impl Exploration {
+    /// Runs of `profile`; each node of a run draws one of `releases`, with the quirks planted or mended.
+    ///
+    /// # Errors
+    ///
+    /// Where there is no such quirk.
+    pub fn new(
+        profile: Profile,
+        releases: &[Release],
+        quirks: Quirks,
+    ) -> Result<Self, UnknownQuirk> {
+        Self::of(SeedKind::Profile(profile), releases, quirks)
+    }
+
+    /// The same for a profile that is not built in.
+    ///
+    /// # Errors
+    ///
+    /// Where the recipe makes no sense, or there is no such quirk.
+    pub fn of_recipe(
+        recipe: Recipe,
+        releases: &[Release],
+        quirks: Quirks,
+    ) -> Result<Self, RecipeError> {
+        let plan = recipe.plan()?;
+        let kind = SeedKind::Recipe(Box::new(recipe), plan);
+        Ok(Self::of(kind, releases, quirks)?)
+    }
+
+    fn of(kind: SeedKind, releases: &[Release], quirks: Quirks) -> Result<Self, UnknownQuirk> {
+        let rules = releases.iter().map(|release| quirks.rules(*release));
+        Ok(Exploration {
+            kind,
+            rules: rules.collect::<Result<_, _>>()?,
+            quirks,
+            selection: Selection::default(),
+        })
+    }
+
+    /// With some of what a seed would draw chosen.
+    ///
+    /// # Errors
+    ///
+    /// Where no quorum of so many voters can be in a chosen situation.
+    pub fn with(self, selection: Selection) -> Result<Self, ImpossibleSelection> {
+        if let Some(voters) = selection.voters
+            && let Some(situation) = selection.situations.iter().find(|one| !one.takes(voters))
+        {
+            return Err(ImpossibleSelection {
+                situation: *situation,
+                voters,
+            });
+        }
+        if selection.possible().is_empty()
+            && matches!(self.kind, SeedKind::Profile(Profile::Quorum))
+        {
+            return Err(ImpossibleSelection {
+                situation: Situation::FirstElection,
+                voters: selection.voters.unwrap_or_default(),
+            });
+        }
+        Ok(Exploration { selection, ..self })
+    }
+
+    /// What the runs of many seeds should reach.
+    pub fn to_reach(&self) -> BTreeSet<Reached> {
+        reached::to_reach(&self.rules)
+    }
+
+    /// The rules and known bugs of all releases, each of them once.
+    pub fn rules_in_force(&self) -> Vec<RuleInForce> {
+        let all: BTreeSet<_> = self.rules.iter().flat_map(Rules::in_force).collect();
+        all.into_iter().collect()
+    }
+
+    /// Runs one seed. The same seed always gives the same outcome.
+    pub fn seed(&self, seed: u64) -> SeedOutcome {
+        match &self.kind {
+            SeedKind::Profile(Profile::Bootstrap) => self.bootstrap(seed),
+            SeedKind::Profile(Profile::Quorum) => self.quorum(seed),
+            SeedKind::Profile(Profile::Membership) => self.membership(seed),
+            SeedKind::Recipe(recipe, plan) => {
+                recipe.seed(seed, plan, (&self.rules, &self.quirks), &self.selection)
+            }
+        }
+    }
+
+    /// For each violation of one of its seeds, the known bugs that cause it. A violation without any is new.
+    pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static releases::Quirk>> {
+        if outcome.violations.is_empty() {
+            return Vec::new();
+        }
+        let redraw = |without: &[&str]| {
+            let mut fixed = self.clone();
+            for id in without {
+                fixed.quirks.without.push((*id).to_owned());
+                for rules in &mut fixed.rules {
+                    *rules = rules.without(id).expect("the id is that of a known bug");
+                }
+            }
+            let run = fixed.seed(outcome.seed);
+            (run.violations, run.events)
+        };
+        let run = (&outcome.violations[..], outcome.events);
+        crate::known_causes_of_seed(&outcome.scenario(), run, &redraw)
+    }
+
+    fn shape(&self, seed: u64, sizes: &[u64]) -> ClusterShape {
+        let chosen = (self.selection.quorum, self.selection.voters);
+        ClusterShape::drawn(seed, sizes, (&self.rules, &self.quirks), chosen)
+    }
+
+    /// Starts spread over time, faults from the first moment on, then none.
+    fn bootstrap(&self, seed: u64) -> SeedOutcome {
+        let shape = self.shape(seed, FIRST_STARTS);
+        let shape = shape.with_drawn_pieces(&self.rules);
+        let mut cluster = shape.cluster(Supervision::OfAll);
+        let mut starts = cluster.run.world().stream("pauses between starts");
+        cluster.start_all(|| Time::from_millis(starts.below(START_SPREAD_MS)));
+        let faults = faults(&cluster, Strikes::AtStages);
+        let drawn = format!("{shape}; {faults}");
+        let mut draw = cluster.run.world().stream("length of the faults");
+        let length = Time::from_millis(draw.range(2_000, 20_000));
+        suffer(&mut cluster, faults, length);
+        let recovered_in = liveness::phase(&mut cluster);
+        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+    }
+
+    /// A quorum that works, one situation, random faults, then none.
+    fn quorum(&self, seed: u64) -> SeedOutcome {
+        let situation = Situation::drawn(seed, &self.selection.possible());
+        let shape = self.shape(seed, situation.drawn_sizes());
+        let shape = shape
+            .with_drawn_checkpoints(&self.rules)
+            .with_drawn_silence()
+            .with_drawn_pieces(&self.rules);
+        let mut cluster = shape.cluster(Supervision::OfAll);
+        let mut recovered_in = situation.run(&mut cluster);
+        let mut faults = faults(&cluster, Strikes::AtAnyTime);
+        if situation == Situation::DiskLost {
+            faults = faults.with_none_fragile();
+        }
+        let drawn = format!("{shape}; {situation}; {faults}");
+        if recovered_in.is_some() {
+            suffer(&mut cluster, faults, FAULTS_AFTER);
+            recovered_in = liveness::phase(&mut cluster);
+        }
+        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+    }
+
+    /// A quorum that works, whose voters are changed while faults strike; then neither.
+    fn membership(&self, seed: u64) -> SeedOutcome {
+        let shape = self.shape(seed, CHANGED);
+        let mut draw = Rng::from_seed(seed).fork("membership");
+        let shape = shape
+            .with_observers(draw.range(1, 2), &self.rules)
+            .with_drawn_checkpoints(&self.rules)
+            .with_drawn_pieces(&self.rules);
+        let mut cluster = shape.cluster(Supervision::OfAll);
+        cluster.start_all(|| Time::ZERO);
+        let faults = faults(&cluster, Strikes::AtStages).with_one_fragile();
+        let mut drawn = format!("{shape}; {faults}");
+        let mut recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES));
+        if recovered_in.is_some() {
+            let moved = membership::move_a_voter(&mut cluster);
+            if let Some(id) = moved {
+                drawn = format!("{drawn}; node {id} moves");
+            }
+            let least = if faults.power_fails() { 3 } else { 2 };
+            let releases = self.rules.iter().map(|rules| rules.release).collect();
+            let rng = cluster.run.world().stream("administration");
+            let administration = Administration::drawn(rng, least, releases);
+            let length = *draw.pick(&[15, 15, 70]).expect("there are lengths");
+            let length = Time::from_secs(length);
+            let now = cluster.run.now();
+            match moved {
+                None => {
+                    cluster.director.begin_administration(now, administration);
+                    suffer(&mut cluster, faults, length);
+                }
+                Some(id) => {
+                    cluster.director.begin_faults(now, faults);
+                    let rest = membership::wait_for_address(&mut cluster, id, length);
+                    let now = cluster.run.now();
+                    cluster.director.begin_administration(now, administration);
+                    cluster.run_for(rest);
+                }
+            }
+            recovered_in = liveness::phase(&mut cluster);
+            if recovered_in.is_some() {
+                membership::calm(&mut cluster, moved);
+            }
+        }
+        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+    }
+}
+
+fn faults(cluster: &Cluster, strikes: Strikes) -> Faults {
+    let rng = cluster.run.world().stream("faults");
+    Faults::drawn(rng, cluster.ids(), strikes)
+}
+
+/// Lets `faults` happen for `length`.
+fn suffer(cluster: &mut Cluster, faults: Faults, length: Time) {
+    cluster.director.begin_faults(cluster.run.now(), faults);
+    cluster.run_for(length);
+}

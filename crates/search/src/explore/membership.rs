@@ -1,0 +1,114 @@
+//! Profile `membership`: an administrator changes the voters, and more, while faults strike.
+
+use determinism::Time;
+use raft::Replica;
+use records::{NodeId, ReplicaKey};
+use releases::Rules;
+use releases::raft::ObserverFetchTimeout;
+
+use super::liveness::{LIVENESS_BOUND, LIVES};
+use crate::cluster::{Cluster, add, led, outsiders, remove};
+use scenario::Spanned;
+use scenario::action::{ClientAction, Declaration, Nodes, ProcessAction, QuorumKind};
+use scenario::condition::Fact;
+use world::Machine;
+
+/// How long the administrator waits, in calm, before the same thing is asked again.
+const PATIENCE: Time = Time::from_secs(2);
+
+/// The port of a voter that moved.
+const NEW_PORT: u16 = 9193;
+
+/// In calm, what is asked for again and again is done: a dynamic quorum takes one more voter, or loses one. `moved` is the voter with
+/// a new address.
+pub(super) fn calm(cluster: &mut Cluster, moved: Option<NodeId>) {
+    let tries = LIVENESS_BOUND.as_micros() / PATIENCE.as_micros();
+    let mut wanted: Option<(ClientAction, Fact)> = None;
+    for _ in 0..tries {
+        let Some((voters, dynamic)) = led(&cluster.run) else {
+            cluster.run_for(PATIENCE);
+            continue;
+        };
+        // The configurations have the old address of a voter that moved. The other nodes need one more voter that they can ask.
+        let is_found = |id: &NodeId| Some(*id) != moved && voters.iter().any(|one| one.id == *id);
+        let finds_none = !cluster.run.setting().controllers.iter().any(is_found);
+        if !dynamic || is_unheard_of(cluster) || (moved.is_some() && finds_none) {
+            return;
+        }
+        let (ask, done) = wanted
+            .get_or_insert_with(|| change(cluster, &voters))
+            .clone();
+        cluster.act(ask);
+        if cluster.wait(done, PATIENCE, None).is_some() {
+            return;
+        }
+    }
+    match wanted {
+        Some((_, done)) => cluster.expect(done, LIVES),
+        None => cluster.expect(Fact::Leader(None), LIVES),
+    }
+}
+
+/// For some seeds, a voter gets a new address, and starts again. In a static quorum, the addresses in the configurations stay. Up to
+/// 4.1, an observer may never find a leader that moved.
+pub(super) fn move_a_voter(cluster: &mut Cluster) -> Option<NodeId> {
+    let mut rng = cluster.run.world().stream("a new address");
+    let (voters, dynamic) = led(&cluster.run)?;
+    let asks = |machine: &Machine| asks_bootstrap_servers(machine.rules());
+    if !dynamic || cluster.run.world().machines().any(asks) || !rng.chance(1, 3) {
+        return None;
+    }
+    let id = rng.pick(&voters)?.id;
+    cluster.declare(Declaration::Set {
+        node: Some(Spanned::made(id)),
+        key: Spanned::made("listeners".to_owned()),
+        value: format!("CONTROLLER://node-{id}:{NEW_PORT}"),
+    });
+    cluster.act(ProcessAction::Stop(Nodes::one(id), None));
+    Some(id)
+}
+
+/// Lets faults happen until the voter set contains the new address of a voter, but at most for `length`. Returns the rest of this time.
+///
+/// Other changes of the voters must wait: as long as nobody finds the voter that moved, they could leave a quorum without a majority.
+pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, length: Time) -> Time {
+    let began = cluster.run.now();
+    let is_known = |leader: &Replica| {
+        let voter = leader.voters().voter(id);
+        let mut addresses = voter.into_iter().flat_map(|voter| voter.listeners.iter());
+        addresses.any(|(_, at)| at.port == NEW_PORT)
+            && leader.voters_offset() < leader.high_watermark()
+    };
+    cluster.run_until(length, |run| {
+        let leader = run.leading_node();
+        leader.is_some_and(|node| is_known(node.replica()))
+    });
+    length.since(cluster.run.now().since(began))
+}
+
+fn asks_bootstrap_servers(rules: &Rules) -> bool {
+    rules.raft.observer_fetch_timeout == ObserverFetchTimeout::AsksBootstrapServers
+}
+
+/// Whether the leader is none of those that a node may ask who the leader is: up to 4.1 an observer that lost it then
+/// never finds it again. Only the nodes of a static quorum do not have all others in their configuration.
+fn is_unheard_of(cluster: &Cluster) -> bool {
+    let (leader, setting) = (cluster.run.leader(), cluster.run.setting());
+    let mut machines = cluster.run.world().machines();
+    setting.quorum == QuorumKind::Static
+        && leader.is_some_and(|id| !setting.controllers.contains(&id))
+        && machines.any(|machine| asks_bootstrap_servers(machine.rules()))
+}
+
+/// What is asked for in calm, and what holds once it is done.
+fn change(cluster: &Cluster, voters: &[ReplicaKey]) -> (ClientAction, Fact) {
+    // A leader whose own removal was committed too late leads on, and is never caught up with itself: as in Kafka.
+    let leader = cluster.run.leader();
+    let mut outsiders = outsiders(&cluster.ids(), voters).into_iter();
+    if let Some(id) = outsiders.find(|id| Some(*id) != leader) {
+        return (add(id), Fact::Voter(Spanned::made(id)));
+    }
+    let last = voters.last().map(|voter| voter.id);
+    let last = last.expect("a quorum has a voter");
+    (remove(last), Fact::NonVoter(Spanned::made(last)))
+}

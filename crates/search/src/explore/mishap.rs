@@ -1,0 +1,208 @@
+//! What happens to one disk while all others hold the same log: an administrator mounts the wrong one, or it lost something.
+
+use determinism::{Rng, Time};
+use disk::Operation;
+use records::NodeId;
+
+use super::liveness::{LIVENESS_BOUND, LIVES, beyond};
+use super::staging::{lose_disk, new_disk};
+use crate::cluster::Cluster;
+use scenario::action::{DiskAction, DiskPoint, FileRef, NodeSelector, Nodes, ProcessAction};
+use scenario::condition::Fact;
+use scenario::{Condition, Spanned};
+use world::Machine;
+
+/// The fewest voters of which one can lose what it acknowledged.
+const FEWEST: usize = 3;
+/// How long a process with a wrong disk has time to refuse it.
+const A_MOMENT: Time = Time::from_secs(1);
+/// How long a node of another cluster tries to join.
+const AMONG_STRANGERS: Time = Time::from_secs(5);
+/// The id of another cluster.
+const OTHER_CLUSTER: &str = "b3RoZXItY2x1c3Rlci0wMQ";
+/// The first bit of a segment that its checksum covers: the bytes before it are offsets, lengths, the epoch and the checksum.
+const FIRST_CHECKED_BIT: u64 = 8 * 21;
+
+/// What happens to the disk of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Mishap {
+    /// It is gone. An empty one is formatted.
+    Lost,
+    /// It is as it was when the faults began.
+    Old,
+    /// Two nodes start with each other's disk.
+    Swapped,
+    /// The node starts with a copy of another node's disk.
+    Cloned,
+    /// An empty disk is formatted for another cluster, as if by mistake, and the node runs with it for some time.
+    Foreign,
+    /// A read at the next start returns a wrong bit of the log.
+    WrongBit,
+    /// The name of a file is gone.
+    LostName,
+}
+
+const MISHAPS: [(Mishap, &str); 7] = [
+    (Mishap::Lost, "a lost disk"),
+    (Mishap::Old, "an old disk"),
+    (Mishap::Swapped, "swapped disks"),
+    (Mishap::Cloned, "a cloned disk"),
+    (Mishap::Foreign, "a disk of another cluster"),
+    (Mishap::WrongBit, "a wrong bit in the log"),
+    (Mishap::LostName, "a lost file name"),
+];
+
+/// The files without which a process starts nevertheless.
+const NOT_NEEDED: [&str; 3] = [
+    "quorum-state",
+    "leader-epoch-checkpoint",
+    "partition.metadata",
+];
+
+/// A mishap that will happen at the end of a run.
+#[derive(Clone, Debug)]
+pub(super) struct PlannedMishap {
+    kind: Mishap,
+    pub(super) words: &'static str,
+    victim: NodeId,
+    rng: Rng,
+}
+
+impl PlannedMishap {
+    /// Draws a mishap for so many of a hundred clusters; `None` also if too few voters are there.
+    pub(super) fn drawn(cluster: &Cluster, percentage: u64) -> Option<Self> {
+        let mut rng = cluster.run.world().stream("mishap");
+        let voters = &cluster.run.setting().controllers;
+        if !rng.chance(percentage, 100) || voters.len() < FEWEST {
+            return None;
+        }
+        let (kind, words) = rng.pick(&MISHAPS).copied()?;
+        let victim = rng.pick(voters).copied()?;
+        Some(PlannedMishap {
+            kind,
+            words,
+            victim,
+            rng,
+        })
+    }
+
+    /// Keeps the disk as it is now, if it will come back.
+    pub(super) fn prepare(&self, cluster: &mut Cluster) {
+        if self.kind == Mishap::Old {
+            cluster.act(back_up(self.victim));
+        }
+    }
+
+    /// Waits until all nodes hold the same log, and lets the mishap happen. Returns the time until the node has caught up.
+    pub(super) fn happen(mut self, cluster: &mut Cluster) -> Option<Time> {
+        cluster.wait(Fact::InStep, LIVENESS_BOUND, Some(LIVES))?;
+        let (victim, held) = (self.victim, cluster.run.high_watermark());
+        match self.kind {
+            Mishap::Lost => lose_disk(cluster, victim),
+            Mishap::Old => {
+                cluster.hold_down(victim);
+                cluster.act(restore(victim));
+            }
+            Mishap::Swapped => {
+                let other = self.rng.pick(&cluster.others(victim)).copied()?;
+                let swap = || DiskAction::Swap(Spanned::made(victim), Spanned::made(other));
+                cluster.hold_down(victim);
+                cluster.hold_down(other);
+                cluster.act(swap());
+                run_for_a_while(cluster, &[victim, other], A_MOMENT);
+                cluster.act(swap());
+                cluster.let_go(other, Time::from_millis(self.rng.range(0, 3_000)));
+            }
+            Mishap::Cloned => {
+                let other = self.rng.pick(&cluster.others(victim)).copied()?;
+                cluster.hold_down(victim);
+                cluster.act(back_up(victim));
+                cluster.act(DiskAction::Clone {
+                    from: Spanned::made(other),
+                    to: Spanned::made(victim),
+                });
+                run_for_a_while(cluster, &[victim], A_MOMENT);
+                cluster.act(restore(victim));
+            }
+            Mishap::Foreign => {
+                cluster.hold_down(victim);
+                cluster.act(back_up(victim));
+                cluster.act(new_disk(cluster, victim, Some(OTHER_CLUSTER)));
+                run_for_a_while(cluster, &[victim], AMONG_STRANGERS);
+                cluster.act(restore(victim));
+            }
+            Mishap::WrongBit => {
+                cluster.hold_down(victim);
+                cluster.act(ProcessAction::Flip {
+                    nodes: Nodes::one(victim),
+                    at: DiskPoint {
+                        what: Some((Operation::Read, "*.log".to_owned())),
+                        nth: 1,
+                    },
+                    bit: FIRST_CHECKED_BIT + self.rng.below(300),
+                });
+            }
+            Mishap::LostName => {
+                cluster.hold_down(victim);
+                cluster.run_for(Time::ZERO);
+                let machine = cluster.machine(victim);
+                let folder = machine.partition_dir().to_owned();
+                let is_there = |name: &&&str| {
+                    let path = disk::path::join(&folder, name);
+                    machine.disk().look(&path).is_some()
+                };
+                let there: Vec<&str> = NOT_NEEDED.iter().filter(is_there).copied().collect();
+                if let Some(name) = self.rng.pick(&there) {
+                    cluster.act(DiskAction::Remove(Spanned::made(FileRef {
+                        node: NodeSelector::Number(victim),
+                        path: disk::path::join(raft_log::log::METADATA_LOG_DIR_NAME, name),
+                    })));
+                }
+            }
+        }
+        cluster.let_go(victim, Time::from_millis(self.rng.range(200, 5_000)));
+        let node = Spanned::made(NodeSelector::Number(victim));
+        let caught_up = Condition::all([
+            Fact::Working,
+            Fact::Running(Nodes::one(victim)),
+            Fact::LogEnd(beyond(held), Some(node)),
+        ]);
+        cluster.wait(caught_up, LIVENESS_BOUND, Some(LIVES))
+    }
+}
+
+/// The name under which a disk is kept.
+const KEPT: &str = "kept";
+
+fn back_up(node: NodeId) -> DiskAction {
+    DiskAction::BackUp {
+        node: Spanned::made(node),
+        name: Spanned::made(KEPT.to_owned()),
+    }
+}
+
+fn restore(node: NodeId) -> DiskAction {
+    DiskAction::Restore {
+        name: Spanned::made(KEPT.to_owned()),
+        node: Spanned::made(node),
+    }
+}
+
+/// Starts processes on disks that are not theirs. Kafka compares `node.id` with `meta.properties`, and refuses to start on the disk of
+/// another node. A process that runs nevertheless ends after this time.
+fn run_for_a_while(cluster: &mut Cluster, ids: &[NodeId], length: Time) {
+    for id in ids {
+        let release = cluster.machine(*id).rules().release;
+        cluster.act(ProcessAction::Start(Nodes::one(*id), Some(release)));
+    }
+    cluster.run_for(length);
+    let is_up = |id: &&NodeId| cluster.run.world().machine(**id).is_some_and(is_running);
+    let up: Vec<NodeId> = ids.iter().filter(is_up).copied().collect();
+    for id in up {
+        cluster.hold_down(id);
+    }
+}
+
+fn is_running(machine: &Machine) -> bool {
+    machine.node().is_some()
+}

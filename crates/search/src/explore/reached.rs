@@ -1,0 +1,167 @@
+//! What the run of a seed reached: many runs together show what is never tested.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use raft::Role;
+use records::NodeId;
+use releases::raft::PreVote;
+use releases::{RuleInForce, Rules};
+
+use crate::cluster::Cluster;
+use engine::describe::without_numbers;
+use engine::observer::{EventData, Happening};
+use scenario::verbs::network::MESSAGE_KINDS;
+
+/// Something that happened at least once in a run.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Reached {
+    /// The kind, such as `role` or `lost message`.
+    pub kind: &'static str,
+    /// What it was, without numbers: `Follower to Unattached`.
+    pub what: String,
+}
+
+impl From<RuleInForce> for Reached {
+    fn from(rule: RuleInForce) -> Self {
+        let kind = match rule {
+            RuleInForce::Rule(_) => "rule",
+            RuleInForce::Quirk(_) => "known bug",
+        };
+        reached(kind, rule.to_string())
+    }
+}
+
+const ROLE: &str = "role";
+const LOST: &str = "lost message";
+
+/// The changes of roles from 4.0 on: `4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java`.
+const ROLES: &[(Role, &[Role])] = &[
+    (Role::Resigned, &[Role::Unattached, Role::Follower]),
+    (
+        Role::Unattached,
+        &[Role::Unattached, Role::Prospective, Role::Follower],
+    ),
+    (
+        Role::Prospective,
+        &[Role::Unattached, Role::Candidate, Role::Follower],
+    ),
+    (
+        Role::Candidate,
+        &[Role::Unattached, Role::Prospective, Role::Leader],
+    ),
+    (
+        Role::Leader,
+        &[Role::Unattached, Role::Resigned, Role::Follower],
+    ),
+    (
+        Role::Follower,
+        &[Role::Unattached, Role::Prospective, Role::Follower],
+    ),
+];
+
+/// The same without pre-votes: `3.9:raft/src/main/java/org/apache/kafka/raft/QuorumState.java`.
+const OLD_ROLES: &[(Role, &[Role])] = &[
+    (
+        Role::Resigned,
+        &[Role::Unattached, Role::Candidate, Role::Follower],
+    ),
+    (
+        Role::Unattached,
+        &[Role::Unattached, Role::Candidate, Role::Follower],
+    ),
+    (
+        Role::Candidate,
+        &[Role::Unattached, Role::Candidate, Role::Leader],
+    ),
+    (Role::Leader, &[Role::Unattached, Role::Resigned]),
+    (
+        Role::Follower,
+        &[Role::Unattached, Role::Candidate, Role::Follower],
+    ),
+];
+
+fn reached(kind: &'static str, what: impl Into<String>) -> Reached {
+    let what = what.into();
+    Reached { kind, what }
+}
+
+fn role(from: &str, to: &str) -> Reached {
+    reached(ROLE, format!("{from} to {to}"))
+}
+
+/// What runs on these releases must reach sooner or later: each change of a role that Kafka describes, and the loss of each
+/// kind of message.
+pub(super) fn to_reach(rules: &[Rules]) -> BTreeSet<Reached> {
+    let mut all = BTreeSet::new();
+    for release in rules {
+        let changes = if release.raft.pre_vote == PreVote::Absent {
+            OLD_ROLES
+        } else {
+            ROLES
+        };
+        for (from, to) in changes {
+            all.extend(to.iter().map(|to| role(from.name(), to.name())));
+        }
+    }
+    let kinds = MESSAGE_KINDS.iter().map(|(name, _)| *name);
+    let kinds = kinds.filter(|name| !["any", "data-fetch-response"].contains(name));
+    all.extend(kinds.map(|kind| reached(LOST, kind)));
+    all
+}
+
+/// Everything that the run of a cluster reached.
+pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
+    let (run, mut all) = (&cluster.run, BTreeSet::new());
+    let mut roles: BTreeMap<NodeId, &str> = BTreeMap::new();
+    for entry in run.observer().journal() {
+        let Some(node) = entry.node else { continue };
+        let now = match &entry.what {
+            Happening::Started(_) => {
+                roles.remove(&node);
+                continue;
+            }
+            Happening::Role(name, _) => name.as_str(),
+            Happening::Leads(_) => Role::Leader.name(),
+            Happening::Active(_, how) => {
+                all.insert(reached("activation", without_numbers(how)));
+                continue;
+            }
+            Happening::Refused(why) => {
+                all.insert(reached("refused start", without_numbers(why)));
+                continue;
+            }
+            Happening::Ended(why) => {
+                all.insert(reached("end of a process", without_numbers(why)));
+                continue;
+            }
+            Happening::Answered { command, .. } => {
+                let EventData::Response(_, code) = entry.data else {
+                    continue;
+                };
+                let error = code.name;
+                let what = format!("{}: {error}", without_numbers(command));
+                all.insert(reached("answer", what));
+                continue;
+            }
+            _ => continue,
+        };
+        if let Some(before) = roles.insert(node, now) {
+            all.insert(role(before, now));
+        }
+    }
+    for machine in run.world().machines() {
+        let faults = machine.disk().faults_that_happened().iter();
+        all.extend(
+            faults.map(|(kind, at)| reached("disk fault", format!("{}: {kind}", at.name()))),
+        );
+    }
+    let lost = run.world().network().lost_kinds().iter();
+    all.extend(lost.map(|kind| reached(LOST, *kind)));
+    for (listener, before, after) in run.observer().callback_orders() {
+        let what = format!("{}: {before}, {after}", listener.name());
+        all.insert(reached("callbacks", what));
+    }
+    let actions = cluster.director.actions();
+    all.extend(actions.map(|action| reached("action", without_numbers(&action.to_string()))));
+    all
+}

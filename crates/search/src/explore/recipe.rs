@@ -1,0 +1,235 @@
+use std::collections::BTreeMap;
+
+use determinism::{Rng, Time};
+use releases::{Rules, UnknownQuirk};
+
+use super::liveness::{self, LIVENESS_BOUND, LIVES};
+use super::mishap::PlannedMishap;
+use super::outcome::SeedOutcome;
+use super::rejoin;
+use super::selection::Selection;
+use crate::cluster::{
+    Administration, Clients, ClusterShape, FaultContract, FaultPlan, Faults, Strikes, Supervision,
+    UnknownFault,
+};
+use engine::run::Quirks;
+use scenario::action::QuorumKind;
+use scenario::condition::Fact;
+
+/// What the seeds of a profile draw from: a cluster that works, faults for some time, then none.
+///
+/// `kraftsim explore` reads recipes from files.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Recipe {
+    /// The possible numbers of voters. A number that stands here twice is drawn twice as often.
+    pub voters: Vec<u64>,
+    /// The largest number of controllers that are not voters.
+    pub most_observers: u64,
+    /// The kind of quorum; `None` if each seed draws it.
+    pub quorum: Option<QuorumKind>,
+    /// How many of a hundred seeds write small checkpoints every few seconds, and delete old segments.
+    pub small_checkpoints: u64,
+    /// In how many of a hundred seeds something happens to one disk after the other faults.
+    pub disk_mishaps: u64,
+    /// How long faults happen, in ms: at least, and at most.
+    pub faults_for_ms: (u64, u64),
+    /// The longest time between two faults, in ms.
+    pub longest_pause_ms: u64,
+    /// Whether faults also happen shortly after a node became leader or its controller became active.
+    pub at_activations: bool,
+    /// Whether an administrator changes the voters and the features meanwhile.
+    pub changes: bool,
+    /// Whether clients create topics and ask for the finalized features meanwhile.
+    pub clients: bool,
+    /// If the runs do not keep to the contract, they are judged by safety only.
+    pub contract: FaultContract,
+    /// How often each kind of fault is drawn, relative to the others. An example of a name is `power-loss`.
+    pub faults: BTreeMap<String, u32>,
+}
+
+/// Why there are no runs of a recipe.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RecipeError {
+    #[error(transparent)]
+    Fault(#[from] UnknownFault),
+    #[error(transparent)]
+    Quirk(#[from] UnknownQuirk),
+    /// A number is not possible.
+    #[error("{what} is {found}, and must be {least} to {most}")]
+    Number {
+        /// The name in a profile file.
+        key: &'static str,
+        what: &'static str,
+        found: u64,
+        least: u64,
+        most: u64,
+    },
+}
+
+/// The most voters, and the most other controllers.
+const MOST_VOTERS: u64 = 9;
+/// The longest time with faults, and the longest pause: an hour.
+const LONGEST_MS: u64 = 3_600_000;
+
+impl Recipe {
+    /// Checks the numbers and the names of the faults.
+    pub fn check(&self) -> Result<(), RecipeError> {
+        self.plan().map(|_| ())
+    }
+
+    fn check_numbers(&self) -> Result<(), RecipeError> {
+        let (least_ms, most_ms) = self.faults_for_ms;
+        let weights = self.faults.values().map(|weight| u64::from(*weight));
+        let voters = self
+            .voters
+            .iter()
+            .map(|voters| ("voters", "a number of voters", *voters, 1, MOST_VOTERS));
+        let others = [
+            (
+                "voters",
+                "the number of possible numbers of voters",
+                self.voters.len() as u64,
+                1,
+                100,
+            ),
+            (
+                "most-observers",
+                "the largest number of observers",
+                self.most_observers,
+                0,
+                MOST_VOTERS,
+            ),
+            (
+                "small-checkpoints",
+                "the percentage of small checkpoints",
+                self.small_checkpoints,
+                0,
+                100,
+            ),
+            (
+                "disk-mishaps",
+                "the percentage of disk mishaps",
+                self.disk_mishaps,
+                0,
+                100,
+            ),
+            (
+                "faults-for",
+                "the shortest time with faults, in ms,",
+                least_ms,
+                0,
+                most_ms,
+            ),
+            (
+                "faults-for",
+                "the longest time with faults, in ms,",
+                most_ms,
+                0,
+                LONGEST_MS,
+            ),
+            (
+                "longest-pause",
+                "the longest pause between faults, in ms,",
+                self.longest_pause_ms,
+                100,
+                LONGEST_MS,
+            ),
+            ("faults", "the sum of all weights", weights.sum(), 0, 1_000),
+        ];
+        let mut numbers = voters.chain(others);
+        match numbers.find(|(_, _, found, least, most)| !(least..=most).contains(&found)) {
+            None => Ok(()),
+            Some((key, what, found, least, most)) => Err(RecipeError::Number {
+                key,
+                what,
+                found,
+                least,
+                most,
+            }),
+        }
+    }
+
+    pub(super) fn plan(&self) -> Result<FaultPlan, RecipeError> {
+        self.check_numbers()?;
+        let strikes = if self.at_activations {
+            Strikes::AtStages
+        } else {
+            Strikes::AtAnyTime
+        };
+        let pause_ms = self.longest_pause_ms;
+        let plan = FaultPlan::new(&self.faults, pause_ms, strikes, self.contract);
+        Ok(plan?)
+    }
+
+    /// Runs one seed.
+    pub(super) fn seed(
+        &self,
+        seed: u64,
+        plan: &FaultPlan,
+        (rules, quirks): (&[Rules], &Quirks),
+        selection: &Selection,
+    ) -> SeedOutcome {
+        let mut draw = Rng::from_seed(seed).fork("recipe");
+        let chosen = (selection.quorum.or(self.quorum), selection.voters);
+        let mut shape = ClusterShape::drawn(seed, &self.voters, (rules, quirks), chosen);
+        let observers = draw.below(self.most_observers + 1);
+        if observers > 0 {
+            shape = shape.with_observers(observers, rules);
+        }
+        if draw.chance(self.small_checkpoints, 100) {
+            shape = shape.with_short_logs(rules);
+        }
+        shape = shape.with_drawn_silence();
+        let mut cluster = shape.cluster(Supervision::OfAll);
+        cluster.start_all(|| Time::ZERO);
+        let rng = cluster.run.world().stream("faults");
+        let mut faults = Faults::planned(rng, cluster.ids(), plan);
+        if self.changes {
+            // The voters may become fewer, and those that can lose data must stay a minority.
+            faults = faults.with_one_fragile();
+        }
+        let mishap = PlannedMishap::drawn(&cluster, self.disk_mishaps)
+            .filter(|_| self.contract == FaultContract::Kept);
+        let mut drawn = format!("{shape}; {faults}");
+        if let Some(mishap) = &mishap {
+            drawn = format!("{drawn}; at the end {}", mishap.words);
+        }
+        let mut recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES));
+        if recovered_in.is_some() {
+            let now = cluster.run.now();
+            if self.changes {
+                let least = if faults.power_fails() { 3 } else { 2 };
+                let releases = rules.iter().map(|rules| rules.release).collect();
+                let rng = cluster.run.world().stream("administration");
+                let administration = Administration::drawn(rng, least, releases);
+                cluster.director.begin_administration(now, administration);
+            }
+            if let Some(mishap) = &mishap {
+                mishap.prepare(&mut cluster);
+            }
+            if self.clients {
+                let clients = Clients::drawn(cluster.run.world().stream("clients"));
+                cluster.director.begin_clients(now, clients);
+            }
+            let (least, most) = self.faults_for_ms;
+            cluster.director.begin_faults(now, faults);
+            cluster.run_for(Time::from_millis(draw.range(least, most + 1)));
+            if self.contract == FaultContract::Left {
+                recovered_in = liveness::recovery(&mut cluster, None);
+                return SeedOutcome::of(cluster, seed, drawn, recovered_in);
+            }
+            recovered_in = liveness::phase(&mut cluster);
+            let had_mishap = mishap.is_some();
+            if let Some(mishap) = mishap.filter(|_| recovered_in.is_some()) {
+                recovered_in = mishap.happen(&mut cluster);
+            }
+            // While the voters change, the leader may be removed. After a mishap, a voter may be missing: then the leader needs all
+            // others.
+            let is_whole = !self.changes && !had_mishap;
+            if recovered_in.is_some() && is_whole && draw.chance(1, 2) {
+                rejoin::minority_returns(&mut cluster);
+            }
+        }
+        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+    }
+}

@@ -1,0 +1,68 @@
+//! LDR-3 for followers that were cut off: when they return, the leader must stay.
+
+use determinism::Time;
+use node::Node;
+use releases::raft::PreVote;
+
+use super::liveness::LIVENESS_BOUND;
+use crate::cluster::{Cluster, led};
+use scenario::Spanned;
+use scenario::action::{NetworkAction, Nodes};
+use scenario::condition::Fact;
+use world::Machine;
+
+const STABLE_LEADER: &str = "LDR-3";
+/// A follower that receives nothing for 2 s looks for another leader.
+const SHORTEST_CUT_MS: u64 = 2_500;
+const LONGEST_CUT_MS: u64 = 7_000;
+/// A fetch that was lost before the faults ended keeps a follower silent until its timeouts have passed.
+const UNTIL_ALL_FETCH: Time = Time::from_secs(5);
+/// How long the leader must stay after the return.
+const AFTER_THE_RETURN: Time = Time::from_secs(5);
+
+/// Cuts off the largest minority of a quorum that works, and lets it return. Its followers still reach each other, so they get
+/// some pre-votes. Releases without pre-vote promise nothing here.
+pub(super) fn minority_returns(cluster: &mut Cluster) {
+    let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
+    if !cluster.run.world().machines().all(has_pre_vote) {
+        return;
+    }
+    cluster.run_for(UNTIL_ALL_FETCH);
+    if cluster.wait(Fact::InStep, LIVENESS_BOUND, None).is_none() {
+        return;
+    }
+    let Some(leader) = cluster.run.leader() else {
+        return;
+    };
+    let (Some((voters, _)), Some(epoch)) = (
+        led(&cluster.run),
+        cluster.machine(leader).node().map(Node::epoch),
+    ) else {
+        return;
+    };
+    let others = voters.iter().map(|voter| voter.id);
+    let others: Vec<_> = others.filter(|id| *id != leader).collect();
+    let leads = || Fact::Leads(Spanned::made(leader), epoch);
+    if others.is_empty() {
+        // The only voter is its own majority.
+        return cluster.stay(leads(), AFTER_THE_RETURN, STABLE_LEADER);
+    }
+    if others.len() < 2 || others.len() == voters.len() {
+        return;
+    }
+    let mut rng = cluster.run.world().stream("a follower returns");
+    let follower = *rng.pick(&others).expect("there are two others");
+    let cut = Time::from_millis(rng.range(SHORTEST_CUT_MS, LONGEST_CUT_MS));
+    let mut minority = vec![follower];
+    minority.extend(others.iter().filter(|id| **id != follower));
+    minority.truncate(others.len() / 2);
+    let mut rest = cluster.ids();
+    rest.retain(|id| !minority.contains(id));
+    cluster.act(match minority[..] {
+        [alone] => NetworkAction::Isolate(Nodes::one(alone)),
+        _ => NetworkAction::Split(vec![Nodes::some(minority), Nodes::some(rest)]),
+    });
+    cluster.stay(leads(), cut, STABLE_LEADER);
+    cluster.act(NetworkAction::Heal);
+    cluster.stay(leads(), AFTER_THE_RETURN, STABLE_LEADER);
+}

@@ -1,0 +1,138 @@
+use determinism::Time;
+use releases::Release;
+
+use super::outcome::SeedOutcome;
+use super::situation::Situation;
+use crate::cluster::{Cluster, ClusterShape, Supervision};
+use scenario::action::{NodeSelector, Nodes, QuorumKind};
+use scenario::condition::Fact;
+use scenario::{Condition, Spanned};
+
+/// How many controllers the workloads have, except for [`Workload::Rig`].
+pub const USUAL_VOTERS: u64 = 3;
+
+/// A run that is timed: the same work for every seed, all invariants watching.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Workload {
+    /// Three controllers from formatted directories to an active controller and to quiet.
+    Activate3,
+    /// Three controllers for 120 simulated seconds, without faults.
+    Idle3,
+    /// The same for ten simulated hours.
+    Long,
+    /// The ten situations of profile `quorum`, with the timing of Kafka's simulation of raft.
+    Rig,
+}
+
+/// What a run did.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Measured {
+    pub events: u64,
+    pub messages: u64,
+    pub simulated: Time,
+    /// The determinism hash.
+    pub hash: u64,
+}
+
+impl Measured {
+    /// What the run of a seed did.
+    pub fn of(outcome: &SeedOutcome) -> Self {
+        Measured {
+            events: outcome.events,
+            messages: outcome.messages,
+            simulated: outcome.simulated,
+            hash: outcome.hash,
+        }
+    }
+
+    fn and(self, other: Measured) -> Self {
+        Measured {
+            events: self.events + other.events,
+            messages: self.messages + other.messages,
+            simulated: self.simulated + other.simulated,
+            hash: self.hash.rotate_left(7) ^ other.hash,
+        }
+    }
+}
+
+/// The timing of `4.4:raft/src/test/java/org/apache/kafka/raft/RaftEventSimulationTest.java`. A checkpoint is written after about ten
+/// records.
+const RIG: [(&str, &str); 7] = [
+    ("controller.quorum.election.timeout.ms", "1000"),
+    ("controller.quorum.election.backoff.max.ms", "100"),
+    ("controller.quorum.fetch.timeout.ms", "3000"),
+    ("controller.quorum.request.timeout.ms", "3000"),
+    ("controller.quorum.retry.backoff.ms", "50"),
+    ("controller.quorum.append.linger.ms", "0"),
+    ("metadata.log.max.record.bytes.between.snapshots", "800"),
+];
+
+/// The maximum fetch wait of the same simulation. No key of `server.properties` sets it.
+const RIG_FETCH_WAIT_MS: i32 = 100;
+
+impl Workload {
+    pub const ALL: [Workload; 4] = [
+        Workload::Activate3,
+        Workload::Idle3,
+        Workload::Long,
+        Workload::Rig,
+    ];
+
+    /// `activate3`, `idle3`, `long`, `rig`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Workload::Activate3 => "activate3",
+            Workload::Idle3 => "idle3",
+            Workload::Long => "long",
+            Workload::Rig => "rig",
+        }
+    }
+
+    /// Runs one seed to its end, with so many controllers.
+    pub fn run(self, seed: u64, voters: u64) -> Measured {
+        let shape = |voters| {
+            ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
+        };
+        let started = || {
+            let mut cluster = shape(voters).cluster(Supervision::OfAll);
+            cluster.start_all(|| Time::ZERO);
+            cluster
+        };
+        let rest = |length| {
+            let mut cluster = started();
+            cluster.run_for(length);
+            measured(cluster, seed)
+        };
+        match self {
+            Workload::Activate3 => {
+                let mut cluster = started();
+                let all = Nodes(vec![Spanned::made(NodeSelector::All)]);
+                let settled = Condition::all([Fact::Working, Fact::Registered(all)]);
+                cluster.wait(settled, Time::from_secs(12), None);
+                measured(cluster, seed)
+            }
+            Workload::Idle3 => rest(Time::from_secs(120)),
+            Workload::Long => rest(Time::from_secs(36_000)),
+            Workload::Rig => {
+                let run = |situation: Situation| {
+                    let voters = situation.drawn_sizes().first().copied().unwrap_or(3);
+                    let shape = shape(voters).with_settings(&RIG);
+                    let mut cluster = shape.cluster(Supervision::OfAll);
+                    cluster
+                        .run
+                        .change_rules(|rules| rules.max_fetch_wait_ms = RIG_FETCH_WAIT_MS);
+                    situation.run(&mut cluster);
+                    measured(cluster, seed)
+                };
+                let runs = Situation::ALL.into_iter().map(run);
+                runs.fold(Measured::default(), Measured::and)
+            }
+        }
+    }
+}
+
+fn measured(cluster: Cluster, seed: u64) -> Measured {
+    let outcome = SeedOutcome::of(cluster, seed, String::new(), None);
+    debug_assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
+    Measured::of(&outcome)
+}

@@ -1,0 +1,105 @@
+use std::cmp::Ordering;
+
+use node::ExitReason;
+
+use engine::describe::without_numbers;
+use invariants::{Breach, Symptom, Violation};
+
+/// What two runs have in common that fail in the same way. No text is a part of this identity.
+#[derive(Clone, Debug)]
+pub struct Failure {
+    /// The invariant's id.
+    pub id: &'static str,
+    pub symptom: Symptom,
+    /// The reason, for [`Symptom::ProcessExits`].
+    pub exit: Option<ExitReason>,
+    /// A label: what was seen in one of the runs, without its numbers.
+    pub place: String,
+}
+
+impl Failure {
+    /// The failure that a violation is an instance of.
+    pub fn of(violation: &Violation) -> Self {
+        // After the condition that a liveness property waited for comes the state of the cluster.
+        let label = match violation.node {
+            Some(_) => &violation.what,
+            None => violation.what.split([':', ';']).next().unwrap_or_default(),
+        };
+        Failure {
+            id: violation.id,
+            symptom: violation.breach.symptom(),
+            exit: match violation.breach {
+                Breach::ProcessExits { reason, .. } => Some(reason),
+                _ => None,
+            },
+            place: without_numbers(label),
+        }
+    }
+
+    fn identity(&self) -> (&'static str, Symptom, Option<ExitReason>) {
+        (self.id, self.symptom, self.exit)
+    }
+}
+
+impl PartialEq for Failure {
+    fn eq(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
+    }
+}
+
+impl Eq for Failure {}
+
+impl PartialOrd for Failure {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Failure {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.identity().cmp(&other.identity())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use determinism::Time;
+
+    use super::*;
+
+    fn failure(breach: Breach, what: &str) -> Failure {
+        let (id, at, what) = ("X-1", Time::ZERO, what.to_owned());
+        Failure::of(&Violation {
+            id,
+            at,
+            node: None,
+            breach,
+            what,
+            source: "",
+            sentence: "",
+        })
+    }
+
+    #[test]
+    fn the_kind_counts_and_the_wording_does_not() {
+        let differs = |offset| Breach::ImageDiffers { offset };
+        assert_eq!(
+            failure(differs(1), "one text"),
+            failure(differs(2), "another")
+        );
+        assert_ne!(
+            failure(differs(1), "same"),
+            failure(Breach::FeaturesDiffer { offset: 1 }, "same")
+        );
+        let exits = |reason| {
+            failure(
+                Breach::ProcessExits {
+                    reason,
+                    unmet: String::new(),
+                },
+                "same",
+            )
+        };
+        assert_ne!(exits(ExitReason::Replay), exits(ExitReason::DamagedFile));
+    }
+}

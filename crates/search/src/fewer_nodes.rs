@@ -1,0 +1,95 @@
+//! A scenario with a node less.
+
+use records::NodeId;
+
+use engine::run::setting::address;
+use scenario::Command;
+use scenario::Spanned;
+use scenario::action::{
+    Action, ClientAction, Declaration, DiskAction, LinkEnds, NetworkAction, NodeSelector, Nodes,
+};
+
+/// The command without this node; `None` where nothing is left of it.
+pub(super) fn without_node(command: &Command, gone: NodeId) -> Option<Command> {
+    let mut command = command.clone();
+    match command.inner_mut() {
+        Command::Declaration(declaration) => *declaration = declared(declaration, gone)?,
+        Command::Action(action) => *action = done(action, gone)?,
+        _ => {}
+    }
+    Some(command)
+}
+
+fn declared(declaration: &Declaration, gone: NodeId) -> Option<Declaration> {
+    let left = |ids: &[Spanned<NodeId>]| {
+        let mut ids = ids.to_vec();
+        ids.retain(|id| id.value != gone);
+        (!ids.is_empty()).then_some(ids)
+    };
+    let is_gone = |node: &Option<Spanned<NodeId>>| node.as_ref().is_some_and(|id| id.value == gone);
+    match declaration {
+        Declaration::Controllers(ids) => left(ids).map(Declaration::Controllers),
+        Declaration::Observers(ids) => left(ids).map(Declaration::Observers),
+        Declaration::Set { node, .. } | Declaration::Unset { node, .. } if is_gone(node) => None,
+        Declaration::Set { node, key, value } => {
+            // Lists of servers name every node.
+            let servers = value.split(',').filter(|one| *one != address(gone));
+            Some(Declaration::Set {
+                node: node.clone(),
+                key: key.clone(),
+                value: servers.collect::<Vec<_>>().join(","),
+            })
+        }
+        other => Some(other.clone()),
+    }
+}
+
+fn done(action: &Action, gone: NodeId) -> Option<Action> {
+    let is_gone = |node: &Spanned<NodeSelector>| node.value == NodeSelector::Number(gone);
+    let has_gone = |link: &LinkEnds| is_gone(&link.from) || is_gone(&link.to);
+    let mut action = action.clone();
+    let is_left = match &mut action {
+        Action::Disk(DiskAction::Format(format)) => keep_others(&mut format.nodes, gone),
+        Action::Disk(DiskAction::Wipe(nodes)) => keep_others(nodes, gone),
+        Action::Process(process) => keep_others(process.nodes_mut(), gone),
+        Action::Network(network) => match network {
+            NetworkAction::Cut(a, b) | NetworkAction::Break(a, b) | NetworkAction::Mend(a, b) => {
+                !is_gone(a) && !is_gone(b)
+            }
+            NetworkAction::CutOneWay(link)
+            | NetworkAction::MendOneWay(link)
+            | NetworkAction::Delay(link, _)
+            | NetworkAction::Limit(link, _)
+            | NetworkAction::Single {
+                link: Some(link), ..
+            } => !has_gone(link),
+            NetworkAction::Resolve { name, to, on } => {
+                let asks = on.as_mut().is_none_or(|nodes| keep_others(nodes, gone));
+                asks && !is_gone(name) && !to.as_ref().is_some_and(is_gone)
+            }
+            NetworkAction::Isolate(nodes) => keep_others(nodes, gone),
+            NetworkAction::Split(sides) => {
+                sides.retain_mut(|side| keep_others(side, gone));
+                sides.len() > 1
+            }
+            NetworkAction::Heal | NetworkAction::Single { link: None, .. } => true,
+        },
+        Action::Machine(machine) => keep_others(machine.nodes_mut(), gone),
+        Action::Client(
+            ClientAction::AddVoter(node)
+            | ClientAction::RemoveVoter { node, .. }
+            | ClientAction::DescribeFeatures(node),
+        ) => !is_gone(node),
+        // Other disk actions name one node, or two: where it is this one, the scenario is refused.
+        Action::Disk(_) | Action::Client(_) => true,
+    };
+    is_left.then_some(action)
+}
+
+/// Whether some node is left.
+fn keep_others(nodes: &mut Nodes, gone: NodeId) -> bool {
+    nodes
+        .0
+        .retain(|node| node.value != NodeSelector::Number(gone));
+    !nodes.0.is_empty()
+}

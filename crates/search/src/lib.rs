@@ -1,0 +1,45 @@
+//! Searches with many runs: which commands does a failure need, and which known bug causes it?
+//!
+//! This module does not know threads. Its caller decides how the candidates are tried ([`FirstOf`]): one after the other, or
+//! several at once. The result is the same.
+//!
+//! Reading order: [`Failure`] (what two failing runs have in common), [`shrink`](fn@shrink) (fewer commands), `script` (the
+//! commands, and smaller versions of them), `fewer_nodes` (the commands without one node), `may_go` (the commands that may be
+//! removed), `attribution` and [`Signature`] (which known bug is the cause), [`cause_of_violation`].
+//!
+//! ```
+//! use scenario::parse;
+//! use search::{Given, one_by_one, shrink, EFFORT};
+//!
+//! let scenario = parse(
+//!     "controllers 1 2 3 4\nformat all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
+//!      crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 20s\n",
+//! )?;
+//! let shrunk = shrink(&scenario, &Given::new(), &one_by_one, EFFORT)?.expect("what was committed is lost");
+//! assert!(shrunk.commands < shrunk.commands_before);
+//! # Ok::<(), scenario::Problem>(())
+//! ```
+
+mod attribution;
+mod cause;
+pub mod cluster;
+pub mod explore;
+mod failure;
+mod fewer_nodes;
+mod known_bugs;
+mod may_go;
+mod script;
+mod shrink;
+mod signature;
+mod sweep;
+#[cfg(test)]
+mod tests;
+
+pub use attribution::{Evidence, Subject, attribute, is_independent_of_mutants};
+pub use cause::cause_of_violation;
+pub use failure::Failure;
+pub(crate) use known_bugs::known_causes_of_seed;
+pub use known_bugs::{known_bugs, known_causes, triage};
+pub use shrink::{EFFORT, FirstOf, Given, Shrunk, one_by_one, shrink, shrink_violation};
+pub use signature::Signature;
+pub use sweep::{Sweep, SweepEnding, SweepPoint, SweepRun};

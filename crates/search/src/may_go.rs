@@ -1,0 +1,105 @@
+//! What can be taken from a scenario so that its failure is still the software's fault.
+
+use std::collections::BTreeSet;
+
+use super::failure::Failure;
+use super::script::{Script, action_of};
+use invariants::JUDGED;
+use scenario::Command;
+use scenario::action::{
+    Action, ClockChange, Declaration, DiskAction, MachineAction, NetworkAction, NodeSelector,
+    Nodes, ProcessAction,
+};
+use world::DiskState;
+
+/// Which commands can go.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum MayGo {
+    /// All but those that say which software runs.
+    Anything,
+    /// Faults. Without what ends them, or without what was asked of the cluster, nothing that is waited for could come.
+    Faults,
+}
+
+impl MayGo {
+    pub(super) fn of(failure: &Failure) -> Self {
+        if JUDGED.iter().any(|judged| judged.id == failure.id) {
+            MayGo::Faults
+        } else {
+            MayGo::Anything
+        }
+    }
+
+    pub(super) fn takes(self, command: &Command) -> bool {
+        match self {
+            MayGo::Anything => !matches!(
+                command,
+                Command::Declaration(
+                    Declaration::Release(_)
+                        | Declaration::With(_)
+                        | Declaration::Without(_)
+                        | Declaration::ConnectionErrors
+                )
+            ),
+            MayGo::Faults => action_of(command).is_some_and(is_fault),
+        }
+    }
+}
+
+fn is_fault(action: &Action) -> bool {
+    match action {
+        Action::Process(process) => matches!(
+            process,
+            ProcessAction::Stop(..)
+                | ProcessAction::Crash(_)
+                | ProcessAction::CrashAt(..)
+                | ProcessAction::FailAt(..)
+                | ProcessAction::Ignore(..)
+                | ProcessAction::Flip { .. }
+                | ProcessAction::LoseUnsynced(..)
+                | ProcessAction::Pause(_, Some(_))
+        ),
+        Action::Network(network) => !matches!(
+            network,
+            NetworkAction::Heal | NetworkAction::Mend(..) | NetworkAction::MendOneWay(_)
+        ),
+        Action::Machine(machine) => !matches!(
+            machine,
+            MachineAction::Clock(_, ClockChange::Steady) | MachineAction::Disk(_, DiskState::Works)
+        ),
+        Action::Disk(_) | Action::Client(_) => false,
+    }
+}
+
+/// Whether at most a minority of the voters loses what it has on its disk.
+pub(super) fn majority_keeps_its_disks(script: &Script) -> bool {
+    let mut losers = BTreeSet::new();
+    let mut formatted = BTreeSet::new();
+    let numbers = |nodes: &Nodes| -> Vec<_> {
+        let numbers = nodes.0.iter().map(|node| match node.value {
+            NodeSelector::Number(id) => Some(id),
+            _ => None,
+        });
+        numbers.collect()
+    };
+    for command in script.commands() {
+        match action_of(command) {
+            Some(
+                Action::Process(
+                    ProcessAction::LoseUnsynced(nodes, _) | ProcessAction::Flip { nodes, .. },
+                )
+                | Action::Disk(DiskAction::Wipe(nodes)),
+            ) => losers.extend(numbers(nodes)),
+            Some(Action::Disk(DiskAction::Restore { node, .. })) => {
+                losers.insert(Some(node.value));
+            }
+            Some(Action::Disk(DiskAction::Format(format))) => {
+                let again = numbers(&format.nodes).into_iter();
+                losers.extend(again.filter(|id| !formatted.insert(*id)));
+            }
+            _ => {}
+        }
+    }
+    let is_named = losers.iter().all(Option::is_some);
+    is_named && losers.len() * 2 < script.voters().len().max(1)
+}

@@ -1,0 +1,392 @@
+//! The commands of a scenario, and how there can be less of them.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use determinism::Time;
+use records::NodeId;
+use releases::Release;
+
+use super::fewer_nodes::without_node;
+use scenario::Spanned;
+use scenario::action::{
+    Action, ClockChange, Declaration, DiskAction, Format, MachineAction, MessageFate,
+    NetworkAction, NodeSelector, Nodes, ProcessAction,
+};
+use scenario::document::{ScenarioLine, Statement, statements};
+use scenario::verbs::judging::Judging;
+use scenario::verbs::time::Timing;
+use scenario::{Command, Scenario};
+
+/// The seed of a scenario that names none.
+const USUAL_SEED: u64 = 1;
+
+/// What is longer than two of these between two commands is tried shorter.
+const SHORT_GAP: Time = Time::from_secs(1);
+
+/// The commands of a scenario that its failure may need.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Script {
+    commands: Vec<Command>,
+}
+
+impl Script {
+    /// Without titles, and without what only prints or judges; a `repeat` is written out.
+    pub(super) fn of(scenario: &Scenario) -> Self {
+        let mut commands = Vec::new();
+        write_out(&scenario.lines, &mut commands);
+        Script { commands }
+    }
+
+    pub(super) fn commands(&self) -> &[Command] {
+        &self.commands
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.commands.len()
+    }
+
+    pub(super) fn scenario(&self) -> Scenario {
+        let commands = self.commands.iter().cloned();
+        let lines = commands.map(|command| ScenarioLine::Statement(Statement::made(command)));
+        Scenario {
+            lines: lines.collect(),
+        }
+    }
+
+    pub(super) fn voters(&self) -> Vec<NodeId> {
+        self.nodes(|declaration| match declaration {
+            Declaration::Controllers(ids) => Some(ids),
+            _ => None,
+        })
+    }
+
+    fn nodes(&self, ids: fn(&Declaration) -> Option<&Vec<Spanned<NodeId>>>) -> Vec<NodeId> {
+        let named = self.commands.iter().filter_map(|command| match command {
+            Command::Declaration(declaration) => ids(declaration),
+            _ => None,
+        });
+        named.flatten().map(|id| id.value).collect()
+    }
+
+    fn all_nodes(&self) -> Vec<NodeId> {
+        self.nodes(|declaration| match declaration {
+            Declaration::Controllers(ids) | Declaration::Observers(ids) => Some(ids),
+            _ => None,
+        })
+    }
+
+    // ── Fewer commands ──────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Without those of some commands that can go.
+    pub(super) fn without(&self, range: Range<usize>, can_go: impl Fn(&Command) -> bool) -> Self {
+        let commands = self.commands.iter().enumerate();
+        let left = commands.filter(|(at, one)| !range.contains(at) || !can_go(one));
+        Script {
+            commands: left.map(|(_, one)| one.clone()).collect(),
+        }
+    }
+
+    /// Each action that follows a wait gets the time at which it `began`, so that the wait is not needed.
+    pub(super) fn with_fixed_times(&self, began: &[Time]) -> Self {
+        let fixed = |(command, at): (&Command, &Time)| match command {
+            Command::Action(_) if *at > Time::ZERO => {
+                Timing::At(*at, Box::new(command.clone())).into()
+            }
+            _ => command.clone(),
+        };
+        let commands = self.commands.iter().zip(began).map(fixed).collect();
+        Script { commands }
+    }
+
+    /// One `run` up to `end` instead of all that let time pass; `None` where something is done between them.
+    pub(super) fn with_one_run(&self, end: Time) -> Option<Self> {
+        let lets_pass = |command: &Command| {
+            matches!(
+                command,
+                Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..))
+            )
+        };
+        let mut left = self.commands.clone();
+        let first = left.iter().position(lets_pass)?;
+        if !left[first..]
+            .iter()
+            .all(|one| lets_pass(one) || one.deferred().is_some())
+        {
+            return None;
+        }
+        left.retain(|command| match command {
+            Command::Timing(Timing::At(at, _)) => *at <= end,
+            other => !lets_pass(other),
+        });
+        left.push(Timing::RunFor(end).into());
+        Some(Script { commands: left })
+    }
+
+    /// Scripts that have at least one thing less, the greatest first.
+    pub(super) fn simpler(&self, can_go: impl Fn(&Command) -> bool) -> Vec<Self> {
+        let nodes = self.all_nodes().into_iter().rev();
+        let mut simpler: Vec<Self> = nodes.map(|id| self.without_node(id)).collect();
+        simpler.push(self.started_at_once());
+        simpler.extend(self.with_shorter_gaps());
+        simpler.extend((0..self.len()).rev().find_map(|at| self.healed_at(at)));
+        for size in [4, 2, 1] {
+            let starts = (0..self.len()).step_by(size).rev();
+            simpler.extend(starts.map(|at| self.without(at..at + size, &can_go)));
+        }
+        simpler.retain(|one| one.size() < self.size());
+        simpler.dedup();
+        simpler
+    }
+
+    /// How much there is of it: its commands, and how long it takes. Any seed is as good as another.
+    pub(super) fn size(&self) -> (usize, Time) {
+        let is_seed =
+            |command: &&Command| matches!(command, Command::Declaration(Declaration::Seed(_)));
+        let seeds = self.commands.iter().filter(is_seed).count();
+        (self.len() - seeds, self.last_moment())
+    }
+
+    /// When the last command is carried out that waits for its moment.
+    pub(super) fn last_moment(&self) -> Time {
+        let moments = self.commands.iter().filter_map(moment_of);
+        moments.max().unwrap_or(Time::ZERO)
+    }
+
+    /// For each long time without a command: all that comes later comes earlier.
+    fn with_shorter_gaps(&self) -> Vec<Self> {
+        let mut moments: Vec<Time> = self.commands.iter().filter_map(moment_of).collect();
+        moments.push(Time::ZERO);
+        moments.sort_unstable();
+        let gaps = moments
+            .windows(2)
+            .map(|pair| (pair[1], pair[1].since(pair[0])));
+        let long = gaps.filter(|(_, gap)| *gap >= SHORT_GAP + SHORT_GAP);
+        let shorter = long.flat_map(|(from, gap)| {
+            let half = Time::from_secs(gap.as_micros() / 2_000_000);
+            [gap.since(SHORT_GAP), half].map(|by| self.earlier(from, by))
+        });
+        shorter.collect()
+    }
+
+    /// Everything that happens at `from` or later happens so much earlier.
+    fn earlier(&self, from: Time, by: Time) -> Self {
+        let mut commands = self.commands.clone();
+        for command in &mut commands {
+            if let Command::Timing(Timing::At(at, _)) = command
+                && *at >= from
+            {
+                *at = at.since(by);
+            }
+        }
+        Script { commands }
+    }
+
+    fn without_node(&self, gone: NodeId) -> Self {
+        let commands = self.commands.iter();
+        Script {
+            commands: commands.filter_map(|one| without_node(one, gone)).collect(),
+        }
+    }
+
+    /// Every node's first start is at the beginning.
+    pub(super) fn started_at_once(&self) -> Self {
+        let mut started = BTreeSet::new();
+        let mut at = None;
+        let mut commands = Vec::new();
+        for command in &self.commands {
+            if let Some(Action::Process(ProcessAction::Start(nodes, _))) = action_of(command)
+                && let [node] = nodes.0.as_slice()
+                && started.insert(node.to_string())
+            {
+                at.get_or_insert((commands.len(), command));
+            } else {
+                commands.push(command.clone());
+            }
+        }
+        if let Some((at, first)) = at
+            && let Some(Action::Process(ProcessAction::Start(_, release))) = action_of(first)
+        {
+            let start = ProcessAction::Start(all(), *release);
+            commands.insert(at, Command::Action(start.into()));
+        }
+        Script { commands }
+    }
+
+    /// A `heal` in place of one `mend`; the others go.
+    fn healed_at(&self, healed: usize) -> Option<Self> {
+        let is_mend = |command: &Command| {
+            let action = action_of(command);
+            matches!(
+                action,
+                Some(Action::Network(
+                    NetworkAction::Mend(..) | NetworkAction::MendOneWay(_)
+                ))
+            )
+        };
+        let mut commands = self.commands.clone();
+        let one = commands.get_mut(healed).filter(|one| is_mend(one))?;
+        *action_mut(one)? = NetworkAction::Heal.into();
+        commands.retain(|one| !is_mend(one));
+        Some(Script { commands })
+    }
+
+    /// Every message takes the same time.
+    pub(super) fn without_delays(&self) -> Self {
+        let is_delays =
+            |one: &Command| matches!(one, Command::Declaration(Declaration::RandomDelays));
+        self.without(0..self.len(), is_delays)
+    }
+
+    // ── Rounder values ──────────────────────────────────────────────────────────────────────────────────────────────
+
+    pub(super) fn with_seed(&self, seed: u64) -> Self {
+        let mut commands = self.commands.clone();
+        commands.retain(|one| !matches!(one, Command::Declaration(Declaration::Seed(_))));
+        if seed != USUAL_SEED {
+            commands.insert(0, Command::Declaration(Declaration::Seed(seed)));
+        }
+        Script { commands }
+    }
+
+    /// Every time is a multiple of `step`, and every length at least one.
+    pub(super) fn with_times_in(&self, step: Time) -> Self {
+        let step = step.as_micros();
+        let nearest = |time: Time| (time.as_micros() + step / 2) / step;
+        let mut commands = self.commands.clone();
+        for command in &mut commands {
+            if let Command::Timing(Timing::At(at, _)) = command {
+                *at = Time::from_micros(nearest(*at) * step);
+            }
+            if let Some(length) = action_mut(command).and_then(length_mut) {
+                *length = Time::from_micros(nearest(*length).max(1) * step);
+            }
+        }
+        Script { commands }
+    }
+
+    /// Where one release does everything, it is named once; `format all` instead of every number.
+    pub(super) fn in_short(&self) -> Self {
+        let mut commands = self.commands.clone();
+        let named = commands.iter().filter_map(release_of);
+        let mut releases: Vec<Release> = named.collect();
+        releases.sort_unstable();
+        releases.dedup();
+        if let [release] = releases[..] {
+            commands.retain(|one| !matches!(one, Command::Declaration(Declaration::Release(_))));
+            commands.iter_mut().for_each(forget_release);
+            let declared = Command::Declaration(Declaration::Release(release));
+            let is_controllers =
+                |one: &Command| matches!(one, Command::Declaration(Declaration::Controllers(_)));
+            let at = commands.iter().position(is_controllers);
+            commands.insert(at.map_or(0, |at| at + 1), declared);
+        }
+        let every = self.all_nodes().len();
+        for command in &mut commands {
+            if let Some(Action::Disk(DiskAction::Format(Format { nodes, .. }))) =
+                action_mut(command)
+                && nodes.0.len() == every
+            {
+                *nodes = all();
+            }
+        }
+        Script { commands }
+    }
+}
+
+fn all() -> Nodes {
+    Nodes(vec![Spanned::made(NodeSelector::All)])
+}
+
+/// What a command does, now or at its moment.
+pub(super) fn action_of(command: &Command) -> Option<&Action> {
+    match command.deferred().unwrap_or(command) {
+        Command::Action(action) => Some(action),
+        _ => None,
+    }
+}
+
+fn action_mut(command: &mut Command) -> Option<&mut Action> {
+    match command.inner_mut() {
+        Command::Action(action) => Some(action),
+        _ => None,
+    }
+}
+
+/// How long an action lasts, or how much it changes a time.
+fn length_mut(action: &mut Action) -> Option<&mut Time> {
+    match action {
+        Action::Process(ProcessAction::Pause(_, Some(length)))
+        | Action::Network(
+            NetworkAction::Delay(_, length)
+            | NetworkAction::Single {
+                fate: MessageFate::Delayed(length) | MessageFate::Stranded(length),
+                ..
+            },
+        )
+        | Action::Machine(MachineAction::Clock(
+            _,
+            ClockChange::Forward(length) | ClockChange::Back(length),
+        )) => Some(length),
+        _ => None,
+    }
+}
+
+fn moment_of(command: &Command) -> Option<Time> {
+    match command {
+        Command::Timing(Timing::At(at, _)) => Some(*at),
+        _ => None,
+    }
+}
+
+fn release_of(command: &Command) -> Option<Release> {
+    match command {
+        Command::Declaration(Declaration::Release(release))
+        | Command::Timing(Timing::Upgrade(_, release)) => Some(*release),
+        Command::Timing(Timing::Restart(_, release)) => *release,
+        other => match action_of(other)? {
+            Action::Process(ProcessAction::Start(_, release)) => *release,
+            Action::Disk(DiskAction::Format(format)) => format.release,
+            _ => None,
+        },
+    }
+}
+
+fn forget_release(command: &mut Command) {
+    match action_mut(command) {
+        Some(Action::Process(ProcessAction::Start(_, release))) => *release = None,
+        Some(Action::Disk(DiskAction::Format(format))) => format.release = None,
+        _ => {}
+    }
+}
+
+fn write_out(lines: &[ScenarioLine], commands: &mut Vec<Command>) {
+    for statement in statements(lines) {
+        match &statement.command.value {
+            Command::Timing(Timing::Repeat(times, body)) => {
+                (0..*times).for_each(|_| write_out(body, commands));
+            }
+            other if only_prints_or_judges(other) => {}
+            other => commands.push(other.clone()),
+        }
+    }
+}
+
+fn only_prints_or_judges(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Declaration(
+            Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_)
+        ) | Command::Looking(_)
+            | Command::Judging(
+                Judging::Expect(_, None) | Judging::Never(_) | Judging::Violation(_),
+            )
+    )
+}
+
+/// How many commands a scenario has as it is written, without those that only print or judge.
+pub(super) fn commands_of(scenario: &Scenario) -> usize {
+    let all = scenario.all_statements().into_iter();
+    all.filter(|one| !only_prints_or_judges(&one.command.value))
+        .count()
+}

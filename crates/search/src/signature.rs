@@ -1,0 +1,119 @@
+//! How each known bug can show. A failure outside of its signature is never blamed on a bug.
+
+use node::ExitReason;
+use raft::Assertion;
+use releases::Quirk;
+
+use super::failure::Failure;
+#[allow(clippy::enum_glob_use, reason = "the table below names most variants")]
+use invariants::Symptom;
+use invariants::Symptom::*;
+
+/// The failures that a known bug can cause.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Signature {
+    symptoms: &'static [&'static [Symptom]],
+    exits: &'static [ExitReason],
+    /// The fix adds a sync to every start, and so changes every run. The bug counts only if a process found an unsynced
+    /// log, and its node lost power.
+    pub(crate) needs_unsynced_tail: bool,
+}
+
+/// Replicas disagree about the metadata.
+const DIVERGED: &[Symptom] = &[ImageDiffers, ReplayDiffers, SnapshotDiffers, FeaturesDiffer];
+/// Committed records are gone.
+const LOST: &[Symptom] = &[
+    CommittedTruncated,
+    CommittedMissing,
+    CommittedReplaced,
+    LeaderIncomplete,
+];
+/// The log has no metadata.version.
+const UNVERSIONED: &[Symptom] = &[
+    ActiveWithoutVersion,
+    RecordBeforeVersion,
+    NoVersionCommitted,
+];
+/// A replica works with another voter set than its log has.
+const WRONG_VOTERS: &[Symptom] = &[
+    SeveralVoterChanges,
+    RemovedLeaderStays,
+    SnapshotVoters,
+    SnapshotWithoutVoters,
+    NoMajority,
+    VoterChangePending,
+];
+
+impl Signature {
+    /// The signature of a bug. It is empty if the bug violates no invariant, for example because it only costs time.
+    pub fn of(bug: &Quirk) -> Self {
+        use ExitReason as Exit;
+        let (symptoms, exits): (&'static [&'static [Symptom]], &'static [ExitReason]) = match bug.id
+        {
+            "ABORTED-RECORDS" | "KAFKA-14104" | "KAFKA-14275" | "KAFKA-14618" | "KAFKA-14894" => {
+                (&[DIVERGED], &[Exit::Replay])
+            }
+            "CLOCK-GOES-BACK" => (&[&[ClockBehind]], &[]),
+            "FORGOTTEN-TRANSACTION" => (&[], &[Exit::Transaction]),
+            "MISSING-EPOCHS" => (&[&[LogsDiffer, CommittedReplaced], DIVERGED], &[]),
+            "OWN-VOTE-OF-NO-VOTER" | "KAFKA-17067" => (&[], &[Exit::Assertion(Assertion::IsVoter)]),
+            "PARTIAL-BOOTSTRAP" | "KAFKA-13966" | "KAFKA-20839" => {
+                (&[UNVERSIONED], &[Exit::NoMetadataVersion])
+            }
+            "RECORD-AFTER-CHECKPOINT" => (&[&[ImageDiffers]], &[]),
+            "UNSYNCED-TAIL" => (&[LOST, DIVERGED], &[]),
+            "KAFKA-12619" => (&[LOST, DIVERGED, &[HighWatermarkDecreased]], &[]),
+            "VOTERS-AFTER-CHECKPOINT" => (&[WRONG_VOTERS, &[NoActiveController]], &[]),
+            "VOTERS-AFTER-TRUNCATION" | "KAFKA-17973" => (&[WRONG_VOTERS], &[]),
+            "KAFKA-3968" | "KAFKA-17332" => (&[&[NotDurable], LOST, DIVERGED], &[]),
+            "KAFKA-12181" => (&[&[NoProgress, NoActiveController]], &[]),
+            "KAFKA-13104" => (&[&[Contract, NoActiveController]], &[]),
+            "KAFKA-14238" | "KAFKA-14240" => (&[&[LogStartUncovered]], &[]),
+            "KAFKA-14857" | "KAFKA-15389" => (&[], &[Exit::NoMetadataVersion]),
+            "KAFKA-15312" => (
+                &[DIVERGED, &[LogStartUncovered]],
+                &[Exit::DamagedFile, Exit::Controller],
+            ),
+            "KAFKA-15345" => (&[&[Contract]], &[]),
+            "KAFKA-17333" => (&[&[Contract, OtherBootstrapSource]], &[]),
+            "KAFKA-15489" | "KAFKA-16531" => (&[&[UnheardLeaderStays]], &[]),
+            "KAFKA-16144" => (&[&[LeaderDeposed]], &[]),
+            "KAFKA-16530" => (&[&[NoMajority], LOST], &[]),
+            "KAFKA-16541" => (&[], &[Exit::DamagedFile]),
+            "KAFKA-16842" => (&[], &[Exit::Configuration]),
+            "KAFKA-17608" => (&[], &[Exit::Controller]),
+            "KAFKA-18001" => (&[&[NoActiveController]], &[Exit::Raft]),
+            "KAFKA-18345" => (&[&[NoActiveController]], &[]),
+            "KAFKA-18979" => (&[&[FeaturesDiffer]], &[]),
+            "KAFKA-19192" => (&[], &[Exit::LevelTooOld]),
+            "KAFKA-19354" => (&[&[VoterChangePending]], &[]),
+            "KAFKA-19489" => (
+                &[
+                    &[TwoLeaders, LogsDiffer, TransactionVisible],
+                    LOST,
+                    DIVERGED,
+                ],
+                &[],
+            ),
+            "KAFKA-19964" => (&[&[FeaturesGuessed]], &[]),
+            _ => (&[], &[]),
+        };
+        Signature {
+            symptoms,
+            exits,
+            needs_unsynced_tail: bug.id == "UNSYNCED-TAIL",
+        }
+    }
+
+    /// Whether the bug can show in this way.
+    pub fn matches(&self, failure: &Failure) -> bool {
+        match failure.exit {
+            Some(reason) => self.exits.contains(&reason),
+            None => self
+                .symptoms
+                .iter()
+                .any(|group| group.contains(&failure.symptom)),
+        }
+    }
+}

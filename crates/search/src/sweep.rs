@@ -1,0 +1,344 @@
+//! One fault at a time: the same scenario once for each disk operation and once for each message.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use determinism::Time;
+use records::NodeId;
+
+use super::failure::Failure;
+use super::script::action_of;
+use super::shrink::{Given, files_of};
+use engine::describe::without_numbers;
+use engine::observer::{Happening, JournalEntry};
+use engine::playback::{Options, ScenarioOutcome, run};
+use scenario::Problem;
+use scenario::action::{
+    Action, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
+};
+use scenario::document::{ScenarioLine, Statement};
+use scenario::verbs::time::Timing;
+use scenario::{Command, Scenario};
+use world::{Detail, Sight};
+
+/// How long a process that crashed stays down.
+const DOWN: Time = Time::from_secs(1);
+
+/// A place of a run where a fault strikes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SweepPoint {
+    /// The process crashes just before this operation, and starts again a second later.
+    Crash {
+        node: NodeId,
+        /// The number of the operation among those of the node that change its disk, from 1.
+        number: u32,
+        /// The operation and its file.
+        operation: String,
+        at: Time,
+    },
+    /// A message is lost.
+    Loss {
+        from: NodeId,
+        to: NodeId,
+        kind: &'static str,
+        /// The number of the message among all messages, from 1.
+        number: u32,
+        at: Time,
+    },
+}
+
+/// What runs that end in the same way have in common.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum SweepEnding {
+    Held,
+    /// An invariant was violated that the scenario does not expect to be violated.
+    Violated(Failure),
+    /// An expectation of the scenario did not hold. Numbers in the text are `#`.
+    Unmet(String),
+    /// The scenario cannot go on with this fault.
+    Stuck(String),
+}
+
+/// How a run with one fault ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SweepRun {
+    /// What it has in common with other runs.
+    pub ending: SweepEnding,
+    /// The same in the words of this run, with its numbers.
+    pub text: String,
+}
+
+/// A scenario, and the places where a fault can strike.
+#[derive(Debug)]
+pub struct Sweep<'a> {
+    scenario: &'a Scenario,
+    given: &'a Given,
+    /// The faults are planned before this line, which starts the first process.
+    line: usize,
+    pub points: Vec<SweepPoint>,
+    /// How the scenario ends without a fault.
+    pub without: SweepRun,
+}
+
+impl<'a> Sweep<'a> {
+    /// Runs the scenario once, and lists its disk operations and messages.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario cannot run, or starts no process at its top level.
+    pub fn of(scenario: &'a Scenario, given: &'a Given) -> Result<Self, Problem> {
+        let starts = |line: &ScenarioLine| {
+            let ScenarioLine::Statement(statement) = line else {
+                return false;
+            };
+            matches!(
+                action_of(&statement.command.value),
+                Some(Action::Process(ProcessAction::Start(..)))
+            )
+        };
+        let line = scenario.lines.iter().position(starts).ok_or_else(|| {
+            Problem::new(0..0, "no process starts, so no fault can strike")
+                .suggesting("`start all`")
+        })?;
+        let detail = Detail {
+            messages: true,
+            disk: true,
+            progress: false,
+        };
+        let options = Options {
+            detail,
+            ..Options::default()
+        };
+        let outcome = run(scenario, &options, &mut files_of(given))?;
+        Ok(Sweep {
+            scenario,
+            given,
+            line,
+            points: points(&outcome.journal),
+            without: ending(&outcome),
+        })
+    }
+
+    /// The scenario with a fault at this point.
+    pub fn with(&self, point: &SweepPoint) -> Scenario {
+        let mut lines = self.scenario.lines.clone();
+        let fault = point.commands().into_iter();
+        let fault = fault.map(|command| ScenarioLine::Statement(Statement::made(command)));
+        lines.splice(self.line..self.line, fault);
+        Scenario { lines }
+    }
+
+    /// Runs the scenario with a fault at this point.
+    pub fn run(&self, point: &SweepPoint) -> SweepRun {
+        let scenario = self.with(point);
+        match run(&scenario, &Options::default(), &mut files_of(self.given)) {
+            Ok(outcome) => ending(&outcome),
+            Err(problem) => SweepRun {
+                ending: SweepEnding::Stuck(without_numbers(&problem.message)),
+                text: format!("cannot go on: {}", problem.message),
+            },
+        }
+    }
+}
+
+fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
+    let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
+    let (mut messages, mut points) = (0, Vec::new());
+    for entry in journal {
+        let (Some(node), Happening::Saw(sight)) = (entry.node, &entry.what) else {
+            continue;
+        };
+        let at = entry.at;
+        match sight {
+            Sight::Disk { operation, path } if operation.changes_disk() => {
+                let number = operations.entry(node).or_default();
+                *number += 1;
+                let (number, operation) = (*number, format!("{} of {path}", operation.name()));
+                points.push(SweepPoint::Crash {
+                    node,
+                    number,
+                    operation,
+                    at,
+                });
+            }
+            Sight::Sent { to, kind, .. } => {
+                messages += 1;
+                let (from, to, number) = (node, *to, messages);
+                points.push(SweepPoint::Loss {
+                    from,
+                    to,
+                    kind,
+                    number,
+                    at,
+                });
+            }
+            Sight::Lost { .. } => messages += 1,
+            Sight::Disk { .. } | Sight::Arrived { .. } => {}
+        }
+    }
+    points
+}
+
+fn ending(outcome: &ScenarioOutcome) -> SweepRun {
+    if let Some(violation) = outcome.unexpected_violations().next() {
+        return SweepRun {
+            ending: SweepEnding::Violated(Failure::of(violation)),
+            text: violation.to_string(),
+        };
+    }
+    let Some(failure) = outcome.failures.first() else {
+        return SweepRun {
+            ending: SweepEnding::Held,
+            text: "held".to_owned(),
+        };
+    };
+    // The simulated time stands at the end of the message.
+    let what = failure.message.rsplit_once(" (after ");
+    let what = what.map_or(failure.message.as_str(), |(what, _)| what);
+    SweepRun {
+        ending: SweepEnding::Unmet(without_numbers(what)),
+        text: what.to_owned(),
+    }
+}
+
+impl SweepPoint {
+    /// When the fault strikes.
+    pub fn at(&self) -> Time {
+        match self {
+            SweepPoint::Crash { at, .. } | SweepPoint::Loss { at, .. } => *at,
+        }
+    }
+
+    /// The commands that plan the fault before the first process starts.
+    pub fn commands(&self) -> Vec<Command> {
+        match self {
+            SweepPoint::Crash {
+                node, number, at, ..
+            } => {
+                let node = || Nodes::one(*node);
+                let point = DiskPoint {
+                    what: None,
+                    nth: *number,
+                };
+                let start: Action = ProcessAction::Start(node(), None).into();
+                vec![
+                    Command::Action(ProcessAction::CrashAt(node(), point).into()),
+                    Timing::At(*at + DOWN, Box::new(Command::Action(start))).into(),
+                ]
+            }
+            SweepPoint::Loss { number, .. } => {
+                let which = Which::Next {
+                    count: 1,
+                    after: number - 1,
+                };
+                let drop = NetworkAction::Single {
+                    fate: MessageFate::Dropped,
+                    kind: MessageKind::Any,
+                    link: None,
+                    which,
+                };
+                vec![Command::Action(drop.into())]
+            }
+        }
+    }
+}
+
+impl fmt::Display for SweepPoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SweepPoint::Crash {
+                node,
+                operation,
+                at,
+                ..
+            } => {
+                write!(f, "node {node} crashes at {at}, before {operation}")
+            }
+            SweepPoint::Loss {
+                from, to, kind, at, ..
+            } if from == to => {
+                write!(f, "the {kind} of node {from} to itself at {at} is lost")
+            }
+            SweepPoint::Loss {
+                from, to, kind, at, ..
+            } => {
+                write!(
+                    f,
+                    "the {kind} from node {from} to node {to} at {at} is lost"
+                )
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use scenario::parse;
+
+    const BOOTSTRAP: &str =
+        "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\nrun 3s\n";
+
+    #[test]
+    fn every_point_strikes() {
+        let (scenario, given) = (parse(BOOTSTRAP).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &given).unwrap();
+        assert_eq!(sweep.without.ending, SweepEnding::Held);
+        let crashes = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
+        let crashes = sweep.points.iter().filter(crashes).count();
+        assert!(
+            crashes > 30 && sweep.points.len() > 3 * crashes,
+            "{crashes}"
+        );
+        // A process that crashes in the last second does not start again before the end.
+        let last = run(&scenario, &Options::default(), &mut files_of(&given)).unwrap();
+        let in_time = |point: &&SweepPoint| point.at() + DOWN < last.simulated;
+        for point in sweep.points.iter().filter(in_time).step_by(7) {
+            let outcome = run(
+                &sweep.with(point),
+                &Options::default(),
+                &mut files_of(&given),
+            );
+            let outcome = outcome.unwrap();
+            assert!(
+                outcome.warnings.is_empty(),
+                "{point}: {:?}",
+                outcome.warnings
+            );
+            if let SweepPoint::Crash { node, at, .. } = point {
+                let ends = |one: &JournalEntry| {
+                    one.node == Some(*node)
+                        && one.at == *at
+                        && matches!(one.what, Happening::Ended(_) | Happening::Refused(_))
+                };
+                assert!(outcome.journal.iter().any(ends), "{point}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_process_can_start_at_a_given_time() {
+        let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
+        let (scenario, given) = (parse(text).unwrap(), Given::new());
+        assert!(Sweep::of(&scenario, &given).unwrap().points.len() > 30);
+    }
+
+    #[test]
+    fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
+        let text =
+            "release 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until working within 20s\n";
+        let (scenario, given) = (parse(text).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &given).unwrap();
+        let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepEnding::Unmet(_));
+        let never: Vec<String> = sweep
+            .points
+            .iter()
+            .filter(unmet)
+            .map(ToString::to_string)
+            .collect();
+        // From the vote for itself in quorum-state up to the next version of that file, which says that it leads.
+        let last =
+            "node 1 crashes at 0.000000s, before rename of /data/__cluster_metadata-0/quorum-state";
+        assert_eq!((never.len(), never[5].as_str()), (6, last));
+    }
+}

@@ -1,0 +1,134 @@
+//! The format of errors: description, place, expected and found values, and advice.
+
+use std::{fmt, io};
+
+use disk::tree::NotRead;
+use engine::describe::visible;
+
+/// Maximum number of unread entries that are listed one by one. The rest is counted.
+pub const MOST_LISTED: usize = 20;
+
+/// An error in the usage or the input, described for a person.
+///
+/// ```
+/// use terminal::Diagnosis;
+///
+/// let told = Diagnosis::new("the properties file cannot be used")
+///     .at("server.properties:3")
+///     .expected("a number")
+///     .found("\"one\"")
+///     .advice("node.id is the number that stands in meta.properties");
+/// assert_eq!(
+///     told.to_string(),
+///     "error: the properties file cannot be used\n  at:       server.properties:3\n  expected: a number\n  \
+///      found:    \"one\"\n  hint:     node.id is the number that stands in meta.properties\n",
+/// );
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Diagnosis {
+    what: String,
+    place: Option<String>,
+    expected: Option<String>,
+    found: Vec<String>,
+    advice: Option<String>,
+}
+
+impl Diagnosis {
+    /// Begins with the description: one sentence without a full stop.
+    pub fn new(what: impl Into<String>) -> Self {
+        Diagnosis {
+            what: what.into(),
+            place: None,
+            expected: None,
+            found: Vec::new(),
+            advice: None,
+        }
+    }
+
+    /// The place of the error: a file, possibly with a line number or a byte position.
+    #[must_use]
+    pub fn at(mut self, place: impl Into<String>) -> Self {
+        self.place = Some(place.into());
+        self
+    }
+
+    /// The expected value.
+    #[must_use]
+    pub fn expected(mut self, expected: impl Into<String>) -> Self {
+        self.expected = Some(expected.into());
+        self
+    }
+
+    /// The found value.
+    #[must_use]
+    pub fn found(mut self, found: impl Into<String>) -> Self {
+        self.found.push(found.into());
+        self
+    }
+
+    /// Lists the entries that were not read, one on each line. A long list is shortened.
+    #[must_use]
+    pub fn found_each(mut self, not_read: &[NotRead]) -> Self {
+        self.found.extend(listed(not_read));
+        self
+    }
+
+    /// What the user can do.
+    #[must_use]
+    pub fn advice(mut self, advice: impl Into<String>) -> Self {
+        self.advice = Some(advice.into());
+        self
+    }
+}
+
+impl fmt::Display for Diagnosis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "error: {}", visible(&self.what))?;
+        let one = |text: &Option<String>| text.iter().cloned().collect::<Vec<_>>();
+        let parts = [
+            ("at:", one(&self.place)),
+            ("expected:", one(&self.expected)),
+            ("found:", self.found.clone()),
+            ("hint:", one(&self.advice)),
+        ];
+        for (name, lines) in parts {
+            for (at, line) in lines.iter().enumerate() {
+                let name = if at == 0 { name } else { "" };
+                writeln!(f, "  {name:<9} {}", visible(line))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The entries that were not read, one on each line. A long list is shortened.
+pub fn listed(not_read: &[NotRead]) -> Vec<String> {
+    let mut lines: Vec<String> = not_read
+        .iter()
+        .take(MOST_LISTED)
+        .map(ToString::to_string)
+        .collect();
+    if not_read.len() > MOST_LISTED {
+        lines.push(format!("and {} more", not_read.len() - MOST_LISTED));
+    }
+    lines
+}
+
+impl std::error::Error for Diagnosis {}
+
+/// Why a command has no result. If Kafka would refuse something, this is a result and not an error.
+#[derive(Debug, thiserror::Error)]
+pub enum CommandError {
+    /// Wrong usage or bad input; the exit status is 2.
+    #[error("{0}")]
+    Diagnosis(Box<Diagnosis>),
+    /// Writing to the console failed. Errors while reading input are diagnoses.
+    #[error("cannot write the output: {0}")]
+    Output(#[from] io::Error),
+}
+
+impl From<Diagnosis> for CommandError {
+    fn from(diagnosis: Diagnosis) -> Self {
+        CommandError::Diagnosis(Box::new(diagnosis))
+    }
+}

@@ -1,0 +1,242 @@
+//! A layer between the commands and the output streams of the process.
+//!
+//! Commands write to both streams without checking who reads them. If the reader has closed a stream, the guard
+//! ignores all further output, so that the command can finish with its normal exit status. The guard also makes sure
+//! that no control character from external input reaches a terminal.
+
+use std::io::{self, Write};
+
+use engine::describe::{is_hidden, push_escape};
+
+use crate::Style;
+
+/// The handling of write errors.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stream {
+    /// Results: it is not an error if the reader closes the stream, but a full disk is an error.
+    Results,
+    /// Error messages: all write errors are ignored.
+    Diagnostics,
+}
+
+/// A stream with a guard.
+pub struct Guard<'a> {
+    inner: &'a mut dyn Write,
+    stream: Stream,
+    style: Style,
+    /// Whether the reader has closed the stream.
+    gone: bool,
+    /// The beginning of an incomplete character or colour sequence.
+    pending: Vec<u8>,
+}
+
+/// Maximum length of a colour sequence.
+const LONGEST_COLOUR: usize = 24;
+
+impl<'a> Guard<'a> {
+    /// Adds a guard to a stream. `style` says whether colours are allowed.
+    pub fn new(inner: &'a mut dyn Write, stream: Stream, style: Style) -> Self {
+        Guard {
+            inner,
+            stream,
+            style,
+            gone: false,
+            pending: Vec::new(),
+        }
+    }
+
+    fn pass(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if self.gone || bytes.is_empty() {
+            return Ok(());
+        }
+        let written = self.inner.write_all(bytes);
+        self.forgive(written)
+    }
+
+    fn forgive(&mut self, done: io::Result<()>) -> io::Result<()> {
+        match done {
+            Err(error)
+                if self.stream == Stream::Diagnostics
+                    || error.kind() == io::ErrorKind::BrokenPipe =>
+            {
+                self.gone = true;
+                Ok(())
+            }
+            done => done,
+        }
+    }
+
+    /// The number of bytes that can be written next, and their escaped form, if necessary. `None` if more bytes are
+    /// needed first.
+    fn next(&self, bytes: &[u8]) -> Option<(usize, Option<String>)> {
+        if bytes[0] == 0x1b && self.style == Style::Colour {
+            match colour(bytes) {
+                Colour::Whole(length) => return Some((length, None)),
+                Colour::Beginning => return None,
+                Colour::None => {}
+            }
+        }
+        let length = match bytes[0] {
+            0xc2..=0xdf => 2,
+            0xe0..=0xef => 3,
+            0xf0..=0xf4 => 4,
+            _ => 1,
+        };
+        if bytes.len() < length {
+            return None;
+        }
+        let letter = std::str::from_utf8(&bytes[..length]).ok();
+        let letter = letter.and_then(|text| text.chars().next());
+        let Some(letter) = letter else {
+            // These bytes are not text. No command writes them.
+            return Some((1, Some(String::from("\u{fffd}"))));
+        };
+        let escape = is_hidden(letter) && !matches!(letter, '\n' | '\t');
+        Some((
+            length,
+            escape.then(|| {
+                let mut shown = String::new();
+                push_escape(&mut shown, letter);
+                shown
+            }),
+        ))
+    }
+}
+
+enum Colour {
+    Whole(usize),
+    Beginning,
+    None,
+}
+
+/// `ESC [ digits and semicolons m`
+fn colour(bytes: &[u8]) -> Colour {
+    for (at, byte) in bytes.iter().enumerate().take(LONGEST_COLOUR) {
+        match (at, byte) {
+            (0, 0x1b) | (1, b'[') | (2.., b'0'..=b'9' | b';') => {}
+            (2.., b'm') => return Colour::Whole(at + 1),
+            _ => return Colour::None,
+        }
+    }
+    if bytes.len() < LONGEST_COLOUR {
+        Colour::Beginning
+    } else {
+        Colour::None
+    }
+}
+
+impl Write for Guard<'_> {
+    fn write(&mut self, given: &[u8]) -> io::Result<usize> {
+        let joined;
+        let bytes = if self.pending.is_empty() {
+            given
+        } else {
+            joined = [std::mem::take(&mut self.pending).as_slice(), given].concat();
+            joined.as_slice()
+        };
+        let (mut shown, mut at) = (0, 0);
+        while at < bytes.len() {
+            let plain = matches!(bytes[at], b' '..=b'~' | b'\n' | b'\t');
+            if plain {
+                at += 1;
+                continue;
+            }
+            match self.next(&bytes[at..]) {
+                Some((length, None)) => at += length,
+                Some((length, Some(escape))) => {
+                    self.pass(&bytes[shown..at])?;
+                    self.pass(escape.as_bytes())?;
+                    at += length;
+                    shown = at;
+                }
+                None => break,
+            }
+        }
+        self.pass(&bytes[shown..at])?;
+        self.pending = bytes[at..].to_vec();
+        Ok(given.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        if self.gone {
+            return Ok(());
+        }
+        let flushed = self.inner.flush();
+        self.forgive(flushed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shown(style: Style, parts: &[&[u8]]) -> String {
+        let mut out = Vec::new();
+        let mut guard = Guard::new(&mut out, Stream::Results, style);
+        for part in parts {
+            guard.write_all(part).unwrap();
+        }
+        String::from_utf8(out).unwrap()
+    }
+
+    #[test]
+    fn control_characters_are_escaped() {
+        assert_eq!(
+            shown(Style::Plain, &[b"a\x1b]0;title\x07b\rc\n\td"]),
+            "a\\u001b]0;title\\u0007b\\u000dc\n\td"
+        );
+        assert_eq!(
+            shown(Style::Plain, &["\u{9b}31m ž 日 \u{202e}".as_bytes()]),
+            "\\u009b31m ž 日 \\u202e"
+        );
+        assert_eq!(
+            shown(Style::Plain, &[b"\x1b[31mred\x1b[0m"]),
+            "\\u001b[31mred\\u001b[0m"
+        );
+    }
+
+    #[test]
+    fn colours_pass_where_they_are_wanted_and_nothing_else() {
+        let text = "\u{1b}[1;31mred\u{1b}[0m";
+        assert_eq!(shown(Style::Colour, &[text.as_bytes()]), text);
+        assert_eq!(
+            shown(Style::Colour, &[b"\x1b[2J\x1b]0;t\x07"]),
+            "\\u001b[2J\\u001b]0;t\\u0007"
+        );
+    }
+
+    #[test]
+    fn text_may_come_in_any_parts() {
+        let text = "é\u{1b}[31m日\u{1b}[2J\u{9b}.";
+        let whole = shown(Style::Colour, &[text.as_bytes()]);
+        let bytes: Vec<&[u8]> = text.as_bytes().chunks(1).collect();
+        assert_eq!(shown(Style::Colour, &bytes), whole);
+        assert_eq!(whole, "é\u{1b}[31m日\\u001b[2J\\u009b.");
+    }
+
+    /// A writer that fails.
+    struct Broken(io::ErrorKind);
+
+    impl Write for Broken {
+        fn write(&mut self, _: &[u8]) -> io::Result<usize> {
+            Err(self.0.into())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Err(self.0.into())
+        }
+    }
+
+    #[test]
+    fn a_reader_that_went_away_is_noted_and_no_error() {
+        let mut broken = Broken(io::ErrorKind::BrokenPipe);
+        let mut guard = Guard::new(&mut broken, Stream::Results, Style::Plain);
+        assert!(guard.write_all(b"x").is_ok() && guard.flush().is_ok());
+        assert!(guard.gone);
+        let mut full = Broken(io::ErrorKind::StorageFull);
+        let mut guard = Guard::new(&mut full, Stream::Results, Style::Plain);
+        assert!(guard.write_all(b"x").is_err());
+        let mut guard = Guard::new(&mut full, Stream::Diagnostics, Style::Plain);
+        assert!(guard.write_all(b"x").is_ok());
+    }
+}

@@ -1,0 +1,15 @@
+//! What a command needs to talk to its user: output streams, error messages, exit statuses, progress bars and Ctrl-C.
+//!
+//! Reading order: [`Console`] (the streams and their style), [`guard`] (keeps control characters out of them), [`Diagnosis`]
+//! (the format of errors), [`Exit`], [`Interrupt`].
+
+pub mod console;
+pub mod diagnosis;
+pub mod exit;
+pub mod guard;
+mod interrupt;
+
+pub use console::{Console, Style};
+pub use diagnosis::{CommandError, Diagnosis};
+pub use exit::Exit;
+pub use interrupt::{Interrupt, progress_bar, until_interrupted};

@@ -1,0 +1,85 @@
+//! Describes a stop: its command, its events, its output, and the differences between the states before and after it.
+
+use engine::playback::look;
+use engine::run::Run;
+use records::NodeId;
+use scenario::action::Nodes;
+use scenario::command::Command;
+use scenario::verbs::looking::Looking;
+use scenario::without_secrets;
+
+use super::play::Play;
+
+/// All lines about a stop.
+pub(super) fn lines(play: &Play, stop: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    if play.begins_command(stop) {
+        lines.extend(prose(play, stop));
+        let command = play.statement(stop).command.value.to_string();
+        lines.push(format!("> {}", without_secrets(&command)));
+    }
+    lines.extend(play.entries(stop).iter().map(|entry| play.words(entry)));
+    lines.extend(differences(play, stop));
+    // What a command prints while time passes is what its events say.
+    let takes_time = matches!(play.statement(stop).command.value, Command::Timing(_));
+    if play.ends_command(stop) && !takes_time {
+        let printed = &play.history.outcome().printed[play.stops()[stop].statement];
+        lines.extend(printed.iter().map(|line| format!("| {line}")));
+    }
+    lines
+}
+
+/// The comments between the previous command with a stop and this command. Lines of the same comment are one paragraph.
+fn prose(play: &Play, stop: usize) -> Vec<String> {
+    let from = stop
+        .checked_sub(1)
+        .map_or(0, |before| play.line(before) + 1);
+    let mut paragraphs: Vec<String> = Vec::new();
+    let mut continues = false;
+    for line in play.text.lines().take(play.line(stop)).skip(from) {
+        let comment = line.trim_start().strip_prefix('#').map(str::trim);
+        match (comment, paragraphs.last_mut()) {
+            (Some(comment), Some(last)) if continues && !comment.starts_with("Source:") => {
+                last.push(' ');
+                last.push_str(comment);
+            }
+            (Some(comment), _) => paragraphs.push(comment.to_owned()),
+            (None, _) => {}
+        }
+        continues = comment.is_some();
+    }
+    paragraphs
+}
+
+/// The new lines of the metadata image and of the files, for each node of the stop.
+fn differences(play: &Play, stop: usize) -> Vec<String> {
+    let Some(before) = play.state_before(stop) else {
+        return Vec::new();
+    };
+    let after = play.history.state(stop);
+    let mut nodes: Vec<NodeId> = play
+        .entries(stop)
+        .iter()
+        .filter_map(|entry| entry.node)
+        .collect();
+    nodes.sort_unstable();
+    nodes.dedup();
+    let mut lines = Vec::new();
+    for node in nodes {
+        for show in [Looking::Image, Looking::Files] {
+            let known = shown(&before, &show(Nodes::one(node)));
+            let new = shown(&after, &show(Nodes::one(node))).into_iter();
+            let new = new.filter(|line| !known.contains(line));
+            lines.extend(new.map(|line| format!("+ node {node}: {line}")));
+        }
+    }
+    lines
+}
+
+/// The output of a command. The width of its columns does not matter.
+fn shown(run: &Run, looking: &Looking) -> Vec<String> {
+    let lines = look(run, looking).into_iter();
+    lines
+        .map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "))
+        .collect()
+}

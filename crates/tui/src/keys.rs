@@ -1,0 +1,184 @@
+//! The keys, and what each of them does.
+
+use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
+use tui_input::backend::crossterm::EventHandler as _;
+
+use super::stepper::{Mode, Question, Stepper};
+use terminal::Exit;
+
+/// All keys, as `?` shows them.
+const KEYS: &[(&str, &str)] = &[
+    ("→ ←", "next event, previous event"),
+    (
+        "1000 ←",
+        "a number before a key repeats it: 1000 events back",
+    ),
+    ("PgDn PgUp", "10 events forward, 10 events back"),
+    ("Home End", "first event, last event"),
+    ("↓ ↑", "select another node"),
+    ("n N", "next event, previous event of the selected node"),
+    ("r", "next change of a role or an epoch"),
+    ("v", "next violation"),
+    ("u", "run until a condition holds, such as `active 2`"),
+    ("m", "show or hide events that are only messages"),
+    ("Enter", "the whole event, with everything that it changed"),
+    (
+        ":",
+        "a command: `log 1` shows something, `crash 2` is added here",
+    ),
+    ("e", "edit the current command; an empty line removes it"),
+    (
+        "t",
+        "the text of the scenario; Enter goes to a line, e edits it",
+    ),
+    ("z", "undo the last change of the text"),
+    ("w", "write the scenario to a new file"),
+    (
+        "q",
+        "quit; after changes that are in no file, press it twice",
+    ),
+];
+
+/// The signs in the picture.
+const SIGNS: &[(&str, &str)] = &[
+    ("L3a", "leader of epoch 3, with an active controller"),
+    (
+        "F C P U R",
+        "follower, candidate, prospective, unattached, resigned",
+    ),
+    ("-", "no process runs"),
+    ("•", "the event happened on this node"),
+    (
+        "1 2 3",
+        "in the logs: an offset with its epoch (last digit)",
+    ),
+    ("|", "in the logs: all offsets before it are committed"),
+    (":", "in the logs: a checkpoint ends here"),
+];
+
+/// Does what a key means. Returns the result of the program if the key ends it.
+pub(super) fn press(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
+    stepper.message.clear();
+    let asked_to_quit = std::mem::take(&mut stepper.asked_to_quit);
+    if key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char('c') {
+        return Some(Exit::Interrupted);
+    }
+    if asked_to_quit && matches!(key.code, KeyCode::Char('q' | 'y')) {
+        return Some(Exit::Held);
+    }
+    match &mut stepper.mode {
+        Mode::Run => return press_in_run(stepper, key),
+        Mode::Page { lines, from, .. } => {
+            let last = lines.len().saturating_sub(1);
+            match key.code {
+                KeyCode::Up => *from = from.saturating_sub(1),
+                KeyCode::Down => *from = (*from + 1).min(last),
+                KeyCode::PageUp => *from = from.saturating_sub(10),
+                KeyCode::PageDown => *from = (*from + 10).min(last),
+                _ => stepper.mode = Mode::Run,
+            }
+        }
+        Mode::Text { line } => {
+            let line = *line;
+            let last = stepper.play.text.lines().count().saturating_sub(1);
+            let to = |line| Mode::Text { line };
+            stepper.mode = match key.code {
+                KeyCode::Up => to(line.saturating_sub(1)),
+                KeyCode::Down => to((line + 1).min(last)),
+                KeyCode::PageUp => to(line.saturating_sub(10)),
+                KeyCode::PageDown => to((line + 10).min(last)),
+                KeyCode::Enter => {
+                    stepper.go_to_line(line);
+                    Mode::Run
+                }
+                KeyCode::Char('e') => {
+                    stepper.ask(Question::Line(line));
+                    return None;
+                }
+                _ => Mode::Run,
+            };
+        }
+        Mode::Prompt(question, input) => match key.code {
+            KeyCode::Esc => stepper.mode = Mode::Run,
+            KeyCode::Enter => {
+                let (question, text) = (*question, input.value().to_owned());
+                stepper.answer(question, &text);
+            }
+            _ => {
+                input.handle_event(&Event::Key(key));
+            }
+        },
+    }
+    None
+}
+
+fn press_in_run(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
+    if let KeyCode::Char(digit) = key.code
+        && let Some(digit) = digit.to_digit(10)
+    {
+        stepper.times = (stepper.times * 10 + digit as usize).min(1_000_000_000);
+        return None;
+    }
+    let times = std::mem::take(&mut stepper.times).max(1);
+    let nodes = stepper.play.lanes.nodes().count();
+    match key.code {
+        KeyCode::Right => stepper.forward(times),
+        KeyCode::Left => stepper.back(times),
+        KeyCode::PageDown => stepper.forward(10 * times),
+        KeyCode::PageUp => stepper.back(10 * times),
+        KeyCode::Home => stepper.at = 0,
+        KeyCode::End => stepper.go_to_end(),
+        KeyCode::Down => stepper.node = (stepper.node + 1) % nodes,
+        KeyCode::Up => stepper.node = (stepper.node + nodes - 1) % nodes,
+        KeyCode::Enter => stepper.mode = whole_event(stepper),
+        KeyCode::Char(letter) => return press_letter(stepper, letter, times),
+        _ => {}
+    }
+    None
+}
+
+fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exit> {
+    let line = stepper.play.line(stepper.at);
+    match letter {
+        'n' => (0..times).for_each(|_| stepper.next_of_node()),
+        'N' => (0..times).for_each(|_| stepper.previous_of_node()),
+        'r' => (0..times).for_each(|_| stepper.next_role()),
+        'v' => stepper.next_violation(),
+        'm' => stepper.shows_messages = !stepper.shows_messages,
+        'u' => stepper.ask(Question::Condition),
+        ':' => stepper.ask(Question::Command),
+        'e' => stepper.ask(Question::Line(line)),
+        'w' => stepper.ask(Question::File),
+        't' => stepper.mode = Mode::Text { line },
+        'z' => stepper.undo(),
+        '?' => stepper.mode = help(),
+        'q' if stepper.has_unwritten_changes() => {
+            stepper.asked_to_quit = true;
+            "the changes are in no file: w writes them, q quits without them"
+                .clone_into(&mut stepper.message);
+        }
+        'q' => return Some(Exit::Held),
+        _ => "? shows the keys".clone_into(&mut stepper.message),
+    }
+    None
+}
+
+fn whole_event(stepper: &Stepper) -> Mode {
+    Mode::Page {
+        title: stepper.play.headline(stepper.at).1,
+        lines: super::changes::lines(&stepper.play, stepper.at),
+        from: 0,
+    }
+}
+
+fn help() -> Mode {
+    let line = |(key, what): &(&str, &str)| format!("{key:<10} {what}");
+    let mut lines: Vec<String> = KEYS.iter().map(line).collect();
+    lines.push(String::new());
+    lines.extend(SIGNS.iter().map(line));
+    Mode::Page {
+        title: "Keys and signs".to_owned(),
+        lines,
+        from: 0,
+    }
+}

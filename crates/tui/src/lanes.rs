@@ -1,0 +1,100 @@
+//! [`Lanes`]: the role and the epoch of every node at every moment.
+
+use std::fmt;
+
+use engine::observer::Happening;
+use engine::playback::History;
+use records::NodeId;
+
+/// The state of one node, in a few characters: `L3a` is the leader of epoch 3 with an active controller.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Lane {
+    /// The first letter of the role in Kafka; `None` if no process runs.
+    role: Option<char>,
+    epoch: i32,
+    is_active: bool,
+}
+
+const DOWN: Lane = Lane {
+    role: None,
+    epoch: 0,
+    is_active: false,
+};
+
+impl fmt::Display for Lane {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.role {
+            None => f.write_str("-"),
+            Some(role) => {
+                let active = if self.is_active { "a" } else { "" };
+                write!(f, "{role}{}{active}", self.epoch)
+            }
+        }
+    }
+}
+
+/// For each node, its states with the first stop of each.
+pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, Lane)>)>);
+
+impl Lanes {
+    pub(super) fn of(history: &History) -> Self {
+        let nodes = history.outcome().left.iter();
+        let mut lanes: Vec<(NodeId, Vec<(usize, Lane)>)> =
+            nodes.map(|left| (left.node, vec![(0, DOWN)])).collect();
+        for (number, stop) in history.stops().iter().enumerate() {
+            for entry in &history.outcome().journal[stop.entries.clone()] {
+                let lane = lanes.iter_mut().find(|(id, _)| Some(*id) == entry.node);
+                let Some((_, states)) = lane else { continue };
+                let last = states.last().map_or(DOWN, |(_, lane)| *lane);
+                let next = after(last, &entry.what);
+                if next != last {
+                    states.push((number, next));
+                }
+            }
+        }
+        Lanes(lanes)
+    }
+
+    pub(super) fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.0.iter().map(|(id, _)| *id)
+    }
+
+    /// The state of a node after a stop. `node` is its position in [`Self::nodes`].
+    pub(super) fn after(&self, node: usize, stop: usize) -> Lane {
+        let states = &self.0[node].1;
+        let later = states.partition_point(|(from, _)| *from <= stop);
+        states[later - 1].1
+    }
+
+    /// Whether a node has another role or epoch after this stop than before.
+    pub(super) fn changes_at(&self, stop: usize) -> bool {
+        let mut nodes = self.0.iter();
+        nodes.any(|(_, states)| {
+            states
+                .binary_search_by_key(&stop, |(from, _)| *from)
+                .is_ok()
+        })
+    }
+}
+
+fn after(lane: Lane, what: &Happening) -> Lane {
+    let role = |name: &str, epoch| Lane {
+        role: name.chars().next(),
+        epoch,
+        is_active: false,
+    };
+    match what {
+        Happening::Ended(_) | Happening::Refused(_) => DOWN,
+        Happening::Role(name, epoch) => role(name, *epoch),
+        Happening::Leads(epoch) => role(raft::Role::Leader.name(), *epoch),
+        Happening::Active(..) => Lane {
+            is_active: true,
+            ..lane
+        },
+        Happening::Renounced(_) => Lane {
+            is_active: false,
+            ..lane
+        },
+        _ => lane,
+    }
+}

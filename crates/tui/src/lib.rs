@@ -1,0 +1,92 @@
+//! Shows a scenario event by event in the terminal.
+//!
+//! The modules in reading order: `play` (a scenario that was run), `lanes`, `log_row` and `changes` (what there is to see),
+//! `stepper` (the state, without a terminal), `keys` (what each key does), `view` (the picture).
+
+mod changes;
+mod keys;
+mod lanes;
+mod log_row;
+mod play;
+mod stepper;
+#[cfg(test)]
+mod tests;
+mod view;
+
+use std::io::{self, IsTerminal as _};
+use std::path::Path;
+use std::thread;
+use std::time::Duration;
+
+use ratatui::DefaultTerminal;
+use ratatui::crossterm::event::{self, Event, KeyEventKind};
+
+use crate::keys::press;
+use crate::stepper::Stepper;
+use files::problems::LocatedProblem;
+use files::scenarios;
+use terminal::Interrupt;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+/// How long a signal from outside can remain unnoticed.
+const PATIENCE: Duration = Duration::from_millis(100);
+
+/// Opens a scenario file in the debugger, and returns when the user quits.
+pub fn run(file: &Path, console: &mut Console) -> Result<Exit, CommandError> {
+    let source = scenarios::one(file)?;
+    if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
+        let told = Diagnosis::new("`kraftsim step` needs a terminal for its input and its output");
+        let advice =
+            "`kraftsim run FILE --trace` prints the events; `--report` writes them as a page";
+        return Err(told.advice(advice).into());
+    }
+    let mut stepper = match Stepper::new(&source) {
+        Ok(stepper) => stepper,
+        Err(problem) => {
+            let told = LocatedProblem::new(&source, problem).rendered(console.style);
+            write!(console.err, "{told}")?;
+            return Ok(Exit::BadInput);
+        }
+    };
+    // After this, a panic restores the terminal, too.
+    let shown = ratatui::try_init().and_then(|mut terminal| show(&mut terminal, &mut stepper));
+    let restored = ratatui::try_restore();
+    let exit = shown.map_err(|error| not_shown(&error))?;
+    restored.map_err(|error| not_shown(&error))?;
+    Ok(exit)
+}
+
+fn not_shown(error: &io::Error) -> Diagnosis {
+    Diagnosis::new(format!("the terminal cannot be used: {error}"))
+}
+
+/// Ends the process after a signal if the loop below does not. When a terminal window is closed, crossterm reads its end forever.
+fn end_without_terminal(interrupt: Interrupt) {
+    while !interrupt.came() {
+        thread::sleep(PATIENCE);
+    }
+    thread::sleep(10 * PATIENCE);
+    // There may be no terminal left that could be restored.
+    let _ = ratatui::try_restore();
+    std::process::exit(i32::from(Exit::Interrupted.code()));
+}
+
+/// Draws, and waits for the next key, until the user quits or a signal arrives.
+fn show(terminal: &mut DefaultTerminal, stepper: &mut Stepper) -> io::Result<Exit> {
+    let interrupt = Interrupt::awaited();
+    thread::spawn(move || end_without_terminal(interrupt));
+    loop {
+        terminal.draw(|frame| view::draw(frame, stepper))?;
+        while !event::poll(PATIENCE)? {
+            if interrupt.came() {
+                return Ok(Exit::Interrupted);
+            }
+        }
+        if let Event::Key(key) = event::read()?
+            && key.kind != KeyEventKind::Release
+            && let Some(exit) = press(stepper, key)
+        {
+            return Ok(exit);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+//! [`LogRow`]: the metadata log of one node, for the grid of all logs.
+
+use engine::observer::batches;
+use raft_log::batch::Batch;
+use raft_log::checkpoint::{SnapshotState, parse_name};
+use raft_log::leader_epochs::{EpochEntry, LeaderEpochs};
+use records::{NodeId, OffsetAndEpoch};
+use world::Machine;
+
+/// The offsets of a log, with the epoch of each of them.
+pub(super) struct LogRow {
+    pub(super) node: NodeId,
+    pub(super) start: i64,
+    pub(super) end: i64,
+    /// The high watermark, if a process runs and knows it.
+    pub(super) committed: Option<i64>,
+    /// The checkpoints on disk, the oldest first.
+    pub(super) checkpoints: Vec<OffsetAndEpoch>,
+    epochs: LeaderEpochs,
+}
+
+impl LogRow {
+    pub(super) fn of(machine: &Machine) -> Self {
+        let mut checkpoints: Vec<OffsetAndEpoch> = machine
+            .disk()
+            .files_in(machine.partition_dir())
+            .filter_map(|file| parse_name(file.name).ok().flatten())
+            .filter(|name| name.state == SnapshotState::Frozen)
+            .map(|name| name.id)
+            .collect();
+        checkpoints.sort_unstable();
+        let node = machine.id();
+        if let Some(process) = machine.node() {
+            let (replica, log) = (process.replica(), process.replica().log());
+            return LogRow {
+                node,
+                start: log.start_offset(),
+                end: log.end_offset(),
+                committed: replica.high_watermark(),
+                checkpoints,
+                epochs: log.epochs().clone(),
+            };
+        }
+        let batches = batches(machine);
+        let epochs = batches.iter().map(|batch| EpochEntry {
+            epoch: batch.leader_epoch(),
+            start_offset: batch.base_offset(),
+        });
+        LogRow {
+            node,
+            start: batches.first().map_or(0, Batch::base_offset),
+            end: batches.last().map_or(0, Batch::next_offset),
+            committed: None,
+            checkpoints,
+            epochs: LeaderEpochs::from_entries(epochs),
+        }
+    }
+
+    /// The epoch of an offset; `None` if the log does not contain it.
+    pub(super) fn epoch(&self, offset: i64) -> Option<i32> {
+        let is_inside = (self.start..self.end).contains(&offset);
+        self.epochs.epoch_at(offset).filter(|_| is_inside)
+    }
+
+    /// The sign after an offset.
+    pub(super) fn mark(&self, offset: i64) -> &'static str {
+        if self.committed == Some(offset + 1) {
+            "|"
+        } else if self.checkpoints.iter().any(|id| id.offset == offset + 1) {
+            ":"
+        } else {
+            " "
+        }
+    }
+}

@@ -1,0 +1,128 @@
+//! [`Play`]: a scenario that was run, with everything that is needed to show it event by event.
+
+use engine::describe::visible;
+use engine::observer::{Happening, JournalEntry, Weight};
+use engine::playback::{History, Stop};
+use engine::run::{Roles, Run};
+use records::NodeId;
+use scenario::command::Command;
+use scenario::document::Statement;
+use scenario::{Place, Problem, Scenario, parse, without_secrets};
+
+use super::lanes::Lanes;
+use files::loader::Loader;
+
+pub(super) struct Play {
+    /// The text without the output of the commands.
+    pub(super) text: String,
+    pub(super) scenario: Scenario,
+    pub(super) history: History,
+    pub(super) lanes: Lanes,
+    roles: Roles,
+}
+
+impl Play {
+    pub(super) fn of(text: &str, load: &mut Loader) -> Result<Self, Problem> {
+        let scenario = parse(text)?;
+        let no_output = vec![Vec::new(); scenario.statements().count()];
+        let text = scenario.bless(text, &no_output);
+        let scenario = parse(&text)?;
+        let history = History::of(&scenario, &mut |path| load.load(path))?;
+        let Some(last) = history.stops().len().checked_sub(1) else {
+            let problem = Problem::new(0..0, "nothing happens in this scenario");
+            return Err(problem.suggesting("add commands such as `format 1` and `start 1`"));
+        };
+        Ok(Play {
+            lanes: Lanes::of(&history),
+            roles: history.state(last).roles().clone(),
+            text,
+            scenario,
+            history,
+        })
+    }
+
+    pub(super) fn stops(&self) -> &[Stop] {
+        self.history.stops()
+    }
+
+    /// The command during which a stop happened.
+    pub(super) fn statement(&self, stop: usize) -> &Statement {
+        let number = self.stops()[stop].statement;
+        let statement = self.scenario.statements().nth(number);
+        statement.expect("every stop belongs to a command")
+    }
+
+    /// The line of this command, counted from 0.
+    pub(super) fn line(&self, stop: usize) -> usize {
+        Place::of(&self.text, self.statement(stop).command.span.start).line - 1
+    }
+
+    /// Whether no earlier stop belongs to the same command.
+    pub(super) fn begins_command(&self, stop: usize) -> bool {
+        let stops = self.stops();
+        stop == 0 || stops[stop - 1].statement != stops[stop].statement
+    }
+
+    /// Whether no later stop belongs to the same command.
+    pub(super) fn ends_command(&self, stop: usize) -> bool {
+        let next = self.stops().get(stop + 1);
+        next.is_none_or(|next| next.statement != self.stops()[stop].statement)
+    }
+
+    pub(super) fn entries(&self, stop: usize) -> &[JournalEntry] {
+        &self.history.outcome().journal[self.stops()[stop].entries.clone()]
+    }
+
+    /// Whether the stop contains more than messages.
+    pub(super) fn has_more_than_messages(&self, stop: usize) -> bool {
+        let entries = self.entries(stop);
+        entries.is_empty() || entries.iter().any(|entry| importance(entry) > 0)
+    }
+
+    pub(super) fn concerns(&self, stop: usize, node: NodeId) -> bool {
+        let mut entries = self.entries(stop).iter();
+        entries.any(|entry| entry.node == Some(node))
+    }
+
+    pub(super) fn has_violation(&self, stop: usize) -> bool {
+        let mut entries = self.entries(stop).iter();
+        entries.any(|entry| matches!(entry.what, Happening::Violation(_)))
+    }
+
+    /// The node of the most important entry of a stop, and the text for it.
+    pub(super) fn headline(&self, stop: usize) -> (Option<NodeId>, String) {
+        let entries = self.entries(stop);
+        // `max_by_key` returns the last of several equal entries.
+        let main = entries.iter().rev().max_by_key(|entry| importance(entry));
+        let command = &self.statement(stop).command.value;
+        let text = match main {
+            Some(main) if matches!(command, Command::Timing(_)) => self.words(main),
+            _ => without_secrets(&command.to_string()),
+        };
+        let more = entries.len().saturating_sub(1);
+        let more = if more > 0 && matches!(command, Command::Timing(_)) {
+            format!(" (+{more})")
+        } else {
+            String::new()
+        };
+        (main.and_then(|entry| entry.node), text + &more)
+    }
+
+    pub(super) fn words(&self, entry: &JournalEntry) -> String {
+        self.roles.replace(&visible(&entry.to_string()))
+    }
+
+    /// The state before a stop; `None` before the first one.
+    pub(super) fn state_before(&self, stop: usize) -> Option<Run> {
+        stop.checked_sub(1).map(|before| self.history.state(before))
+    }
+}
+
+fn importance(entry: &JournalEntry) -> u8 {
+    match (&entry.what, entry.what.weight()) {
+        (Happening::Violation(_), _) => 3,
+        (_, Weight::Headline) => 2,
+        (Happening::Saw(_), _) => 0,
+        (_, Weight::Detail) => 1,
+    }
+}

@@ -1,0 +1,336 @@
+//! [`Stepper`]: what the user sees and can do, without the terminal.
+
+use std::path::{Path, PathBuf};
+
+use engine::playback::look;
+use records::NodeId;
+use scenario::command::Command;
+use scenario::verbs::judging::Judging;
+use scenario::verbs::time::Timing;
+use scenario::{Place, Problem, check, parse, parse_command};
+use tui_input::Input;
+
+use super::play::Play;
+use files::loader::Loader;
+use files::scenarios::{ScenarioText, moved, write_new};
+
+/// The purpose of a line that the user writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Question {
+    /// A command for this moment.
+    Command,
+    /// The new text of a line, counted from 0.
+    Line(usize),
+    /// A condition for the next stop.
+    Condition,
+    /// The name of a new file.
+    File,
+}
+
+/// What covers the lower part of the screen.
+pub(super) enum Mode {
+    /// The logs and the changes.
+    Run,
+    /// Lines to read.
+    Page {
+        title: String,
+        lines: Vec<String>,
+        from: usize,
+    },
+    /// The text of the scenario, with a selected line.
+    Text {
+        line: usize,
+    },
+    Prompt(Question, Input),
+}
+
+pub(super) struct Stepper {
+    path: PathBuf,
+    /// The name of the file without its directory.
+    pub(super) name: String,
+    pub(super) play: Play,
+    /// The current stop.
+    pub(super) at: usize,
+    /// The selected node, by its position in the lanes.
+    pub(super) node: usize,
+    pub(super) shows_messages: bool,
+    pub(super) mode: Mode,
+    /// The answer to the last key.
+    pub(super) message: String,
+    /// How many times the next key moves.
+    pub(super) times: usize,
+    load: Loader,
+    /// Earlier texts, with their stops.
+    past: Vec<(String, usize)>,
+    /// The text that is in a file.
+    written: String,
+    /// Whether the last key asked to quit although the text has changes that are in no file.
+    pub(super) asked_to_quit: bool,
+}
+
+impl Stepper {
+    pub(super) fn new(source: &ScenarioText) -> Result<Self, Problem> {
+        let mut load = Loader::beside(&source.path);
+        let play = Play::of(&source.text, &mut load)?;
+        Ok(Stepper {
+            written: play.text.clone(),
+            asked_to_quit: false,
+            path: source.path.clone(),
+            name: source
+                .path
+                .file_name()
+                .unwrap_or_default()
+                .display()
+                .to_string(),
+            play,
+            at: 0,
+            node: 0,
+            shows_messages: false,
+            mode: Mode::Run,
+            message: String::new(),
+            times: 0,
+            load,
+            past: Vec::new(),
+        })
+    }
+
+    // ── Moving ──────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Whether a stop is in the list of events.
+    pub(super) fn shows(&self, stop: usize) -> bool {
+        self.shows_messages || self.play.has_more_than_messages(stop)
+    }
+
+    /// The next stops in the list, from the current one on.
+    pub(super) fn later(&self) -> impl Iterator<Item = usize> {
+        (self.at + 1..self.play.stops().len()).filter(move |stop| self.shows(*stop))
+    }
+
+    /// The stops in the list before the current one, the nearest first.
+    pub(super) fn earlier(&self) -> impl Iterator<Item = usize> {
+        (0..self.at).rev().filter(move |stop| self.shows(*stop))
+    }
+
+    pub(super) fn forward(&mut self, times: usize) {
+        match self.later().take(times).last() {
+            Some(stop) => self.at = stop,
+            None => "this is the last event".clone_into(&mut self.message),
+        }
+    }
+
+    pub(super) fn back(&mut self, times: usize) {
+        match self.earlier().take(times).last() {
+            Some(stop) => self.at = stop,
+            None => "this is the first event".clone_into(&mut self.message),
+        }
+    }
+
+    pub(super) fn go_to_end(&mut self) {
+        self.at = self.play.stops().len() - 1;
+    }
+
+    pub(super) fn selected(&self) -> NodeId {
+        let mut nodes = self.play.lanes.nodes();
+        nodes.nth(self.node).expect("a scenario has nodes")
+    }
+
+    pub(super) fn next_of_node(&mut self) {
+        let node = self.selected();
+        let found = self.later().find(|stop| self.play.concerns(*stop, node));
+        self.go(found, &format!("a later event of node {node}"));
+    }
+
+    pub(super) fn previous_of_node(&mut self) {
+        let node = self.selected();
+        let found = self.earlier().find(|stop| self.play.concerns(*stop, node));
+        self.go(found, &format!("an earlier event of node {node}"));
+    }
+
+    pub(super) fn next_role(&mut self) {
+        let found = self.later().find(|stop| self.play.lanes.changes_at(*stop));
+        self.go(found, "a later change of a role");
+    }
+
+    pub(super) fn next_violation(&mut self) {
+        let found = self.later().find(|stop| self.play.has_violation(*stop));
+        self.go(found, "a later violation");
+    }
+
+    fn go(&mut self, found: Option<usize>, wanted: &str) {
+        match found {
+            Some(stop) => self.at = stop,
+            None => self.message = format!("there is not {wanted}"),
+        }
+    }
+
+    // ── Writing ─────────────────────────────────────────────────────────────────────────────────────────────────────
+
+    pub(super) fn ask(&mut self, question: Question) {
+        let text = match question {
+            Question::Line(line) => self.play.text.lines().nth(line).unwrap_or_default(),
+            _ => "",
+        };
+        self.mode = Mode::Prompt(question, Input::new(text.to_owned()));
+    }
+
+    /// Does what the user wrote. After a mistake, the user can correct the line.
+    pub(super) fn answer(&mut self, question: Question, text: &str) {
+        let done = match question {
+            Question::Command => self.command(text),
+            Question::Line(line) => self.replace_line(line, text),
+            Question::Condition => self.run_until(text),
+            Question::File => self.write(text),
+        };
+        match done {
+            Ok(mode) => self.mode = mode,
+            Err(message) => self.message = message,
+        }
+    }
+
+    /// Shows something, or adds a command to the scenario. While a command runs, the new one is added with `after step`.
+    fn command(&mut self, text: &str) -> Result<Mode, String> {
+        let command = parse_command(text).map_err(|problem| said(&problem))?;
+        let stop = self.play.stops()[self.at].clone();
+        let statement = self.play.statement(self.at);
+        // Time can pass between the last event of a `run` and the next line.
+        let interrupts = matches!(
+            (&statement.command.value, &command),
+            (Command::Timing(Timing::RunFor(_)), Command::Action(_))
+        );
+        let ends = self.play.ends_command(self.at) && !interrupts;
+        let (place, line) = if ends {
+            (statement.expected.span.end, text.trim().to_owned())
+        } else {
+            let start = statement.command.span.start;
+            let begin = self.play.text[..start].rfind('\n').map_or(0, |end| end + 1);
+            (begin, format!("after step {} {}", stop.step, text.trim()))
+        };
+        let (before, after) = self.play.text.split_at(place);
+        let end = if before.is_empty() || before.ends_with('\n') {
+            ""
+        } else {
+            "\n"
+        };
+        let changed = format!("{before}{end}{line}\n{after}");
+        if let Command::Looking(looking) = command {
+            let changed = if ends {
+                changed
+            } else {
+                format!("{}\n{}\n", self.play.text, text)
+            };
+            check_text(&changed)?;
+            let run = self.play.history.state_with_journal(self.at);
+            return Ok(Mode::Page {
+                title: text.trim().to_owned(),
+                lines: look(&run, &looking),
+                from: 0,
+            });
+        }
+        self.change(&changed)?;
+        let stops = self.play.stops();
+        self.at = if ends {
+            let added = stops.iter().position(|one| one.statement > stop.statement);
+            added.unwrap_or(stops.len() - 1)
+        } else {
+            // The command has become a part of the current stop.
+            self.at.min(stops.len() - 1)
+        };
+        let number = Place::of(&self.play.text, place + end.len()).line;
+        self.message = format!("line {number} is new: {line}");
+        Ok(Mode::Run)
+    }
+
+    /// Replaces a line. An empty text removes it.
+    fn replace_line(&mut self, line: usize, text: &str) -> Result<Mode, String> {
+        let mut lines: Vec<&str> = self.play.text.lines().collect();
+        if text.trim().is_empty() {
+            lines.remove(line);
+        } else {
+            lines[line] = text;
+        }
+        let changed = lines.join("\n") + "\n";
+        self.change(&changed)?;
+        self.go_to_line(line);
+        self.message = format!("line {} is changed", line + 1);
+        Ok(Mode::Run)
+    }
+
+    /// Runs the changed scenario. If it cannot run, nothing changes.
+    fn change(&mut self, text: &str) -> Result<(), String> {
+        let play = Play::of(text, &mut self.load);
+        let play = play.map_err(|problem| {
+            let line = Place::of(text, problem.span.start).line;
+            format!("line {line}: {}", said(&problem))
+        })?;
+        let before = std::mem::replace(&mut self.play, play);
+        self.past.push((before.text, self.at));
+        Ok(())
+    }
+
+    pub(super) fn undo(&mut self) {
+        let Some((text, at)) = self.past.pop() else {
+            "nothing was changed".clone_into(&mut self.message);
+            return;
+        };
+        match Play::of(&text, &mut self.load) {
+            Ok(play) => (self.play, self.at) = (play, at),
+            Err(problem) => self.message = said(&problem),
+        }
+    }
+
+    /// Goes to the first event of the command on this line, or of the next command.
+    pub(super) fn go_to_line(&mut self, line: usize) {
+        let stops = 0..self.play.stops().len();
+        let mut begins = stops.filter(|stop| self.play.begins_command(*stop));
+        let found = begins.find(|stop| self.play.line(*stop) >= line);
+        self.at = found.unwrap_or(self.play.stops().len() - 1);
+    }
+
+    fn run_until(&mut self, text: &str) -> Result<Mode, String> {
+        let line = format!("expect {text}");
+        let command = parse_command(&line).map_err(|problem| said(&problem))?;
+        let Command::Judging(Judging::Expect(condition, _)) = command else {
+            return Err(format!("`{text}` is not a condition"));
+        };
+        check_text(&format!("{}\n{line}\n", self.play.text))?;
+        match self.play.history.next_where(&condition, self.at) {
+            Some(stop) => {
+                self.at = stop;
+                self.message = format!("`{condition}` holds now");
+            }
+            None => self.message = format!("`{condition}` does not begin to hold later"),
+        }
+        Ok(Mode::Run)
+    }
+
+    /// Whether the text has changes that are in no file.
+    pub(super) fn has_unwritten_changes(&self) -> bool {
+        self.play.text != self.written
+    }
+
+    /// Writes the scenario to a new file, with its output.
+    fn write(&mut self, name: &str) -> Result<Mode, String> {
+        let printed = &self.play.history.outcome().printed;
+        let text = self.play.scenario.bless(&self.play.text, printed);
+        let path = Path::new(name.trim());
+        let moved = moved(&text, &self.path, path);
+        let written = moved.and_then(|text| write_new(path, &text, "this key"));
+        written.map_err(|error| {
+            let lines = error.to_string();
+            lines.lines().map(str::trim).collect::<Vec<_>>().join("; ")
+        })?;
+        self.written.clone_from(&self.play.text);
+        self.message = format!("the scenario is in {}", path.display());
+        Ok(Mode::Run)
+    }
+}
+
+fn check_text(text: &str) -> Result<(), String> {
+    let scenario = parse(text).and_then(|scenario| check(&scenario));
+    scenario.map_err(|problem| said(&problem))
+}
+
+fn said(problem: &Problem) -> String {
+    let hint = problem.suggestion.as_ref().map(|hint| format!(" ({hint})"));
+    problem.message.clone() + &hint.unwrap_or_default()
+}

@@ -1,0 +1,299 @@
+//! Drives the stepper with keys, and looks at the picture.
+
+use std::path::PathBuf;
+
+use engine::playback::{Options, run};
+use expect_test::expect;
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use scenario::parse;
+
+use super::keys::press;
+use super::stepper::{Mode, Stepper};
+use super::view::draw;
+use files::scenarios::ScenarioText;
+use terminal::Exit;
+
+const TEXT: &str = "# Three controllers become a cluster.\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n\
+                    format all\n| old output\nstart all\n# Node 1 wins the first election.\nrun until active within 10s\nrun 2s\n";
+
+fn stepper(text: &str) -> Stepper {
+    named("three.scenario", text.to_owned())
+}
+
+/// Opens a file below `simulations`.
+fn opened(path: &str) -> Stepper {
+    let path = format!("../../simulations/{path}");
+    named(&path, std::fs::read_to_string(&path).unwrap())
+}
+
+fn named(path: &str, text: String) -> Stepper {
+    let source = ScenarioText {
+        path: PathBuf::from(path),
+        name: path.to_owned(),
+        text,
+    };
+    Stepper::new(&source)
+        .map_err(|problem| problem.message)
+        .unwrap()
+}
+
+fn key(stepper: &mut Stepper, code: KeyCode) -> Option<Exit> {
+    press(stepper, KeyEvent::new(code, KeyModifiers::NONE))
+}
+
+fn write(stepper: &mut Stepper, letters: &str) {
+    for letter in letters.chars() {
+        key(stepper, KeyCode::Char(letter));
+    }
+}
+
+/// Writes a line after a key, and presses Enter.
+fn answer(stepper: &mut Stepper, letter: char, text: &str) {
+    key(stepper, KeyCode::Char(letter));
+    write(stepper, text);
+    key(stepper, KeyCode::Enter);
+}
+
+fn picture(stepper: &Stepper, width: u16, height: u16) -> String {
+    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
+    terminal.draw(|frame| draw(frame, stepper)).unwrap();
+    let cells = terminal.backend().buffer().content.chunks(width.into());
+    let lines = cells.map(|row| {
+        row.iter()
+            .map(ratatui::buffer::Cell::symbol)
+            .collect::<String>()
+    });
+    lines
+        .map(|line| line.trim_end().to_owned() + "\n")
+        .collect()
+}
+
+/// The hash of the same text as `kraftsim run` computes it.
+fn hash(text: &str) -> u64 {
+    let scenario = parse(text).unwrap();
+    let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+    outcome.unwrap().hash
+}
+
+#[test]
+fn the_documentation_shows_the_picture() {
+    let mut stepper = opened("tours/05-an-interrupted-activation.scenario");
+    answer(&mut stepper, 'u', "down 1");
+    let picture = picture(&stepper, 80, 24);
+    let path = "../../docs/step.md";
+    let mut page = std::fs::read_to_string(path).unwrap();
+    if std::env::var_os("UPDATE_EXPECT").is_some() {
+        let shown = page.find(" 05-an-interrupted").unwrap();
+        let end = shown + page[shown..].find("```").unwrap();
+        page.replace_range(shown..end, &picture);
+        std::fs::write(path, &page).unwrap();
+    }
+    assert!(
+        page.contains(&picture),
+        "docs/step.md does not show this:\n{picture}"
+    );
+}
+
+#[test]
+fn the_text_marks_the_current_and_the_selected_line() {
+    let mut stepper = stepper(TEXT);
+    key(&mut stepper, KeyCode::Char('t'));
+    expect![[r"
+         three.scenario:4  format all                 event 1 of 49
+        ── The scenario ────────────────────────────────────────────
+            1  # Three controllers become a cluster.
+            2  controllers 1 2 3
+            3  set 1 controller.quorum.election.timeout.ms 200
+        >   4  format all
+            5  start all
+            6  # Node 1 wins the first election.
+            7  run until active within 10s
+            8  run 2s
+
+
+
+
+
+         Enter goes to this line  e edits it  Esc back
+    "]]
+    .assert_eq(&picture(&stepper, 60, 16));
+}
+
+#[test]
+fn a_screen_that_is_too_small_says_so() {
+    expect![[r"
+        This needs 60x16 characters; the
+        terminal has 40x10.
+
+
+
+
+
+
+
+
+    "]]
+    .assert_eq(&picture(&stepper(TEXT), 40, 10));
+}
+
+#[test]
+fn forward_and_back_end_in_the_same_state() {
+    let mut stepper = stepper(TEXT);
+    key(&mut stepper, KeyCode::Char('m'));
+    let first = picture(&stepper, 100, 30);
+    let stops = stepper.play.stops().len();
+    for _ in 1..stops {
+        key(&mut stepper, KeyCode::Right);
+    }
+    let last = picture(&stepper, 100, 30);
+    key(&mut stepper, KeyCode::Home);
+    assert_eq!(picture(&stepper, 100, 30), first);
+    key(&mut stepper, KeyCode::End);
+    assert_eq!(picture(&stepper, 100, 30), last);
+    write(&mut stepper, &stops.to_string());
+    key(&mut stepper, KeyCode::Left);
+    assert_eq!(picture(&stepper, 100, 30), first);
+}
+
+#[test]
+fn jumps_find_the_node_the_role_and_the_violation() {
+    let mut stepper = opened("museum/KAFKA-20839.scenario");
+    key(&mut stepper, KeyCode::Char('v'));
+    assert!(stepper.play.has_violation(stepper.at));
+    key(&mut stepper, KeyCode::Home);
+    key(&mut stepper, KeyCode::Char('r'));
+    assert!(stepper.play.lanes.changes_at(stepper.at));
+    key(&mut stepper, KeyCode::Down);
+    let node = stepper.selected();
+    key(&mut stepper, KeyCode::Char('n'));
+    assert!(stepper.play.concerns(stepper.at, node));
+    let there = stepper.at;
+    key(&mut stepper, KeyCode::Char('n'));
+    assert!(stepper.at > there);
+    key(&mut stepper, KeyCode::Char('N'));
+    assert_eq!(stepper.at, there);
+}
+
+#[test]
+fn an_added_command_acts_at_this_moment() {
+    let mut stepper = stepper(TEXT);
+    answer(&mut stepper, 'u', "claimed 1");
+    let time = stepper.play.stops()[stepper.at].at;
+    answer(&mut stepper, ':', "crash 1");
+    assert!(
+        stepper.message.starts_with("line 7 is new: after step "),
+        "{}",
+        stepper.message
+    );
+    assert_eq!(stepper.play.stops()[stepper.at].at, time);
+    let state = stepper.play.history.state(stepper.at);
+    assert!(!state.is_up(stepper.selected()));
+    assert_eq!(
+        stepper.play.history.outcome().hash,
+        hash(&stepper.play.text)
+    );
+    let changed = stepper.play.text.clone();
+    key(&mut stepper, KeyCode::Char('z'));
+    assert_eq!(
+        stepper.play.text.lines().count() + 1,
+        changed.lines().count()
+    );
+    // After the last event of a command, the new command is the next line.
+    key(&mut stepper, KeyCode::End);
+    answer(&mut stepper, ':', "restart 2");
+    assert!(
+        stepper.play.text.ends_with("run 2s\nrestart 2\n"),
+        "{}",
+        stepper.play.text
+    );
+}
+
+#[test]
+fn a_line_is_edited_and_a_mistake_changes_nothing() {
+    let mut stepper = stepper(TEXT);
+    key(&mut stepper, KeyCode::Char('e'));
+    write(&mut stepper, " with 4.3.9");
+    key(&mut stepper, KeyCode::Enter);
+    assert!(
+        stepper.message.starts_with("line 4: "),
+        "{}",
+        stepper.message
+    );
+    assert!(matches!(stepper.mode, Mode::Prompt(..)));
+    assert!(!stepper.play.text.contains("4.3.9"));
+    key(&mut stepper, KeyCode::Backspace);
+    write(&mut stepper, "1");
+    key(&mut stepper, KeyCode::Enter);
+    assert_eq!(stepper.message, "line 4 is changed");
+    assert!(stepper.play.text.contains("format all with 4.3.1\n"));
+    assert!(matches!(stepper.mode, Mode::Run));
+}
+
+#[test]
+fn a_command_that_shows_something_changes_nothing() {
+    let mut stepper = stepper(TEXT);
+    key(&mut stepper, KeyCode::End);
+    let text = stepper.play.text.clone();
+    answer(&mut stepper, ':', "log 1");
+    let Mode::Page { lines, .. } = &stepper.mode else {
+        panic!("{}", stepper.message);
+    };
+    assert!(
+        lines
+            .iter()
+            .any(|line| line.contains("leader 1, voters {1, 2, 3}")),
+        "{lines:?}"
+    );
+    assert_eq!(stepper.play.text, text);
+    key(&mut stepper, KeyCode::Esc);
+    answer(&mut stepper, ':', "files 7");
+    assert!(stepper.message.contains('7'), "{}", stepper.message);
+}
+
+#[test]
+fn a_count_before_a_key_goes_back_that_many_events() {
+    let mut stepper = stepper(&TEXT.replace("run 2s", "run 3min"));
+    key(&mut stepper, KeyCode::Char('m'));
+    key(&mut stepper, KeyCode::End);
+    let from = stepper.at;
+    write(&mut stepper, "1000");
+    key(&mut stepper, KeyCode::Left);
+    assert_eq!(stepper.at, from - 1000);
+}
+
+#[test]
+fn control_c_and_q_quit() {
+    let mut stepper = stepper(TEXT);
+    let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
+    key(&mut stepper, KeyCode::Char(':'));
+    assert_eq!(press(&mut stepper, control_c), Some(Exit::Interrupted));
+    key(&mut stepper, KeyCode::Esc);
+    assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::Held));
+}
+
+#[test]
+fn changes_are_not_lost_without_a_question() {
+    let mut stepper = stepper(TEXT);
+    answer(&mut stepper, ':', "crash 1");
+    for last in ['q', 'y'] {
+        assert_eq!(key(&mut stepper, KeyCode::Char('q')), None);
+        assert!(picture(&stepper, 80, 24).contains("w writes them, q quits without them"));
+        // Another key is an answer, too: the user stays.
+        assert_eq!(key(&mut stepper, KeyCode::Right), None);
+        assert_eq!(key(&mut stepper, KeyCode::Char('q')), None);
+        assert_eq!(key(&mut stepper, KeyCode::Char(last)), Some(Exit::Held));
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("changed.scenario");
+    answer(&mut stepper, 'w', file.to_str().unwrap());
+    assert!(std::fs::read_to_string(&file).unwrap().contains("crash 1"));
+    assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::Held));
+    key(&mut stepper, KeyCode::Char('z'));
+    assert_eq!(
+        key(&mut stepper, KeyCode::Char('q')),
+        None,
+        "the file has another text"
+    );
+}

@@ -1,0 +1,189 @@
+//! Draws the stepper: the events with a lane for each node, the grid of the logs, and the changes of the current event.
+
+mod events;
+mod logs;
+
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::style::Stylize as _;
+use ratatui::text::Line;
+use ratatui::widgets::{Paragraph, Wrap};
+use tui_input::Input;
+
+use scenario::without_secrets;
+
+use super::changes;
+use super::stepper::{Mode, Question, Stepper};
+
+/// The smallest screen: columns and rows.
+const SMALLEST: (u16, u16) = (60, 16);
+
+pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
+    let area = frame.area();
+    let (columns, rows) = SMALLEST;
+    if area.width < columns || area.height < rows {
+        let (width, height) = (area.width, area.height);
+        let text =
+            format!("This needs {columns}x{rows} characters; the terminal has {width}x{height}.");
+        frame.render_widget(Paragraph::new(text).wrap(Wrap::default()), area);
+        return;
+    }
+    let is_asking = matches!(stepper.mode, Mode::Prompt(..));
+    let foot = 1 + u16::from(is_asking && !stepper.message.is_empty());
+    let [head, body, foot] = parts(area, [1, 0, foot]);
+    draw_head(frame, head, stepper);
+    match &stepper.mode {
+        Mode::Run | Mode::Prompt(..) => draw_run(frame, body, stepper),
+        Mode::Page { title, lines, from } => {
+            let [top, rest] = parts(body, [1, 0]);
+            frame.render_widget(rule(title, top.width), top);
+            let lines = wrapped(lines.iter().skip(*from), rest.width);
+            frame.render_widget(Paragraph::new(lines), rest);
+        }
+        Mode::Text { line } => draw_text(frame, body, stepper, *line),
+    }
+    draw_foot(frame, foot, stepper);
+}
+
+/// Splits an area from top to bottom. The part with the height 0 gets the rest.
+fn parts<const N: usize>(area: Rect, heights: [u16; N]) -> [Rect; N] {
+    let constraint = |height| match height {
+        0 => Constraint::Fill(1),
+        height => Constraint::Length(height),
+    };
+    Layout::vertical(heights.map(constraint)).areas(area)
+}
+
+/// A line with a title above a part of the screen.
+fn rule(title: &str, width: u16) -> Line<'static> {
+    let title = format!("── {title} ");
+    let rest = usize::from(width).saturating_sub(title.chars().count());
+    Line::from(title + &"─".repeat(rest)).dim()
+}
+
+fn draw_head(frame: &mut Frame, area: Rect, stepper: &Stepper) {
+    let (play, at) = (&stepper.play, stepper.at);
+    let number = stepper.earlier().count() + 1;
+    let count = number + stepper.later().count();
+    let right = format!(" event {number} of {count} ");
+    let command = without_secrets(&play.statement(at).command.value.to_string());
+    let left = format!(" {}:{}  {command}", stepper.name, play.line(at) + 1);
+    frame.render_widget(Line::from(left).reversed(), area);
+    let width = (right.chars().count() as u16).min(area.width);
+    let right_area = Rect {
+        x: area.right() - width,
+        width,
+        ..area
+    };
+    frame.render_widget(Line::from(right).reversed().bold(), right_area);
+}
+
+fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
+    let nodes = stepper.play.lanes.nodes().count();
+    let log_rows = nodes.min(usize::from(area.height / 5)) as u16;
+    let rest = area.height - (log_rows + 1);
+    let [top, middle, bottom] = parts(area, [rest / 2 + rest % 2, log_rows + 1, 0]);
+    events::draw(frame, top, stepper);
+    logs::draw(frame, middle, stepper);
+    let [title, bottom] = parts(bottom, [1, 0]);
+    let time = stepper.play.stops()[stepper.at].at;
+    frame.render_widget(rule(&format!("at {time}"), title.width), title);
+    let lines = changes::lines(&stepper.play, stepper.at);
+    let mut lines = wrapped(lines.iter(), bottom.width);
+    let room = usize::from(bottom.height);
+    if lines.len() > room {
+        let more = lines.len() - (room - 1);
+        lines.truncate(room - 1);
+        lines.push(Line::from(format!(" … {more} more lines: press Enter")).bold());
+    }
+    frame.render_widget(Paragraph::new(lines), bottom);
+}
+
+/// Breaks long lines between words. Columns in short lines stay as they are.
+fn wrapped<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<'static>> {
+    let width = usize::from(width) - 1;
+    let mut out = Vec::new();
+    for line in lines {
+        let mut rest = line.as_str();
+        while let Some((end, _)) = rest.char_indices().nth(width) {
+            let space = rest[..end].trim_end().rfind(' ').filter(|at| *at > 0);
+            let (part, after) = rest.split_at(space.unwrap_or(end));
+            out.push(Line::from(format!(" {part}")));
+            rest = after.trim_start();
+        }
+        out.push(Line::from(format!(" {rest}")));
+    }
+    out
+}
+
+fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) {
+    let [top, rest] = parts(area, [1, 0]);
+    frame.render_widget(rule("The scenario", top.width), top);
+    let text = without_secrets(&stepper.play.text);
+    let room = usize::from(rest.height);
+    let from = selected.saturating_sub(room / 2);
+    let current = stepper.play.line(stepper.at);
+    let lines = text
+        .lines()
+        .enumerate()
+        .skip(from)
+        .take(room)
+        .map(|(number, line)| {
+            let mark = if number == current { '>' } else { ' ' };
+            let line = Line::from(format!("{mark}{:>4}  {line}", number + 1));
+            if number == selected {
+                line.reversed()
+            } else {
+                line
+            }
+        });
+    frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()), rest);
+}
+
+fn draw_foot(frame: &mut Frame, area: Rect, stepper: &Stepper) {
+    let Mode::Prompt(question, input) = &stepper.mode else {
+        let keys = match &stepper.mode {
+            Mode::Page { .. } => " ↑ ↓ scroll  Esc back",
+            Mode::Text { .. } => " Enter goes to this line  e edits it  Esc back",
+            Mode::Run | Mode::Prompt(..) => " ? keys  q quit",
+        };
+        let text = match (stepper.message.as_str(), stepper.times) {
+            ("", 0) => keys.to_owned(),
+            ("", times) => format!(" {times}"),
+            (message, _) => format!(" {message}"),
+        };
+        frame.render_widget(Line::from(text).bold(), area);
+        return;
+    };
+    if !stepper.message.is_empty() {
+        frame.render_widget(Line::from(format!(" {}", stepper.message)).bold(), area);
+    }
+    let last = Rect {
+        y: area.bottom() - 1,
+        height: 1,
+        ..area
+    };
+    draw_prompt(frame, last, *question, input);
+}
+
+fn draw_prompt(frame: &mut Frame, area: Rect, question: Question, input: &Input) {
+    let label = match question {
+        Question::Command => " command: ",
+        Question::Line(_) => " line: ",
+        Question::Condition => " run until: ",
+        Question::File => " new file: ",
+    };
+    let indent = label.len() as u16;
+    let room = area.width - indent;
+    let hidden = input.visual_scroll(usize::from(room) - 1);
+    frame.render_widget(Line::from(label).bold(), area);
+    let place = Rect {
+        x: area.x + indent,
+        width: room,
+        ..area
+    };
+    let text = Paragraph::new(input.value()).scroll((0, hidden as u16));
+    frame.render_widget(text, place);
+    let column = input.visual_cursor().saturating_sub(hidden) as u16;
+    frame.set_cursor_position((place.x + column, place.y));
+}

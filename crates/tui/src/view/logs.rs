@@ -1,0 +1,81 @@
+//! The grid of the logs: a row for each node, a column for each offset.
+
+use ratatui::Frame;
+use ratatui::layout::Rect;
+use ratatui::style::{Color, Style, Stylize as _};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::Paragraph;
+use world::Machine;
+
+use super::super::log_row::LogRow;
+use super::super::stepper::Stepper;
+use super::events::around;
+
+/// The colours of the epochs, in turn.
+const COLOURS: [Color; 6] = [
+    Color::Cyan,
+    Color::Green,
+    Color::Magenta,
+    Color::Yellow,
+    Color::Blue,
+    Color::Red,
+];
+/// Columns of an offset: its epoch, and a mark after it.
+const CELL: usize = 2;
+
+pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
+    let run = stepper.play.history.state(stepper.at);
+    let machines: Vec<&Machine> = run.world().machines().collect();
+    let rows = around(stepper.node, machines.len(), usize::from(area.height) - 1);
+    let rows: Vec<LogRow> = machines[rows]
+        .iter()
+        .map(|machine| LogRow::of(machine))
+        .collect();
+    let heading = format!(
+        "{:<5}{:>7}{:>8}{:>7}{:>12}  ",
+        "log", "start", "commit", "end", "checkpoint"
+    );
+    let room = (usize::from(area.width) - heading.len()) / CELL;
+    let end = rows.iter().map(|row| row.end).max().unwrap_or(0);
+    let first = (end - room as i64).max(0);
+    let offsets = first..first + room as i64;
+    let mut ruler = String::new();
+    for offset in offsets.clone().filter(|offset| offset % 5 == 0) {
+        let column = (offset - first) as usize * CELL;
+        if column >= ruler.len() && column + offset.to_string().len() <= room * CELL {
+            ruler = format!("{ruler:<column$}{offset} ");
+        }
+    }
+    let mut lines = vec![Line::from(heading + &ruler).dim()];
+    for row in &rows {
+        let mut spans = vec![Span::raw(numbers(row))];
+        for offset in offsets.clone() {
+            let Some(epoch) = row.epoch(offset) else {
+                spans.push(Span::raw("  "));
+                continue;
+            };
+            let colour = COLOURS[epoch.unsigned_abs() as usize % COLOURS.len()];
+            spans.push(Span::styled(
+                (epoch % 10).to_string(),
+                Style::new().fg(colour),
+            ));
+            spans.push(Span::raw(row.mark(offset)).bold());
+        }
+        lines.push(Line::from(spans));
+    }
+    frame.render_widget(Paragraph::new(lines), area);
+}
+
+fn numbers(row: &LogRow) -> String {
+    let committed = row
+        .committed
+        .map_or_else(|| "-".to_owned(), |offset| offset.to_string());
+    let latest = row.checkpoints.last();
+    let latest = latest.map_or_else(
+        || "-".to_owned(),
+        |id| format!("{}-{}", id.offset, id.epoch),
+    );
+    let node = row.node.to_string();
+    let (start, end) = (row.start, row.end);
+    format!("{node:<5}{start:>7}{committed:>8}{end:>7}{latest:>12}  ")
+}

@@ -1,0 +1,170 @@
+//! Requests that fail because of the configurations of their sender and their receiver.
+
+use std::collections::BTreeSet;
+
+use config::preflight::{self, AclMatch, Cause, LoadedMetadata, Problem};
+use image::MetadataImage;
+use node::{Destination, Node};
+use raft::message::Errors;
+use records::metadata::AccessControlEntryRecord;
+
+use super::World;
+use crate::Direction;
+
+// Codes of `ResourceType`, `PatternType`, `AclOperation` and `AclPermissionType`.
+const CLUSTER: i8 = 4;
+const PREFIXED: i8 = 4;
+const ALL_OPERATIONS: i8 = 2;
+const CLUSTER_ACTION: i8 = 9;
+const ALLOW: i8 = 3;
+const CLUSTER_NAME: &str = "kafka-cluster";
+
+impl World {
+    /// The problems of the machines' configurations on their releases. Once a node has loaded the metadata, they
+    /// include missing ACLs and SCRAM credentials.
+    pub fn configuration_problems(&self) -> Vec<Problem> {
+        let nodes = self
+            .machines()
+            .map(|machine| (machine.config().server(), machine.rules()));
+        let loaded = self
+            .machines()
+            .find_map(|machine| Loaded::of(machine.node()?));
+        let mut problems = preflight::problems_with(
+            &nodes.collect::<Vec<_>>(),
+            loaded.as_ref().map(Loaded::as_dyn),
+        );
+        problems.retain(|problem| {
+            !matches!(problem.cause, Cause::VoterSetsDiffer { .. }) || self.static_voters_differ()
+        });
+        problems
+    }
+
+    /// The list of a node that stays stopped does no harm, and from kraft.version 1 no list is used.
+    fn static_voters_differ(&self) -> bool {
+        let started = self.machines().filter(|machine| {
+            machine.starts() > 0
+                && machine
+                    .last_node()
+                    .is_none_or(|node| node.replica().log_kraft_version() == 0)
+        });
+        let lists = started.map(|machine| {
+            let voters = machine.config().server().quorum_voters.iter();
+            voters.map(|(id, _)| *id).collect::<BTreeSet<_>>()
+        });
+        lists.collect::<BTreeSet<_>>().len() > 1
+    }
+
+    /// The error with which a request fails, if the receiver does not admit its sender.
+    pub(super) fn rejection(
+        &self,
+        direction: Direction,
+        destination: &Destination,
+    ) -> Option<Errors> {
+        if !self.may_reject {
+            return None;
+        }
+        let sender = self.machine(direction.from)?.node()?.config().server();
+        let receiver = self.machine(direction.to)?.node()?;
+        let port = match destination {
+            Destination::Address { address, .. } => Some(address.port),
+            _ => sender.quorum_voter(direction.to).map(|voter| voter.port),
+        };
+        let loaded = Loaded::of(receiver);
+        let metadata = loaded.as_ref().map(Loaded::as_dyn);
+        // Raft treats a denial as fatal, and retries after all other errors in the same way
+        // (`4.0:raft/…/KafkaRaftClient.java`, `handleTopLevelError`).
+        Some(
+            match preflight::rejection(sender, receiver.config().server(), port, metadata)? {
+                Cause::ClusterActionDenied { .. } => Errors::CLUSTER_AUTHORIZATION_FAILED,
+                _ => Errors::BROKER_NOT_AVAILABLE,
+            },
+        )
+    }
+}
+
+/// The image of a node whose loader has published it.
+struct Loaded<'a>(&'a MetadataImage);
+
+impl<'a> Loaded<'a> {
+    fn of(node: &'a Node) -> Option<Self> {
+        let loader = node.loader().filter(|loader| !loader.is_catching_up())?;
+        Some(Loaded(loader.image()))
+    }
+
+    fn as_dyn(&self) -> &dyn LoadedMetadata {
+        self
+    }
+}
+
+impl LoadedMetadata for Loaded<'_> {
+    fn has_scram_credential(&self, mechanism: i8, user: &str) -> bool {
+        self.0.scram().has(mechanism, user)
+    }
+
+    fn cluster_action(&self, principal: &str) -> AclMatch {
+        cluster_action(self.0.acls().iter(), principal)
+    }
+}
+
+/// Simulated machines have no IP addresses, so an ACL for one host counts if it allows, and not if it denies.
+fn cluster_action<'a>(
+    acls: impl Iterator<Item = &'a AccessControlEntryRecord>,
+    principal: &str,
+) -> AclMatch {
+    let mut result = AclMatch::NoAcls;
+    for acl in acls.filter(|acl| is_of_cluster(acl)) {
+        let applies = [principal, "User:*"].contains(&acl.principal.as_str())
+            && [ALL_OPERATIONS, CLUSTER_ACTION].contains(&acl.operation);
+        if applies && acl.permission_type == ALLOW {
+            result = AclMatch::Allowed;
+        } else if applies && acl.host == "*" {
+            return AclMatch::Denied;
+        } else if result == AclMatch::NoAcls {
+            result = AclMatch::Denied;
+        }
+    }
+    result
+}
+
+fn is_of_cluster(acl: &AccessControlEntryRecord) -> bool {
+    let name = acl.resource_name.as_str();
+    acl.resource_type == CLUSTER
+        && match acl.pattern_type {
+            PREFIXED => CLUSTER_NAME.starts_with(name),
+            _ => [CLUSTER_NAME, "*"].contains(&name),
+        }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_denial_wins_and_any_acl_of_the_cluster_ends_the_default() {
+        let acl = |resource_type, principal: &str, permission_type| AccessControlEntryRecord {
+            resource_type,
+            resource_name: "*".to_owned(),
+            pattern_type: 3,
+            principal: principal.to_owned(),
+            host: "*".to_owned(),
+            operation: ALL_OPERATIONS,
+            permission_type,
+            ..Default::default()
+        };
+        let acls = [
+            acl(2, "User:a", ALLOW),
+            acl(CLUSTER, "User:b", ALLOW),
+            acl(CLUSTER, "User:*", ALLOW),
+            acl(CLUSTER, "User:a", 2),
+        ];
+        assert_eq!(
+            [1, 2, 3, 4].map(|count| cluster_action(acls[..count].iter(), "User:a")),
+            [
+                AclMatch::NoAcls,
+                AclMatch::Denied,
+                AclMatch::Allowed,
+                AclMatch::Denied
+            ]
+        );
+    }
+}

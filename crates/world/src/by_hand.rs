@@ -1,0 +1,166 @@
+//! A world that its caller schedules. No thread runs and no message arrives by itself.
+
+use std::sync::Arc;
+
+use determinism::Time;
+use node::{Destination, Ended, Node, NodeChance, Parts, Payload, SeamWatcher, Thread};
+use raft::message::Errors;
+use records::NodeId;
+use releases::Rules;
+
+use super::World;
+use super::letter::{Carried, Envelope, Letter};
+use super::machine::Process;
+use crate::Direction;
+use crate::SimDisk;
+
+/// Manual scheduling: the caller starts processes, runs their threads, and receives every message that they send.
+///
+/// Disks, processes, connections and addresses are the same as in any other world. [`World::step`] finds no events.
+impl World {
+    /// An empty world for manual scheduling.
+    pub fn by_hand(seed: u64) -> Self {
+        World {
+            letters: Some(Vec::new()),
+            ..World::new(seed)
+        }
+    }
+
+    /// Starts a process with these parts.
+    pub fn start_by_hand(&mut self, id: NodeId, parts: Parts, chance: NodeChance) {
+        self.start_with(id, |_| (parts, chance));
+    }
+
+    /// Sets the clock. The new time can be earlier than the old one.
+    pub fn set_clock(&mut self, now: Time) {
+        self.now = now;
+    }
+
+    /// Runs one event of a thread now. After a fatal fault, the process stays as it is until the caller ends it.
+    ///
+    /// # Errors
+    ///
+    /// Returns the reason why the process has ended.
+    pub fn run_thread(
+        &mut self,
+        id: NodeId,
+        thread: Thread,
+        watcher: &mut impl SeamWatcher,
+    ) -> Result<(), Ended> {
+        let Some(at) = self.by_id.get(&id).copied() else {
+            return Ok(());
+        };
+        let _scope = self.scope(at);
+        self.run(at, thread, watcher)
+    }
+
+    /// Calls a function with a running process and its disk. `None` if there is no running process.
+    /// [`Self::take_letters`] returns the messages that the process sends.
+    pub fn with_node<T>(
+        &mut self,
+        id: NodeId,
+        act: impl FnOnce(&mut Node, Time, &mut SimDisk) -> T,
+    ) -> Option<T> {
+        let at = *self.by_id.get(&id)?;
+        let _scope = self.scope(at);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let Process::Up(node) = &mut machine.process else {
+            return None;
+        };
+        let answer = act(node, self.now, &mut machine.disk);
+        self.after(at);
+        Some(answer)
+    }
+
+    /// The new messages since the last call, in order.
+    pub fn take_letters(&mut self) -> Vec<Letter> {
+        self.letters
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
+    }
+
+    /// Whether the process that sent this request, or that expects this response, is still running.
+    pub fn is_awaited(&self, letter: &Letter) -> bool {
+        self.in_flight.is_open(letter.connection)
+    }
+
+    /// Delivers a message. Returns whether a process received it.
+    pub fn deliver(&mut self, letter: Letter) -> bool {
+        let Some((to, at)) = self.receiver(letter.to) else {
+            return false;
+        };
+        if letter.payload.answers().is_some() && !self.is_awaited(&letter) {
+            return false;
+        }
+        self.hand_over(
+            at,
+            Envelope {
+                direction: Direction {
+                    from: letter.from,
+                    to,
+                },
+                connection: letter.connection,
+                sender: letter.sender,
+                version: letter.version,
+                content: Carried::Message(letter.payload),
+            },
+        );
+        self.after(at);
+        true
+    }
+
+    /// The connection of a request or of its response was lost. The network channel of the sender responds with
+    /// `error`. Returns whether that process is still running.
+    pub fn fail(&mut self, letter: &Letter, error: Errors) -> bool {
+        let (asking, request) = match (letter.payload.request_id(), letter.payload.answers()) {
+            (Some(request), _) => (Some(letter.from), request),
+            (None, Some(request)) => (letter.to, request),
+            (None, None) => return false,
+        };
+        if !self.in_flight.close(letter.connection) {
+            return false;
+        }
+        let asking = asking.and_then(|id| {
+            self.with_node(id, |node, now, _| node.request_failed(now, request, error))
+        });
+        asking.is_some()
+    }
+
+    fn receiver(&self, to: Option<NodeId>) -> Option<(NodeId, u16)> {
+        let to = to?;
+        let at = *self.by_id.get(&to)?;
+        self.machines[usize::from(at)].node()?;
+        Some((to, at))
+    }
+
+    /// Passes a message to the caller instead of sending it.
+    pub(super) fn put_in_hand(
+        &mut self,
+        from: NodeId,
+        sender: Arc<Rules>,
+        destination: Destination,
+        payload: Payload,
+    ) {
+        let to = self.resolve(&destination);
+        let connection = match (&destination, payload.request_id()) {
+            (Destination::Answer { connection, .. }, _) => *connection,
+            (_, Some(request)) => {
+                // The caller may know which node an address means. If the address is unknown, no process learns about
+                // the end of the receiver.
+                let to = to.unwrap_or(from);
+                self.in_flight.open(Direction { from, to }, request)
+            }
+            (_, None) => return,
+        };
+        self.letters.get_or_insert_default().push(Letter {
+            from,
+            to,
+            destination,
+            version: None,
+            payload,
+            sender,
+            connection,
+        });
+    }
+}

@@ -1,0 +1,142 @@
+//! Looks at a disk from outside. This is no operation of a process, so it causes no fault.
+
+use std::ops::Bound;
+
+use bytes::Bytes;
+use disk::SharedFiles;
+
+use super::file::FileId;
+use super::names::{Name, is_root, key};
+use super::sim_disk::SimDisk;
+
+/// A file on the disk, as [`SimDisk::files_in`] finds it.
+#[derive(Clone, Copy, Debug)]
+pub struct FileSight<'a> {
+    /// The path relative to the searched directory.
+    pub name: &'a str,
+    disk: &'a SimDisk,
+    path: &'a str,
+    id: FileId,
+}
+
+impl FileSight<'_> {
+    /// The size in bytes.
+    pub fn size(&self) -> u64 {
+        let file = self.disk.files.get(&self.id);
+        file.map_or(0, |file| file.written.size())
+    }
+
+    /// The content. It is a copy if the file was written in several parts.
+    pub fn content(&self) -> Bytes {
+        let file = self.disk.files.get(&self.id);
+        file.map_or_else(Bytes::new, |file| file.written.read_at(0, u64::MAX))
+    }
+
+    /// The content from byte `at` on, in parts and without a copy.
+    pub fn extents_from(&self, at: u64) -> Vec<Bytes> {
+        let file = self.disk.files.get(&self.id);
+        file.map_or_else(Vec::new, |file| file.written.extents_at(at, u64::MAX))
+    }
+
+    /// The whole path.
+    pub fn path(&self) -> &str {
+        self.path
+    }
+
+    pub fn shared_files(&self) -> &SharedFiles {
+        &self.disk.shared
+    }
+
+    /// Whether the whole current content would survive a power loss.
+    pub fn is_kept(&self) -> bool {
+        self.disk.keeps_file(self.path, self.id)
+    }
+}
+
+impl SimDisk {
+    /// The file at a path.
+    pub fn file(&self, path: &str) -> Option<FileSight<'_>> {
+        match self.names.get_key_value(&*key(path))? {
+            (path, Name::File(id)) => Some(FileSight {
+                name: path,
+                disk: self,
+                path,
+                id: *id,
+            }),
+            (_, Name::Directory) => None,
+        }
+    }
+
+    /// The current content of a file. This is not an operation of a process, so it causes no fault.
+    pub fn look(&self, path: &str) -> Option<Bytes> {
+        self.look_at(path, 0)
+    }
+
+    /// The content of this file after a power loss.
+    pub fn look_durable(&self, path: &str) -> Option<Bytes> {
+        match self.durable_names.get(&*key(path))? {
+            Name::File(id) => Some(self.files.get(id)?.durable()),
+            Name::Directory => None,
+        }
+    }
+
+    /// Whether the whole current content of this file would survive a power loss. Also true if the file does not
+    /// exist.
+    pub fn keeps(&self, path: &str) -> bool {
+        let path = &*key(path);
+        match self.names.get(path) {
+            Some(Name::File(id)) => self.keeps_file(path, *id),
+            Some(Name::Directory) | None => true,
+        }
+    }
+
+    fn keeps_file(&self, path: &str, id: FileId) -> bool {
+        let file = self.files.get(&id);
+        file.is_none_or(|file| {
+            file.written.size() == 0
+                || (file.is_durable() && self.durable_names.get(path) == Some(&Name::File(id)))
+        })
+    }
+
+    /// The content of a file from byte `at` on.
+    pub fn look_at(&self, path: &str, at: u64) -> Option<Bytes> {
+        match self.names.get(&*key(path))? {
+            Name::File(id) => Some(self.files.get(id)?.written.read_at(at, u64::MAX)),
+            Name::Directory => None,
+        }
+    }
+
+    /// The file at this path, if the disk has changed only by appends to it and syncs of it, `since` it had this many
+    /// [operations](Self::operations).
+    pub fn only_appended_to(&self, path: &str, since: u64) -> Option<FileSight<'_>> {
+        let id = self.appends.file_between(since, self.operations())?;
+        self.file(path).filter(|file| file.id == id)
+    }
+
+    /// All files below `dir`, sorted by path.
+    pub fn files_in<'a>(&'a self, dir: &'a str) -> impl Iterator<Item = FileSight<'a>> {
+        let dir = key(dir);
+        let prefix = if is_root(&dir) { 0 } else { dir.len() };
+        let names = self
+            .names
+            .range::<_, str>((Bound::Included(&*dir), Bound::Unbounded));
+        names
+            .take_while(move |(path, _)| path.starts_with(&*dir))
+            .filter_map(move |(path, name)| {
+                let below = &path[prefix..];
+                Some(FileSight {
+                    disk: self,
+                    path,
+                    name: if prefix == 0 {
+                        below
+                    } else {
+                        below.strip_prefix('/')?
+                    },
+                    id: match name {
+                        Name::File(id) => *id,
+                        Name::Directory => return None,
+                    },
+                })
+            })
+    }
+}

@@ -1,0 +1,475 @@
+use std::sync::Arc;
+
+use bytes::Bytes;
+use determinism::{Rng, Time};
+use disk::{DiskError, Operation, Result, SharedFiles, path as paths};
+use imbl::OrdMap;
+
+use super::appends::Appends;
+use super::content::FileContent;
+use super::fault::{DiskFault, FaultEffect};
+use super::file::{File, FileId, Mode};
+use super::names::{Name, below, is_root, is_shareable, key, prefix_of};
+use super::state::DiskState;
+
+/// The disk of a machine, in memory.
+///
+/// There are two kinds of crashes. If only the *process* ends, its writes stay, because they are in the page cache.
+/// If the *machine* loses power ([`Self::power_loss`]), only synced data stays, and file names are those at the last
+/// `sync_dir` of their directory. A truncation is durable after the next sync of any file, with all earlier changes of names.
+/// Directories themselves are always durable, because Kafka never syncs a parent of its log directories.
+///
+/// A fault ([`Self::arm`]) happens at a chosen operation. After [`FaultEffect::Crash`], every operation fails with
+/// [`DiskError::Crash`] until [`Self::recover`], so that the process unwinds.
+#[derive(Clone, Debug, Default)]
+pub struct SimDisk {
+    // The maps are persistent, because the disk of a combined node has a folder for each partition.
+    pub(super) names: OrdMap<Arc<str>, Name>,
+    pub(super) durable_names: OrdMap<Arc<str>, Name>,
+    pub(super) files: OrdMap<FileId, File>,
+    /// The files that have lost their name, but that a power loss may bring back.
+    unlinked: Vec<FileId>,
+    pub(super) shared: SharedFiles,
+    /// The changes of names since the last `sync_dir` of their directory, in order.
+    unsynced_names: Vec<NameChange>,
+    next_file: FileId,
+    faults: Vec<DiskFault>,
+    happened: Vec<(&'static str, Operation)>,
+    operations: u64,
+    pub(super) appends: Appends,
+    /// The files that were truncated since the last sync of any file.
+    truncated: Vec<FileId>,
+    /// The recorded operations since the last call of `take_kept`, if recording is enabled.
+    kept: Option<Vec<(Operation, Arc<str>)>>,
+    crash_at_operation: Option<u64>,
+    state: Power,
+    /// Whether the current sync does nothing.
+    ignores_sync: bool,
+    /// The bit that the current read returns wrong.
+    pub(super) flips: Option<u64>,
+    disk_state: DiskState,
+    /// How long the operations since the last call of `take_lag` took.
+    lag: Time,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Power {
+    #[default]
+    Up,
+    Crashed,
+}
+
+/// One change of the directories: the new meaning of some names, or their end.
+type NameChange = Vec<(Arc<str>, Option<Name>)>;
+
+impl SimDisk {
+    pub fn new() -> Self {
+        SimDisk::default()
+    }
+
+    /// Adds a fault. Several faults can wait at the same time.
+    pub fn arm(&mut self, fault: DiskFault) {
+        self.faults.push(fault);
+    }
+
+    /// Whether this fault has not happened yet. Its number of remaining operations is not compared.
+    pub fn is_armed(&self, fault: &DiskFault) -> bool {
+        let same = |waiting: &DiskFault| {
+            waiting.operation == fault.operation && waiting.name == fault.name
+        };
+        self.faults.iter().any(same)
+    }
+
+    /// The kinds of faults that have changed the result of an operation, each with this operation.
+    pub fn faults_that_happened(&self) -> &[(&'static str, Operation)] {
+        &self.happened
+    }
+
+    fn note_fault(&mut self, kind: &'static str, operation: Operation) {
+        if !self.happened.contains(&(kind, operation)) {
+            self.happened.push((kind, operation));
+        }
+    }
+
+    pub(super) fn has_faults(&self) -> bool {
+        !self.faults.is_empty()
+    }
+
+    /// Sets the state of the whole disk.
+    pub fn set_disk_state(&mut self, disk_state: DiskState) {
+        self.disk_state = disk_state;
+    }
+
+    pub fn disk_state(&self) -> DiskState {
+        self.disk_state
+    }
+
+    /// How long the operations since the last call took. Only a slow disk needs time.
+    pub fn take_lag(&mut self) -> Time {
+        std::mem::take(&mut self.lag)
+    }
+
+    /// Removes all waiting faults.
+    pub fn disarm(&mut self) {
+        self.faults.clear();
+        self.crash_at_operation = None;
+    }
+
+    /// Number of operations so far that changed the disk or tried to. A sweep can crash at each of them.
+    pub fn operations(&self) -> u64 {
+        self.operations
+    }
+
+    /// Records all operations from now on, for [`Self::take_kept`].
+    pub fn keep_operations(&mut self) {
+        self.kept.get_or_insert_default();
+    }
+
+    /// The recorded operations since the last call, with their paths.
+    pub fn take_kept(&mut self) -> Vec<(Operation, Arc<str>)> {
+        self.kept.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Crashes at the changing operation with this number. The numbers begin at 0 and count all such operations of
+    /// the disk.
+    pub fn crash_at_operation(&mut self, number: u64) {
+        self.crash_at_operation = Some(number);
+    }
+
+    /// Allows operations again after a crash.
+    pub fn recover(&mut self) {
+        self.state = Power::Up;
+    }
+
+    /// Simulates a power loss: only durable data stays.
+    pub fn power_loss(&mut self) {
+        self.lose_unsynced(None);
+    }
+
+    /// Simulates a power loss during which the disk had already written a part of the other data. `draw` decides which
+    /// part: for each file any number of the appended bytes, and of the changed names the first ones.
+    pub fn torn_power_loss(&mut self, draw: u64) {
+        self.lose_unsynced(Some(Rng::from_seed(draw)));
+    }
+
+    fn lose_unsynced(&mut self, mut draws: Option<Rng>) {
+        self.appends.interrupt(self.operations);
+        let changes = std::mem::take(&mut self.unsynced_names);
+        let mut has_all_names = changes.is_empty();
+        if let Some(draws) = &mut draws {
+            let written = draws.below(changes.len() as u64 + 1) as usize;
+            has_all_names = written == changes.len();
+            self.keep_names(changes.into_iter().take(written));
+        }
+        self.names = self.durable_names.clone();
+        self.unlinked = self.file_ids();
+        self.drop_unnamed_files();
+        for id in self.file_ids() {
+            self.file_mut(id)
+                .lose_unsynced(draws.as_mut(), has_all_names);
+        }
+    }
+
+    /// Records a change of names, which is not durable yet.
+    pub(super) fn names_changed(&mut self, change: NameChange) {
+        self.unsynced_names.push(change);
+    }
+
+    /// The names in a directory are durable now.
+    pub(super) fn names_synced(&mut self, dir: &str) {
+        for change in &mut self.unsynced_names {
+            change.retain(|(path, _)| paths::parent(path) != dir);
+        }
+        self.unsynced_names.retain(|change| !change.is_empty());
+    }
+
+    /// Something was synced, so all earlier truncations are durable. A file system with a journal writes names and sizes in order, so the
+    /// changes of names before a durable truncation are durable, too.
+    pub(super) fn sync_sizes(&mut self) {
+        let mut cut = std::mem::take(&mut self.truncated);
+        cut.retain(|id| self.files.get(id).is_some_and(File::is_cut));
+        if !cut.is_empty() {
+            self.appends.interrupt(self.operations);
+            let changes = std::mem::take(&mut self.unsynced_names);
+            self.keep_names(changes);
+            for id in cut {
+                self.file_mut(id).sync_size();
+            }
+        }
+    }
+
+    fn keep_names(&mut self, changes: impl IntoIterator<Item = NameChange>) {
+        for (path, name) in changes.into_iter().flatten() {
+            match name {
+                Some(name) => self.durable_names.insert(path, name),
+                None => self.durable_names.remove(&path),
+            };
+        }
+    }
+
+    /// Makes all written data durable. This is used after loading files from outside.
+    pub fn settle(&mut self) {
+        self.appends.interrupt(self.operations);
+        self.durable_names = self.names.clone();
+        self.unsynced_names.clear();
+        self.drop_unnamed_files();
+        let unsynced = self
+            .files
+            .iter()
+            .filter(|(_, file)| file.is_cut() || !file.is_durable());
+        let unsynced: Vec<FileId> = unsynced.map(|(id, _)| *id).collect();
+        for id in unsynced {
+            self.file_mut(id).sync();
+        }
+    }
+
+    /// Creates a durable file with its directories. This is for preparing a simulation, not for processes. A segment or a
+    /// checkpoint becomes a [shared file](SharedFiles): all clones of the disk together check and decode it once.
+    pub fn put(&mut self, path: &str, bytes: Bytes) {
+        self.appends.interrupt(self.operations);
+        let path = &*key(path);
+        self.make_directories(paths::parent(path));
+        if is_shareable(path) {
+            self.shared.insert(&bytes);
+        }
+        let id = self.new_file(File::at_rest(bytes));
+        let path: Arc<str> = path.into();
+        self.link(&path, id);
+        self.durable_names.insert(path, Name::File(id));
+        self.drop_unnamed_files();
+    }
+
+    /// All files below `dir` with their relative paths and contents, sorted by path.
+    pub fn files_below(&mut self, dir: &str) -> Vec<(String, Bytes)> {
+        let prefix = prefix_of(&key(dir));
+        let found: Vec<(String, FileId)> = below(&self.names, &prefix)
+            .filter_map(|(path, name)| match name {
+                Name::File(id) => Some((path[prefix.len()..].to_owned(), *id)),
+                Name::Directory => None,
+            })
+            .collect();
+        found
+            .into_iter()
+            .map(|(path, id)| (path, self.read_file(id)))
+            .collect()
+    }
+
+    pub(super) fn new_file(&mut self, file: File) -> FileId {
+        let id = self.next_file;
+        self.next_file += 1;
+        self.files.insert(id, file);
+        id
+    }
+
+    pub(super) fn file_mut(&mut self, id: FileId) -> &mut File {
+        self.files
+            .get_mut(&id)
+            .expect("every name of a file has its content")
+    }
+
+    pub(super) fn content_mut(&mut self, id: FileId) -> (&mut FileContent, &SharedFiles) {
+        let file = self
+            .files
+            .get_mut(&id)
+            .expect("every name of a file has its content");
+        (&mut file.written, &self.shared)
+    }
+
+    pub(super) fn read_file(&mut self, id: FileId) -> Bytes {
+        let (content, shared) = self.content_mut(id);
+        content.read(shared)
+    }
+
+    fn file_ids(&self) -> Vec<FileId> {
+        self.files.keys().copied().collect()
+    }
+
+    /// Gives a file a name, which another file may lose.
+    pub(super) fn link(&mut self, path: &Arc<str>, id: FileId) {
+        self.file_mut(id).paths.push(path.clone());
+        if let Some(Name::File(replaced)) = self.names.insert(path.clone(), Name::File(id)) {
+            self.unlinked.push(replaced);
+        }
+    }
+
+    pub(super) fn unlink(&mut self, path: &str) {
+        if let Some(Name::File(id)) = self.names.remove(path) {
+            self.unlinked.push(id);
+        }
+    }
+
+    pub(super) fn drop_unnamed_files(&mut self) {
+        for id in std::mem::take(&mut self.unlinked) {
+            let name = Some(Name::File(id));
+            let paths = self.files.get(&id).map_or(&[][..], |file| &file.paths);
+            let is_in = |names: &OrdMap<Arc<str>, Name>| {
+                paths.iter().any(|path| names.get(path).copied() == name)
+            };
+            if is_in(&self.names) {
+                continue;
+            }
+            let mut unsynced = self.unsynced_names.iter().flatten();
+            if is_in(&self.durable_names) || unsynced.any(|(_, new)| *new == name) {
+                self.unlinked.push(id);
+            } else {
+                self.files.remove(&id);
+            }
+        }
+    }
+
+    pub(super) fn truncate_file(&mut self, id: FileId, size: u64) {
+        self.truncated.push(id);
+        self.file_mut(id).truncate(size);
+    }
+
+    pub(super) fn make_directories(&mut self, dir: &str) {
+        let mut at = dir;
+        while !is_root(at) && !self.names.contains_key(at) {
+            self.names.insert(at.into(), Name::Directory);
+            self.durable_names.insert(at.into(), Name::Directory);
+            at = paths::parent(at);
+        }
+    }
+
+    /// Counts the operation, and returns an error if a fault is due.
+    pub(super) fn check(&mut self, operation: Operation, path: &str) -> Result<()> {
+        self.check_names(operation, path, None)
+    }
+
+    /// The same for a file that can have two names: a fault at a rename can mean the old name or the new one.
+    pub(super) fn check_names(
+        &mut self,
+        operation: Operation,
+        path: &str,
+        old: Option<&str>,
+    ) -> Result<()> {
+        if self.state == Power::Crashed {
+            return Err(DiskError::Crash);
+        }
+        if let Some(kept) = &mut self.kept {
+            kept.push((operation, path.into()));
+        }
+        if operation.changes_disk() {
+            let number = self.operations;
+            self.operations += 1;
+            if self.crash_at_operation == Some(number) {
+                self.crash_at_operation = None;
+                self.state = Power::Crashed;
+                return Err(DiskError::Crash);
+            }
+        }
+        if self.disk_state != DiskState::Works {
+            if let DiskState::Slow(by) = self.disk_state {
+                self.lag += by;
+            }
+            if let Some(reason) = self.disk_state.refuses(operation) {
+                self.note_fault(reason, operation);
+                return Err(failed(operation, path, reason));
+            }
+        }
+        if self.faults.is_empty() {
+            return Ok(());
+        }
+        self.bite(operation, path, old)
+    }
+
+    /// The same for a sync. Returns whether it must do its work.
+    pub(super) fn check_sync(&mut self, operation: Operation, path: &str) -> Result<bool> {
+        self.check(operation, path)?;
+        Ok(!std::mem::take(&mut self.ignores_sync))
+    }
+
+    /// What a read returns instead of these bytes.
+    pub(super) fn as_read(&mut self, bytes: Bytes) -> Bytes {
+        let Some(bit) = self.flips.take() else {
+            return bytes;
+        };
+        let mut bytes = bytes.to_vec();
+        let bits = bytes.len() as u64 * 8;
+        if let Some(bit) = bit.checked_rem(bits) {
+            bytes[(bit / 8) as usize] ^= 1 << (bit % 8);
+        }
+        bytes.into()
+    }
+
+    fn bite(&mut self, operation: Operation, path: &str, old: Option<&str>) -> Result<()> {
+        let mut bitten = None;
+        for (at, fault) in self.faults.iter_mut().enumerate() {
+            let concerns = |path| fault.concerns(operation, path);
+            if concerns(path) || old.is_some_and(concerns) {
+                if fault.after == 0 {
+                    bitten = bitten.or(Some(at));
+                } else {
+                    fault.after -= 1;
+                }
+            }
+        }
+        let Some(at) = bitten else { return Ok(()) };
+        let effect = self.faults.remove(at).effect;
+        self.note_fault(effect.name(), operation);
+        match effect {
+            FaultEffect::Crash => {
+                self.state = Power::Crashed;
+                Err(DiskError::Crash)
+            }
+            FaultEffect::PowerLoss(draw) => {
+                self.lose_unsynced(draw.map(Rng::from_seed));
+                self.state = Power::Crashed;
+                Err(DiskError::Crash)
+            }
+            FaultEffect::IgnoreSync => {
+                self.ignores_sync = true;
+                Ok(())
+            }
+            FaultEffect::FlipBit(bit) => {
+                self.flips = Some(bit);
+                Ok(())
+            }
+            FaultEffect::Fail(reason) => Err(DiskError::Failed {
+                operation,
+                path: path.to_owned(),
+                reason,
+            }),
+        }
+    }
+
+    pub(super) fn existing(&mut self, operation: Operation, path: &str) -> Result<FileId> {
+        match self.names.get(path) {
+            Some(Name::File(id)) => Ok(*id),
+            Some(Name::Directory) => Err(failed(operation, path, "is a directory")),
+            None if is_root(path) => Err(failed(operation, path, "is a directory")),
+            None => Err(DiskError::NotFound {
+                operation,
+                path: path.to_owned(),
+            }),
+        }
+    }
+
+    pub(super) fn writable(&mut self, operation: Operation, path: &str) -> Result<FileId> {
+        let id = self.existing(operation, path)?;
+        match self.file_mut(id).mode {
+            Mode::Writable => Ok(id),
+            Mode::ReadOnly => Err(failed(operation, path, "permission denied")),
+        }
+    }
+
+    pub(super) fn directory(&self, operation: Operation, path: &str) -> Result<()> {
+        match self.names.get(path) {
+            Some(Name::Directory) => Ok(()),
+            Some(Name::File(_)) => Err(failed(operation, path, "not a directory")),
+            None if is_root(path) => Ok(()),
+            None => Err(DiskError::NotFound {
+                operation,
+                path: path.to_owned(),
+            }),
+        }
+    }
+}
+
+pub(super) fn failed(operation: Operation, path: &str, reason: &str) -> DiskError {
+    DiskError::Failed {
+        operation,
+        path: path.to_owned(),
+        reason: reason.to_owned(),
+    }
+}

@@ -1,0 +1,225 @@
+use std::collections::BTreeSet;
+
+use crate::SimDisk;
+use crate::{DiskFault, DiskState, FaultEffect, NamePattern};
+use bytes::Bytes;
+use determinism::Time;
+use disk::{Disk, DiskError, Operation};
+
+#[test]
+fn it_is_a_disk() {
+    disk::suite::run(|_case| (SimDisk::new(), "/root".to_owned()));
+    disk::suite::run(|_case| (SimDisk::new(), "root".to_owned()));
+}
+
+fn disk() -> SimDisk {
+    let mut disk = SimDisk::new();
+    disk.create_dir_all("/d").unwrap();
+    disk
+}
+
+#[test]
+fn a_machine_keeps_only_what_was_synced() {
+    let mut d = disk();
+    d.create("/d/a").unwrap();
+    d.append("/d/a", &Bytes::from_static(b"one")).unwrap();
+    d.sync("/d/a").unwrap();
+    d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
+    let mut unsynced_name = d.clone();
+    unsynced_name.power_loss();
+    assert_eq!(unsynced_name.size("/d/a").unwrap(), None);
+    d.sync_dir("/d").unwrap();
+    d.rename("/d/a", "/d/b").unwrap();
+    assert_eq!(d.read("/d/b").unwrap(), "onetwo");
+    d.power_loss();
+    assert_eq!(
+        (d.read("/d/a").unwrap(), d.size("/d/b").unwrap()),
+        (Bytes::from_static(b"one"), None)
+    );
+}
+
+/// Over many draws, every number of unsynced bytes stays, and the file has its old name, or its new one.
+#[test]
+fn a_torn_power_loss_keeps_any_part() {
+    let mut d = disk();
+    d.put("/d/a", Bytes::from_static(b"one"));
+    d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
+    d.rename("/d/a", "/d/b").unwrap();
+    d.create("/d/c").unwrap();
+    let mut seen = BTreeSet::new();
+    for draw in 0..200 {
+        let mut torn = d.clone();
+        torn.torn_power_loss(draw);
+        let mut again = d.clone();
+        again.torn_power_loss(draw);
+        let files = torn.files_below("/d");
+        assert_eq!(files, again.files_below("/d"));
+        let (name, content) = files[0].clone();
+        assert!(b"onetwo".starts_with(&content) && content.len() >= 3);
+        assert!(name == "b" || files.len() == 1, "c is newer than b");
+        seen.insert((name, content.len(), files.len()));
+        torn.power_loss();
+        assert_eq!(torn.files_below("/d"), files, "all that stayed is durable");
+    }
+    assert_eq!(seen.len(), 4 * 3);
+}
+
+#[test]
+fn a_power_loss_at_an_operation() {
+    let mut d = disk();
+    d.arm(DiskFault {
+        operation: Some(Operation::Sync),
+        name: NamePattern::any(),
+        after: 0,
+        effect: FaultEffect::PowerLoss(None),
+    });
+    d.put("/d/a", Bytes::from_static(b"one"));
+    d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
+    assert_eq!(d.sync("/d/a"), Err(DiskError::Crash));
+    d.recover();
+    assert_eq!(d.read("/d/a").unwrap(), "one");
+}
+
+#[test]
+fn an_unsynced_cut_comes_back() {
+    let mut d = disk();
+    d.put("/d/a", Bytes::from_static(b"synced"));
+    d.truncate("/d/a", 2).unwrap();
+    d.append("/d/a", &Bytes::from_static(b"xx")).unwrap();
+    assert_eq!(d.read("/d/a").unwrap(), "syxx");
+    d.power_loss();
+    assert_eq!(d.read("/d/a").unwrap(), "synced");
+    d.truncate("/d/a", 2).unwrap();
+    d.sync("/d/a").unwrap();
+    d.power_loss();
+    assert_eq!(d.read("/d/a").unwrap(), "sy");
+}
+
+#[test]
+fn the_third_sync_crashes_and_everything_after_it() {
+    let mut d = disk();
+    d.create("/d/quorum-state.tmp").unwrap();
+    d.create("/d/other").unwrap();
+    let name = NamePattern::new("quorum-state");
+    d.arm(DiskFault {
+        operation: Some(Operation::Sync),
+        name,
+        after: 2,
+        effect: FaultEffect::Crash,
+    });
+    d.sync("/d/quorum-state.tmp").unwrap();
+    d.sync("/d/other").unwrap();
+    d.sync("/d/quorum-state.tmp").unwrap();
+    assert_eq!(d.sync("/d/quorum-state.tmp"), Err(DiskError::Crash));
+    assert_eq!(d.read("/d/other"), Err(DiskError::Crash));
+    d.recover();
+    assert_eq!(d.read("/d/other").unwrap(), "");
+}
+
+#[test]
+fn operations_are_counted_and_one_can_be_chosen() {
+    let mut d = disk();
+    let before = d.operations();
+    d.crash_at_operation(before + 1);
+    d.create("/d/a").unwrap();
+    assert_eq!(d.create("/d/b"), Err(DiskError::Crash));
+    d.recover();
+    assert_eq!(d.list("/d").unwrap().len(), 1);
+}
+
+#[test]
+fn a_cut_is_durable_after_the_sync_of_another_file() {
+    let mut d = disk();
+    d.put("/d/a", Bytes::from_static(b"synced"));
+    d.put("/d/b", Bytes::new());
+    d.truncate("/d/a", 2).unwrap();
+    d.append("/d/a", &Bytes::from_static(b"xx")).unwrap();
+    d.sync("/d/b").unwrap();
+    d.power_loss();
+    assert_eq!(d.read("/d/a").unwrap(), "sy");
+}
+
+#[test]
+fn a_full_disk_takes_half_of_an_append_and_no_new_file() {
+    let mut disk = disk();
+    disk.put("/d/log", Bytes::from_static(b"old."));
+    disk.set_disk_state(DiskState::Full);
+    let bytes = Bytes::from_static(b"12345678");
+    assert!(disk.append("/d/log", &bytes).is_err());
+    assert!(disk.create("/d/new").is_err());
+    assert_eq!(disk.look("/d/log").unwrap(), "old.1234");
+    disk.remove("/d/log").unwrap();
+    disk.set_disk_state(DiskState::Works);
+    disk.create("/d/new").unwrap();
+    disk.set_disk_state(DiskState::ReadOnly);
+    assert!(disk.remove("/d/new").is_err() && disk.read("/d/new").is_ok());
+}
+
+#[test]
+fn a_slow_disk_takes_time_for_every_operation() {
+    let mut disk = disk();
+    disk.put("/d/log", Bytes::from_static(b"old."));
+    disk.read("/d/log").unwrap();
+    assert_eq!(disk.take_lag(), Time::ZERO);
+    disk.set_disk_state(DiskState::Slow(Time::from_millis(5)));
+    disk.read("/d/log").unwrap();
+    disk.sync("/d/log").unwrap();
+    assert_eq!(disk.take_lag(), Time::from_millis(10));
+    assert_eq!(disk.take_lag(), Time::ZERO);
+}
+
+#[test]
+fn one_read_returns_a_wrong_bit() {
+    let mut disk = disk();
+    disk.put("/d/log", Bytes::from_static(b"aaaa"));
+    disk.arm(DiskFault {
+        operation: Some(Operation::Read),
+        name: NamePattern::new("log"),
+        after: 1,
+        effect: FaultEffect::FlipBit(32 + 8),
+    });
+    let reads = [(); 3].map(|()| disk.read("/d/log").unwrap());
+    assert_eq!(reads, ["aaaa", "a`aa", "aaaa"]);
+}
+
+#[test]
+fn a_fault_at_a_rename_can_use_either_name() {
+    for (name, strikes) in [("a.part", true), ("a", true), ("b", false)] {
+        let mut d = disk();
+        d.create("/d/a.part").unwrap();
+        d.arm(DiskFault {
+            operation: Some(Operation::Rename),
+            name: NamePattern::new(name),
+            after: 0,
+            effect: FaultEffect::Crash,
+        });
+        assert_eq!(d.rename("/d/a.part", "/d/a").is_err(), strikes, "{name}");
+        assert_eq!(
+            d.faults_that_happened() == [("crash", Operation::Rename)],
+            strikes
+        );
+    }
+}
+
+#[test]
+fn appends_do_not_hide_other_changes() {
+    let only_appended = |change: fn(&mut SimDisk)| {
+        let (mut d, bytes) = (disk(), Bytes::from_static(b"one"));
+        d.put("/d/a", bytes.clone());
+        d.put("/d/b", bytes.clone());
+        d.truncate("/d/b", 1).unwrap();
+        d.append("/d/a", &bytes).unwrap();
+        let since = d.operations();
+        change(&mut d);
+        d.append("/d/a", &bytes).unwrap();
+        assert!(d.only_appended_to("/d/b", since).is_none());
+        d.only_appended_to("/d/a", since).is_some()
+    };
+    assert!(only_appended(|_| ()));
+    assert!(!only_appended(|d| d.truncate("/d/a", 0).unwrap()));
+    assert!(!only_appended(|d| d.append("/d/b", &Bytes::new()).unwrap()));
+    assert!(!only_appended(|d| d.put("/d/c", Bytes::new())));
+    assert!(!only_appended(SimDisk::power_loss));
+    // This sync also makes the truncation of the other file durable.
+    assert!(!only_appended(|d| d.sync("/d/a").unwrap()));
+}

@@ -1,0 +1,70 @@
+use std::collections::BTreeMap;
+
+use node::{Connection, RequestId};
+use records::NodeId;
+
+use crate::Direction;
+
+/// A request that waits for its response.
+#[derive(Clone, Copy, Debug)]
+struct Waiting {
+    direction: Direction,
+    request: RequestId,
+}
+
+/// Requests without a response, with the senders that must be notified if their connection is lost.
+///
+/// Each request has its own connection. A response to an ended process can therefore never reach the next process.
+#[derive(Clone, Debug, Default)]
+pub(super) struct InFlight {
+    waiting: BTreeMap<Connection, Waiting>,
+    opened: u64,
+}
+
+impl InFlight {
+    /// Opens a connection for a request.
+    pub(super) fn open(&mut self, direction: Direction, request: RequestId) -> Connection {
+        self.opened += 1;
+        let connection = Connection(self.opened);
+        self.waiting
+            .insert(connection, Waiting { direction, request });
+        connection
+    }
+
+    /// Closes the connection of a request. Returns whether the sender still waited for the response.
+    pub(super) fn close(&mut self, connection: Connection) -> bool {
+        self.waiting.remove(&connection).is_some()
+    }
+
+    /// Whether the sender still waits for the response.
+    pub(super) fn is_open(&self, connection: Connection) -> bool {
+        self.waiting.contains_key(&connection)
+    }
+
+    /// Closes the connections of all requests in this direction. Returns the requests.
+    pub(super) fn close_all(&mut self, direction: Direction) -> Vec<RequestId> {
+        let mut requests = Vec::new();
+        self.waiting.retain(|_, waiting| {
+            let stays = waiting.direction != direction;
+            if !stays {
+                requests.push(waiting.request);
+            }
+            stays
+        });
+        requests
+    }
+
+    /// The process of `node` has ended. Its own requests are removed. Returns the requests that it had received, with
+    /// their senders.
+    pub(super) fn end_of(&mut self, node: NodeId) -> Vec<(NodeId, RequestId, Connection)> {
+        self.waiting
+            .retain(|_, waiting| waiting.direction.from != node);
+        let asked = self
+            .waiting
+            .iter()
+            .filter(|(_, waiting)| waiting.direction.to == node);
+        asked
+            .map(|(connection, waiting)| (waiting.direction.from, waiting.request, *connection))
+            .collect()
+    }
+}

@@ -1,0 +1,72 @@
+use std::sync::Arc;
+
+use node::{Connection, Destination, Payload, RequestId};
+use raft::message::{Errors, Response};
+use records::NodeId;
+use releases::Rules;
+
+use crate::Direction;
+
+/// A message on its way to a machine.
+#[derive(Clone, Debug)]
+pub(super) struct Envelope {
+    pub(super) direction: Direction,
+    pub(super) connection: Connection,
+    /// The rules of the sender. Both sides use the newest version that both support.
+    pub(super) sender: Arc<Rules>,
+    /// The version of a request, if it is fixed.
+    pub(super) version: Option<i16>,
+    pub(super) content: Carried,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Carried {
+    Message(Payload),
+    /// The request with this number lost its connection, or was rejected.
+    Failed(RequestId, Errors),
+}
+
+/// An undelivered message that the caller owns. The caller can deliver it, let it fail, or drop it.
+#[derive(Clone, Debug)]
+pub struct Letter {
+    pub from: NodeId,
+    /// The receiver; `None` if no node listens at the address.
+    pub to: Option<NodeId>,
+    /// The destination that the sender gave.
+    pub destination: Destination,
+    /// The version in which a request arrives; `None` for the newest version that both sides support.
+    pub version: Option<i16>,
+    pub payload: Payload,
+    pub(super) sender: Arc<Rules>,
+    pub(super) connection: Connection,
+}
+
+impl Letter {
+    /// The connection of a request. Its response uses the same connection.
+    pub fn connection(&self) -> Connection {
+        self.connection
+    }
+
+    /// Makes a response to this request without the process that should have received it.
+    #[must_use]
+    pub fn answered(&self, response: Response) -> Option<Letter> {
+        let Payload::RaftRequest { correlation_id, .. } = self.payload else {
+            return None;
+        };
+        Some(Letter {
+            from: self.to?,
+            to: Some(self.from),
+            destination: Destination::Answer {
+                node: self.from,
+                connection: self.connection,
+            },
+            version: None,
+            payload: Payload::RaftResponse {
+                correlation_id,
+                response,
+            },
+            sender: self.sender.clone(),
+            connection: self.connection,
+        })
+    }
+}

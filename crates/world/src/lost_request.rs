@@ -1,0 +1,52 @@
+//! Gives the sender of a lost request the error of its network client.
+
+use node::{Connection, Payload, RequestId};
+use raft::message::Errors;
+
+use super::World;
+use super::letter::{Carried, Envelope};
+use super::network_client::Timeouts;
+use crate::Direction;
+
+impl World {
+    /// From now on, the network client fails every lost request of raft. Otherwise it fails only those of auto-join, where
+    /// the error decides whether the node ever asks another peer; for the others, raft's own timeout stands in.
+    pub fn fail_all_lost_requests(&mut self) {
+        self.clients.covers_all = true;
+    }
+
+    /// Schedules the error that the sender of a lost request gets from its own network client.
+    pub(super) fn request_lost(
+        &mut self,
+        direction: Direction,
+        payload: &Payload,
+        request: RequestId,
+    ) {
+        let Some(machine) = self
+            .machine(direction.from)
+            .filter(|_| self.clients.covers(payload))
+        else {
+            return;
+        };
+        let (timeouts, sender) = (
+            Timeouts::of(machine.started_config().server()),
+            machine.rules.clone(),
+        );
+        let mut rng = self.root.fork(&format!("network client {}", self.sent));
+        let at = self
+            .clients
+            .fails_at(direction, self.now, timeouts, &mut rng);
+        let connection: Connection = self.in_flight.open(direction, request);
+        let envelope = Envelope {
+            direction: Direction {
+                from: direction.to,
+                to: direction.from,
+            },
+            connection,
+            sender,
+            version: None,
+            content: Carried::Failed(request, Errors::BROKER_NOT_AVAILABLE),
+        };
+        self.schedule_arrival(at, envelope);
+    }
+}

@@ -1,0 +1,287 @@
+use std::fmt;
+use std::sync::Arc;
+
+use determinism::Time;
+use disk::path;
+use node::{Ended, ExitReason, Node, NodeConfig, Reach, StartRefusal, Thread};
+use raft::{Address, WallClock};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+use releases::Rules;
+
+use crate::SimDisk;
+
+/// Default time of the wall clocks at the beginning of a run, in ms since 1970: 2025-01-01T00:00:00Z.
+pub const EPOCH_MS: i64 = 1_735_689_600_000;
+
+/// Why a machine has no running process.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Down {
+    /// No process was started yet.
+    NeverStarted,
+    /// The last process refused to start.
+    Refused(StartRefusal),
+    /// The last process ended by itself, or completed its clean stop.
+    Ended(Ended),
+    /// The last process was killed.
+    Killed,
+}
+
+impl Down {
+    /// Whether the process ended by its own decision or could not start. In Kafka, the exit status would not be zero.
+    pub fn by_itself(&self) -> bool {
+        matches!(self, Down::Refused(_) | Down::Ended(Ended::Fault { .. }))
+    }
+
+    /// Whether the process was killed from outside.
+    pub fn was_killed(&self) -> bool {
+        matches!(self, Down::Killed | Down::Ended(Ended::CrashedAtDisk))
+    }
+
+    /// Whether the process died at a disk operation that was chosen for this.
+    pub fn crashed_at_disk(&self) -> bool {
+        matches!(self, Down::Ended(Ended::CrashedAtDisk))
+    }
+
+    /// Whether Kafka's process would continue in an endless loop.
+    pub fn hangs(&self) -> bool {
+        matches!(self, Down::Ended(Ended::Hangs { .. }))
+    }
+}
+
+impl fmt::Display for Down {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Down::NeverStarted => f.write_str("never started"),
+            Down::Refused(refusal) => write!(f, "{refusal}"),
+            Down::Ended(ended) => write!(f, "{ended}"),
+            Down::Killed => f.write_str("killed"),
+        }
+    }
+}
+
+/// The process of a machine.
+#[derive(Clone, Debug)]
+pub(super) enum Process {
+    Down(Down),
+    Up(Box<Node>),
+    Paused(Box<Node>),
+}
+
+/// A machine with a disk, a clock, and at most one process.
+#[derive(Clone, Debug)]
+pub struct Machine {
+    pub(super) id: NodeId,
+    pub(super) config: Arc<NodeConfig>,
+    /// The same configuration as another release has read it.
+    read_again: Option<Arc<NodeConfig>>,
+    /// What the last process was started with. A scenario can change `config` and `rules` while it runs.
+    pub(super) started: (Arc<NodeConfig>, Arc<Rules>),
+    /// The directory of the metadata partition.
+    partition_dir: Arc<str>,
+    pub(super) rules: Arc<Rules>,
+    pub(super) disk: SimDisk,
+    pub(super) process: Process,
+    /// The last process, if it has ended. Its final state can still be inspected.
+    pub(super) last: Option<Box<Node>>,
+    /// Why the process will halt.
+    pub(super) halting: Option<Ended>,
+    /// Threads with a fatal fault.
+    pub(super) stopped_threads: [bool; Thread::ALL.len()],
+    pub(super) ticket: u32,
+    pub(super) starts: u32,
+    /// Whether the last process found a segment that was not durable.
+    pub(super) found_unsynced_log: bool,
+    /// Whether the power ever failed after that.
+    pub(super) lost_unsynced_log: bool,
+    /// Messages that arrived during a pause.
+    pub(super) parked: Vec<u32>,
+    pub(super) wall_clock: WallClock,
+    /// What a right clock shows at the beginning of the run.
+    pub(super) right_at_start_ms: i64,
+    /// Until then, the wall clock shows times that it has shown before.
+    pub(super) clock_behind_until: Time,
+    /// Until then, a thread waits for the disk.
+    pub(super) busy_until: Time,
+    /// When each replica last fetched from this machine.
+    fetches: Vec<(NodeId, Time)>,
+}
+
+impl Machine {
+    pub fn started_config(&self) -> &NodeConfig {
+        &self.started.0
+    }
+
+    pub fn started_rules(&self) -> &Rules {
+        &self.started.1
+    }
+
+    /// Why the process exited by itself, hangs or did not start.
+    pub fn exit_reason(&self) -> Option<ExitReason> {
+        match self.down()? {
+            Down::Refused(refusal) => Some(refusal.into()),
+            Down::Ended(Ended::Hangs { .. }) => Some(ExitReason::EndlessLoop),
+            Down::Ended(Ended::Fault { .. }) => self.last_node()?.exit_reason(),
+            _ => None,
+        }
+    }
+
+    /// The configuration for the next process. Each release reads it only once. If it refuses, the process says why.
+    pub(super) fn config_for_start(&mut self) -> Arc<NodeConfig> {
+        let fits = |config: &&Arc<NodeConfig>| config.server().release == self.rules.release;
+        if let Some(read) = [&self.config]
+            .into_iter()
+            .chain(&self.read_again)
+            .find(fits)
+        {
+            return read.clone();
+        }
+        self.read_again = self.config.read_by(&self.rules).ok().map(Arc::new);
+        self.read_again.as_ref().unwrap_or(&self.config).clone()
+    }
+
+    pub(super) fn new(id: NodeId, config: Arc<NodeConfig>, rules: Arc<Rules>) -> Self {
+        Machine {
+            read_again: None,
+            started: (config.clone(), rules.clone()),
+            id,
+            partition_dir: partition_dir(&config),
+            config,
+            rules,
+            disk: SimDisk::new(),
+            process: Process::Down(Down::NeverStarted),
+            last: None,
+            found_unsynced_log: false,
+            lost_unsynced_log: false,
+            halting: None,
+            stopped_threads: [false; Thread::ALL.len()],
+            ticket: 0,
+            starts: 0,
+            parked: Vec::new(),
+            wall_clock: WallClock::starting_at(EPOCH_MS),
+            right_at_start_ms: EPOCH_MS,
+            clock_behind_until: Time::ZERO,
+            busy_until: Time::ZERO,
+            fetches: Vec::new(),
+        }
+    }
+
+    /// The node id of its processes.
+    pub fn id(&self) -> NodeId {
+        self.id
+    }
+
+    /// The configuration for the next process.
+    pub fn config(&self) -> &NodeConfig {
+        &self.config
+    }
+
+    /// Sets the configuration for the next process.
+    pub(super) fn set_config(&mut self, config: Arc<NodeConfig>) {
+        self.partition_dir = partition_dir(&config);
+        self.config = config;
+        self.read_again = None;
+    }
+
+    /// The metadata log directory, which contains the legacy file and `meta.properties`.
+    pub fn metadata_dir(&self) -> &str {
+        &self.config.server().metadata_log_dir
+    }
+
+    /// The directory of the metadata partition, which contains the log, its checkpoints and `quorum-state`.
+    pub fn partition_dir(&self) -> &str {
+        &self.partition_dir
+    }
+
+    /// How a connection to `address` would reach the process, according to the configuration of its start.
+    pub(super) fn reached_at(&self, address: &Address) -> Reach {
+        self.node()
+            .map_or(&*self.config, Node::config)
+            .reached_at(address)
+    }
+
+    /// The rules of the running process, or, if there is none, of the next one.
+    pub fn rules(&self) -> &Rules {
+        &self.rules
+    }
+
+    pub fn disk(&self) -> &SimDisk {
+        &self.disk
+    }
+
+    /// The running process, which may be paused.
+    pub fn node(&self) -> Option<&Node> {
+        match &self.process {
+            Process::Up(node) | Process::Paused(node) => Some(node),
+            Process::Down(_) => None,
+        }
+    }
+
+    /// The running process, or else the last one.
+    pub fn last_node(&self) -> Option<&Node> {
+        self.node().or(self.last.as_deref())
+    }
+
+    /// Whether the process is paused.
+    pub fn is_paused(&self) -> bool {
+        matches!(self.process, Process::Paused(_))
+    }
+
+    /// Whether a thread waits for the disk at this time, and therefore notices nothing.
+    pub fn is_busy(&self, now: Time) -> bool {
+        now < self.busy_until
+    }
+
+    /// Whether the process has a fatal fault and will end soon.
+    pub fn is_halting(&self) -> bool {
+        self.halting.is_some()
+    }
+
+    /// Why there is no running process; `None` if there is one.
+    pub fn down(&self) -> Option<&Down> {
+        match &self.process {
+            Process::Down(why) => Some(why),
+            Process::Up(_) | Process::Paused(_) => None,
+        }
+    }
+
+    /// The wall clock of the machine, on which a process measures its timeouts.
+    pub fn wall_clock(&self) -> WallClock {
+        self.wall_clock
+    }
+
+    /// The wall clock was set back, and until then it shows times that it has shown before. No timeout of raft ends meanwhile.
+    pub fn clock_behind_until(&self) -> Time {
+        self.clock_behind_until
+    }
+
+    /// The time of the last fetch of a replica from this machine, successful or not.
+    pub fn last_fetch_of(&self, replica: NodeId) -> Option<Time> {
+        let mut fetches = self.fetches.iter();
+        let found = fetches.find(|(known, _)| *known == replica);
+        found.map(|(_, at)| *at)
+    }
+
+    pub(super) fn note_fetch(&mut self, replica: NodeId, now: Time) {
+        let mut fetches = self.fetches.iter_mut();
+        match fetches.find(|(known, _)| *known == replica) {
+            Some((_, at)) => *at = now,
+            None => self.fetches.push((replica, now)),
+        }
+    }
+
+    /// Number of starts on this machine.
+    pub fn starts(&self) -> u32 {
+        self.starts
+    }
+
+    /// No fault of the previous process applies to the next one.
+    pub(super) fn forget_faults(&mut self) {
+        self.halting = None;
+        self.stopped_threads = [false; Thread::ALL.len()];
+    }
+}
+
+fn partition_dir(config: &NodeConfig) -> Arc<str> {
+    path::join(&config.server().metadata_log_dir, METADATA_LOG_DIR_NAME).into()
+}

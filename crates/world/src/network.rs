@@ -1,0 +1,386 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::{Rng, Time};
+use records::NodeId;
+
+/// A late message holds up those behind it for at most this time. Then its request has timed out, with Kafka's default settings, and the
+/// sender opens a new connection.
+const LONGEST_HOLD: Time = Time::from_secs(2);
+
+/// The direction from one machine to another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Direction {
+    pub from: NodeId,
+    pub to: NodeId,
+}
+
+/// Whether a link transports messages.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LinkState {
+    /// Messages arrive after a delay.
+    #[default]
+    Open,
+    /// Messages are lost without an error. The sender waits for its timeout.
+    Cut,
+}
+
+/// A rule for losing or delaying messages: nothing happens to the first `after` matching messages, and the next `count` are
+/// lost or late.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MessageRule {
+    /// The link; `None` means all links, whose messages are counted together.
+    pub direction: Option<Direction>,
+    /// The kind of message by its name in scenarios, such as `fetch-response`; `None` means every kind.
+    pub kind: Option<&'static str>,
+    /// Number of matching messages that still arrive as usual.
+    pub after: u64,
+    /// Number of messages that are lost or late after that; `u64::MAX` means all.
+    pub count: u64,
+    pub fate: MessageFate,
+}
+
+/// What happens to single messages.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MessageFate {
+    /// `drop …`: the message is lost.
+    Dropped,
+    /// `delay …`: the message arrives so much later, and so do the messages behind it: a connection keeps their order.
+    Delayed(Time),
+    /// `strand …`: the connection of the message breaks. A request arrives so much later, and newer ones can overtake it; a
+    /// response never arrives. The sender of the request learns that the connection is lost.
+    Stranded(Time),
+}
+
+impl MessageRule {
+    /// Counts this message, and returns whether the rule takes it.
+    fn takes(&mut self, direction: Direction, kinds: &[&str]) -> bool {
+        let concerns = self.direction.is_none_or(|of| of == direction)
+            && self.kind.is_none_or(|of| kinds.contains(&of));
+        if !concerns || self.count == 0 {
+            return false;
+        }
+        if self.after > 0 {
+            self.after -= 1;
+            return false;
+        }
+        self.count = self.count.saturating_sub(u64::from(self.count != u64::MAX));
+        true
+    }
+}
+
+/// A link in one direction.
+#[derive(Clone, Debug)]
+pub struct Link {
+    delay: Time,
+    state: LinkState,
+    /// Arrival time of the last message, because a connection keeps the order of its messages.
+    last_arrival: Time,
+    /// How many bytes the link transports in a second; `None` if there is no limit.
+    bytes_per_second: Option<u64>,
+    /// The link is busy with earlier messages until this time.
+    busy_until: Time,
+}
+
+impl Link {
+    /// When the last byte of a message leaves, after all bytes of the messages before it.
+    fn sent_at(&mut self, now: Time, size: u64) -> Time {
+        let Some(rate) = self.bytes_per_second else {
+            return now;
+        };
+        let micros = size.saturating_mul(1_000_000) / rate.max(1);
+        self.busy_until = self.busy_until.max(now) + Time::from_micros(micros);
+        self.busy_until
+    }
+}
+
+/// The result of sending a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fate {
+    /// The message arrives at this time.
+    Arrives(Time),
+    Lost,
+    /// The connection breaks. A request arrives at this time nevertheless.
+    Stranded(Time),
+}
+
+/// The network: the delay and the state of every link in each direction.
+#[derive(Clone, Debug)]
+pub struct Network {
+    default_delay: Time,
+    links: BTreeMap<Direction, Link>,
+    rules: Vec<MessageRule>,
+    /// The random numbers for additional delays, and the maximum of these delays.
+    spread: Option<(Rng, Time)>,
+    /// What a machine gets for the name of another one, where that is wrong.
+    names: BTreeMap<Direction, Resolved>,
+    /// The kinds of lost messages.
+    lost: BTreeSet<&'static str>,
+}
+
+/// What the name of a machine resolves to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Resolved {
+    /// To nothing, or to an address where no process listens: no connection is possible.
+    Nothing,
+    /// To the address of this machine.
+    Machine(NodeId),
+}
+
+impl Network {
+    /// A network with open links and the same delay for all of them.
+    pub fn new(default_delay: Time) -> Self {
+        Network {
+            default_delay,
+            links: BTreeMap::new(),
+            rules: Vec::new(),
+            spread: None,
+            names: BTreeMap::new(),
+            lost: BTreeSet::new(),
+        }
+    }
+
+    /// Adds a random delay of at most `most` to every message from now on.
+    pub fn spread_delays(&mut self, rng: Rng, most: Time) {
+        self.spread = Some((rng, most));
+    }
+
+    /// The delay of all links without their own delay.
+    pub fn default_delay(&self) -> Time {
+        self.default_delay
+    }
+
+    fn link(&mut self, direction: Direction) -> &mut Link {
+        let delay = self.default_delay;
+        self.links.entry(direction).or_insert_with(|| Link {
+            delay,
+            state: LinkState::Open,
+            last_arrival: Time::ZERO,
+            bytes_per_second: None,
+            busy_until: Time::ZERO,
+        })
+    }
+
+    /// Opens or cuts one direction of a link.
+    pub fn set_state(&mut self, direction: Direction, state: LinkState) {
+        self.link(direction).state = state;
+    }
+
+    /// Whether a direction is open.
+    pub fn state(&self, direction: Direction) -> LinkState {
+        self.links
+            .get(&direction)
+            .map_or(LinkState::Open, |link| link.state)
+    }
+
+    /// Opens all links, resets their delays and limits, and removes all rules for messages.
+    pub fn heal(&mut self) {
+        let directions: Vec<Direction> = self.links.keys().copied().collect();
+        for direction in directions {
+            self.mend(direction);
+        }
+        self.rules.clear();
+        self.names.clear();
+    }
+
+    /// From now on, the machine `from` gets a wrong address for the name of `to`; with `None` the right one.
+    pub fn resolve(&mut self, direction: Direction, to: Option<Resolved>) {
+        match to {
+            Some(wrong) => self.names.insert(direction, wrong),
+            None => self.names.remove(&direction),
+        };
+    }
+
+    /// Where a request in this direction goes.
+    pub fn resolved(&self, direction: Direction) -> Resolved {
+        let wrong = self.names.get(&direction).copied();
+        wrong.unwrap_or(Resolved::Machine(direction.to))
+    }
+
+    /// Opens one direction of a link, and resets its delay and its limit.
+    pub fn mend(&mut self, direction: Direction) {
+        let delay = self.default_delay;
+        let link = self.link(direction);
+        link.state = LinkState::Open;
+        link.delay = delay;
+        // Kafka closes a connection whose request has timed out, so what still waits there holds up nothing new.
+        if link.bytes_per_second.take().is_some() {
+            link.busy_until = Time::ZERO;
+            link.last_arrival = Time::ZERO;
+        }
+    }
+
+    /// Sets how many bytes one direction of a link transports in a second.
+    pub fn limit(&mut self, direction: Direction, bytes_per_second: u64) {
+        self.link(direction).bytes_per_second = Some(bytes_per_second);
+    }
+
+    /// Whether the size of a message in this direction matters.
+    pub fn is_limited(&self, direction: Direction) -> bool {
+        let link = self.links.get(&direction);
+        link.is_some_and(|link| link.bytes_per_second.is_some())
+    }
+
+    /// Sets the delay of one direction.
+    pub fn set_delay(&mut self, direction: Direction, delay: Time) {
+        self.link(direction).delay = delay;
+    }
+
+    /// Adds a rule for losing or delaying messages.
+    pub fn add_rule(&mut self, rule: MessageRule) {
+        self.rules.push(rule);
+    }
+
+    /// Sends a message that belongs to all these kinds, and returns whether and when it arrives. The size in bytes is only used
+    /// if the link has a limit.
+    pub fn send(
+        &mut self,
+        now: Time,
+        direction: Direction,
+        kinds: &[&'static str],
+        size: u64,
+    ) -> Fate {
+        let spread = match &mut self.spread {
+            Some((rng, most)) => Time::from_micros(rng.below(most.as_micros() + 1)),
+            None => Time::ZERO,
+        };
+        // Every rule counts every matching message, even if another rule loses it.
+        let (mut dropped, mut late, mut stranded) = (false, Time::ZERO, None);
+        for rule in &mut self.rules {
+            if rule.takes(direction, kinds) {
+                match rule.fate {
+                    MessageFate::Dropped => dropped = true,
+                    MessageFate::Delayed(by) => late += by,
+                    MessageFate::Stranded(by) => stranded = Some(by),
+                }
+            }
+        }
+        self.rules.retain(|rule| rule.count > 0);
+        if dropped || self.state(direction) == LinkState::Cut {
+            self.lost.extend(kinds);
+            return Fate::Lost;
+        }
+        let link = self.link(direction);
+        if let Some(by) = stranded {
+            return Fate::Stranded(now + link.delay + by);
+        }
+        let arrival = link.sent_at(now, size) + link.delay + spread + late;
+        let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
+        link.last_arrival = arrival.min(now + LONGEST_HOLD);
+        Fate::Arrives(arrival)
+    }
+
+    /// The kinds of the messages that were lost so far.
+    pub fn lost_kinds(&self) -> &BTreeSet<&'static str> {
+        &self.lost
+    }
+
+    /// The delay of messages in this direction.
+    pub fn delay(&self, direction: Direction) -> Time {
+        self.links
+            .get(&direction)
+            .map_or(self.default_delay, |link| link.delay)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{Direction, Fate, LinkState, MessageFate, MessageRule, Network};
+    use determinism::{Rng, Time};
+    use records::NodeId;
+
+    const ONE_TO_TWO: Direction = Direction {
+        from: NodeId(1),
+        to: NodeId(2),
+    };
+
+    #[test]
+    fn a_link_keeps_order_when_its_delay_shrinks() {
+        let mut network = Network::new(Time::from_millis(5));
+        let first = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
+        network.set_delay(ONE_TO_TWO, Time::from_millis(1));
+        let second = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
+        assert_eq!(first, Fate::Arrives(Time::from_millis(5)));
+        assert_eq!(second, Fate::Arrives(Time::from_micros(5_001)));
+    }
+
+    #[test]
+    fn cuts_are_one_way_and_drops_count() {
+        let mut network = Network::new(Time::from_millis(1));
+        let back = Direction {
+            from: NodeId(2),
+            to: NodeId(1),
+        };
+        network.set_state(ONE_TO_TWO, LinkState::Cut);
+        assert_eq!(network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1), Fate::Lost);
+        assert_ne!(network.send(Time::ZERO, back, &["a"], 1), Fate::Lost);
+        network.heal();
+        let rule = |direction, kind, after, count| MessageRule {
+            direction,
+            kind,
+            after,
+            count,
+            fate: MessageFate::Dropped,
+        };
+        network.add_rule(rule(Some(ONE_TO_TWO), Some("a"), 0, 2));
+        network.add_rule(rule(None, Some("b"), 1, 1));
+        let lost: Vec<bool> = ["a", "b", "a", "a", "b", "b"]
+            .iter()
+            .map(|k| network.send(Time::ZERO, ONE_TO_TWO, &[k], 1) == Fate::Lost)
+            .collect();
+        assert_eq!(lost, [true, false, true, false, true, false]);
+        network.add_rule(rule(None, None, 0, u64::MAX));
+        assert_eq!(network.send(Time::ZERO, back, &["c"], 1), Fate::Lost);
+        assert_eq!(network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1), Fate::Lost);
+        network.heal();
+        assert_ne!(network.send(Time::ZERO, back, &["c"], 1), Fate::Lost);
+    }
+
+    #[test]
+    fn a_late_message_delays_those_behind_it() {
+        let mut network = Network::new(Time::from_millis(1));
+        network.add_rule(MessageRule {
+            direction: Some(ONE_TO_TWO),
+            kind: Some("a"),
+            after: 1,
+            count: 1,
+            fate: MessageFate::Delayed(Time::from_secs(1)),
+        });
+        let arrivals = ["a", "a", "b"].map(|kind| network.send(Time::ZERO, ONE_TO_TWO, &[kind], 1));
+        let at = |micros| Fate::Arrives(Time::from_micros(micros));
+        assert_eq!(arrivals, [at(1_000), at(1_001_000), at(1_001_001)]);
+        let later = network.send(Time::from_secs(2), ONE_TO_TWO, &["a"], 1);
+        assert_eq!(later, at(2_001_000), "only one message was late");
+        network.set_delay(ONE_TO_TWO, Time::from_secs(9));
+        network.send(Time::from_secs(3), ONE_TO_TWO, &["a"], 1);
+        network.mend(ONE_TO_TWO);
+        let held = network.send(Time::from_secs(4), ONE_TO_TWO, &["a"], 1);
+        assert_eq!(held, at(5_000_001), "a new connection carries it");
+    }
+
+    #[test]
+    fn a_narrow_link_transports_one_message_after_the_other() {
+        let mut network = Network::new(Time::from_millis(1));
+        network.limit(ONE_TO_TWO, 1_000);
+        let arrivals = [500, 100, 0].map(|size| network.send(Time::ZERO, ONE_TO_TWO, &["a"], size));
+        let at = |millis| Fate::Arrives(Time::from_millis(millis));
+        assert_eq!(arrivals[..2], [at(501), at(601)]);
+        assert_eq!(arrivals[2], Fate::Arrives(Time::from_micros(601_001)));
+        network.mend(ONE_TO_TWO);
+        let now = Time::from_secs(5);
+        let free = network.send(now, ONE_TO_TWO, &["a"], 1_000_000);
+        assert_eq!(free, at(5_001));
+    }
+
+    #[test]
+    fn spread_delays_stay_within_their_bound() {
+        let mut network = Network::new(Time::from_millis(1));
+        network.spread_delays(Rng::from_seed(1), Time::from_millis(2));
+        for second in 0..50 {
+            let now = Time::from_secs(second);
+            let Fate::Arrives(at) = network.send(now, ONE_TO_TWO, &["a"], 1) else {
+                panic!("lost")
+            };
+            assert!(at >= now + Time::from_millis(1) && at <= now + Time::from_millis(3));
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! When Kafka's network client fails a request to a peer that does not respond.
+//!
+//! The request in flight times out and closes the connection. During the reconnect backoff, requests fail at once. Then they
+//! wait for a new connection until they or its setup time out. Raft sees each failure as `BROKER_NOT_AVAILABLE`.
+//!
+//! Sources: `4.4:server-common/…/util/InterBrokerSendThread.java`, `clients/…/ClusterConnectionStates.java`,
+//! `core/…/raft/KafkaRaftManager.scala`, `raft/…/KafkaNetworkChannel.java`.
+
+use std::collections::BTreeMap;
+
+use config::ServerConfig;
+use determinism::{Rng, Time};
+use node::Payload;
+use raft::message::Request;
+use records::NodeId;
+
+use crate::Direction;
+
+const RECONNECT_BACKOFF_MS: (u64, u64) = (50, 500);
+/// The client's thread notices a timeout after raft's own timer for the same request.
+const CLIENT_LAG: Time = Time::from_millis(1);
+
+/// The connections of raft clients that lost a message since they last got one through.
+#[derive(Clone, Debug, Default)]
+pub(super) struct NetworkClients {
+    /// Whether all requests of raft are covered, and not only those of auto-join.
+    pub(super) covers_all: bool,
+    broken: BTreeMap<Direction, Attempt>,
+}
+
+/// A request in flight, or an attempt to connect.
+#[derive(Clone, Copy, Debug)]
+struct Attempt {
+    fails_at: Time,
+    retry_at: Time,
+    /// Attempts to connect so far.
+    connects: u32,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Timeouts {
+    request: Time,
+    /// The first and the longest timeout of a connection setup.
+    setup_ms: (u64, u64),
+}
+
+impl Timeouts {
+    pub(super) fn of(config: &ServerConfig) -> Self {
+        let millis = |key: &str, default| {
+            let given = config
+                .lines
+                .get(key)
+                .and_then(|value| value.trim().parse::<u32>().ok());
+            given.map_or(default, u64::from)
+        };
+        Timeouts {
+            request: Time::from_millis(config.quorum.request_timeout_ms.unsigned_abs().into()),
+            setup_ms: (
+                millis("socket.connection.setup.timeout.ms", 10_000),
+                millis("socket.connection.setup.timeout.max.ms", 30_000),
+            ),
+        }
+    }
+}
+
+/// Doubles with each attempt, with a jitter of 20 %.
+fn exponential((first, max): (u64, u64), attempts: u32, rng: &mut Rng) -> Time {
+    let millis = (first << attempts.min(16)).min(max.max(first));
+    Time::from_micros(millis * rng.range(800, 1_200))
+}
+
+impl NetworkClients {
+    pub(super) fn covers(&self, payload: &Payload) -> bool {
+        let Payload::RaftRequest { request, .. } = payload else {
+            return false;
+        };
+        self.covers_all
+            || matches!(
+                request,
+                Request::AddRaftVoter(_) | Request::RemoveRaftVoter(_)
+            )
+    }
+
+    /// When a request fails that is made at `now` and never arrives.
+    pub(super) fn fails_at(
+        &mut self,
+        direction: Direction,
+        now: Time,
+        timeouts: Timeouts,
+        rng: &mut Rng,
+    ) -> Time {
+        let expires = now + timeouts.request + CLIENT_LAG;
+        let (fails_at, connects) = match self.broken.get(&direction) {
+            None => (expires, 0),
+            Some(attempt) if now < attempt.retry_at => return attempt.fails_at.clamp(now, expires),
+            Some(attempt) => (
+                now + exponential(timeouts.setup_ms, attempt.connects, rng),
+                attempt.connects + 1,
+            ),
+        };
+        let retry_at = fails_at + exponential(RECONNECT_BACKOFF_MS, connects, rng);
+        self.broken.insert(
+            direction,
+            Attempt {
+                fails_at,
+                retry_at,
+                connects,
+            },
+        );
+        fails_at.min(expires)
+    }
+
+    pub(super) fn delivered(&mut self, direction: Direction) {
+        self.broken.remove(&direction);
+    }
+
+    pub(super) fn process_ended(&mut self, node: NodeId) {
+        self.broken.retain(|direction, _| direction.from != node);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_timeout_is_followed_by_a_backoff_and_by_longer_attempts_to_connect() {
+        let direction = Direction {
+            from: NodeId(4),
+            to: NodeId(1),
+        };
+        let timeouts = Timeouts {
+            request: Time::from_secs(2),
+            setup_ms: (10_000, 30_000),
+        };
+        let (mut clients, mut rng) = (NetworkClients::default(), Rng::from_seed(1));
+        let mut fails = |clients: &mut NetworkClients, ms| {
+            clients
+                .fails_at(direction, Time::from_millis(ms), timeouts, &mut rng)
+                .as_millis()
+        };
+        assert_eq!(fails(&mut clients, 0), 2_001, "the request timeout");
+        assert_eq!(fails(&mut clients, 2_000), 2_001, "queued behind it");
+        assert_eq!(fails(&mut clients, 2_020), 2_020, "in the backoff");
+        assert_eq!(
+            fails(&mut clients, 3_000),
+            5_001,
+            "it expires while connecting"
+        );
+        let first = clients.broken[&direction].fails_at.as_millis();
+        assert!((11_000..=15_000).contains(&first), "{first}");
+        assert_eq!(
+            fails(&mut clients, first - 500),
+            first,
+            "the setup times out"
+        );
+        fails(&mut clients, 20_000);
+        let second = clients.broken[&direction].fails_at.as_millis();
+        assert!((36_000..=44_000).contains(&second), "{second}");
+        clients.delivered(direction);
+        assert_eq!(fails(&mut clients, 21_000), 23_001);
+    }
+}

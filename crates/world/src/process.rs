@@ -1,0 +1,257 @@
+use determinism::{Rng, Time};
+use node::{Connection, Ended, Node, NodeChance, NodeStart, Parts, RequestId, StartError, Thread};
+use raft::message::Errors;
+use records::NodeId;
+use std::sync::Arc;
+
+use super::World;
+use super::event::Event;
+use super::letter::{Carried, Envelope};
+use super::machine::{Down, Process};
+use crate::{Direction, LinkState};
+
+/// The usual limit for a clean stop. After that, the process is killed.
+pub const STOP_LIMIT: Time = Time::from_secs(30);
+
+/// Changes of processes from outside.
+impl World {
+    /// Starts a process. If it refuses to start, this is a state of the machine, not an error: see
+    /// [`super::Machine::down`].
+    pub fn start(&mut self, id: NodeId) {
+        self.start_with(id, |rng| (Parts::Server, NodeChance::from_rng(rng)));
+    }
+
+    pub(super) fn start_with(
+        &mut self,
+        id: NodeId,
+        made_of: impl FnOnce(Rng) -> (Parts, NodeChance),
+    ) {
+        let Some(at) = self.by_id.get(&id).copied() else {
+            return;
+        };
+        let scope = self.scope(at);
+        let (now, root, detail) = (self.now, self.root.clone(), self.sights.detail);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        if machine.node().is_some() {
+            return;
+        }
+        machine.disk.recover();
+        if detail.disk {
+            machine.disk.keep_operations();
+        }
+        machine.starts += 1;
+        let is_unsynced = machine
+            .disk
+            .files_in(machine.partition_dir())
+            .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_kept());
+        machine.found_unsynced_log = is_unsynced;
+        let (parts, chance) = made_of(root.fork(&format!("node {id} start {}", machine.starts)));
+        let start = NodeStart {
+            config: machine.config_for_start(),
+            rules: machine.rules.clone(),
+            parts,
+            chance,
+            wall_clock: machine.wall_clock,
+        };
+        machine.started = (start.config.clone(), start.rules.clone());
+        machine.process = match Node::start(start, now, &mut machine.disk) {
+            Ok(node) => Process::Up(Box::new(node)),
+            Err(StartError::Crashed) => Process::Down(Down::Ended(Ended::CrashedAtDisk)),
+            Err(StartError::Refused(refusal)) => Process::Down(Down::Refused(refusal)),
+            Err(StartError::Hangs(reason)) => Process::Down(Down::Ended(Ended::Hangs {
+                thread: Thread::Raft,
+                reason,
+            })),
+        };
+        machine.last = None;
+        machine.forget_faults();
+        self.lag = machine.disk.take_lag();
+        self.alarms.forget(at);
+        self.alarms.busy(at, Thread::Raft, now + self.lag);
+        drop(scope);
+        self.note("start", id);
+        self.after(at);
+    }
+
+    /// Kills the process (`kill -9`). All written data stays.
+    pub fn crash(&mut self, id: NodeId) {
+        self.end(id, Down::Killed);
+    }
+
+    /// Simulates a power loss. Only synced data stays, and, if there is a draw, a part of the other data.
+    pub fn power_loss(&mut self, id: NodeId, torn: Option<u64>) {
+        self.end(id, Down::Killed);
+        if let Some(machine) = self.machine_mut(id) {
+            machine.lost_unsynced_log |= machine.found_unsynced_log;
+            match torn {
+                Some(draw) => machine.disk.torn_power_loss(draw),
+                None => machine.disk.power_loss(),
+            }
+        }
+    }
+
+    /// Whether a node lost power after its process had started on a log that was not durable.
+    pub fn has_lost_unsynced_tail(&self) -> bool {
+        self.machines().any(|machine| machine.lost_unsynced_log)
+    }
+
+    /// Requests a clean stop. The process continues until it has stopped, and is killed after [`STOP_LIMIT`].
+    pub fn stop(&mut self, id: NodeId) {
+        self.stop_within(id, STOP_LIMIT);
+    }
+
+    /// The same with another limit.
+    pub fn stop_within(&mut self, id: NodeId, limit: Time) {
+        let Some(at) = self.by_id.get(&id).copied() else {
+            return;
+        };
+        let now = self.now;
+        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        if let Process::Up(node) = &mut machine.process {
+            node.begin_stop(now);
+            let ticket = machine.starts;
+            let kill = Event::StopLimit {
+                machine: at,
+                ticket,
+            };
+            self.schedule_last(now + limit, kill);
+        }
+        self.note("stop", id);
+        self.after(at);
+    }
+
+    /// Pauses the threads of the process. Messages wait for it.
+    pub fn pause(&mut self, id: NodeId) {
+        if let Some(machine) = self.machine_mut(id) {
+            machine.ticket += 1;
+            let down = Process::Down(Down::NeverStarted);
+            machine.process = match std::mem::replace(&mut machine.process, down) {
+                Process::Up(node) => Process::Paused(node),
+                other => other,
+            };
+        }
+        self.note("pause", id);
+    }
+
+    /// Continues the process after the time `after`.
+    pub fn resume_after(&mut self, id: NodeId, after: Time) {
+        let Some(at) = self.by_id.get(&id).copied() else {
+            return;
+        };
+        let ticket = self.machines[usize::from(at)].ticket;
+        self.schedule(
+            self.now + after,
+            Event::Resume {
+                machine: at,
+                ticket,
+            },
+        );
+    }
+
+    /// Continues the process.
+    pub fn resume(&mut self, id: NodeId) {
+        let Some(at) = self.by_id.get(&id).copied() else {
+            return;
+        };
+        let now = self.now;
+        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let down = Process::Down(Down::NeverStarted);
+        machine.process = match std::mem::replace(&mut machine.process, down) {
+            Process::Paused(node) => Process::Up(node),
+            other => other,
+        };
+        machine.ticket += 1;
+        for message in std::mem::take(&mut machine.parked) {
+            self.schedule(
+                now,
+                Event::Arrive {
+                    machine: at,
+                    message,
+                },
+            );
+        }
+        self.note("resume", id);
+        self.after(at);
+    }
+
+    pub(super) fn end(&mut self, id: NodeId, why: Down) {
+        let Some(at) = self.by_id.get(&id).copied() else {
+            return;
+        };
+        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        machine.halting = None;
+        self.alarms.forget(at);
+        if let Process::Up(node) | Process::Paused(node) =
+            std::mem::replace(&mut machine.process, Process::Down(why))
+        {
+            machine.last = Some(node);
+        }
+        for message in std::mem::take(&mut machine.parked) {
+            self.messages.remove(message);
+        }
+        self.clients.process_ended(id);
+        self.note("end", id);
+        self.connections_lost(id);
+    }
+
+    /// Notifies every node that waits for a response from `id` that the connection was lost.
+    fn connections_lost(&mut self, id: NodeId) {
+        let lost = self.in_flight.end_of(id);
+        if self.letters.is_some() {
+            return; // The schedule says what happens to them.
+        }
+        for (requester, request, connection) in lost {
+            self.tell_disconnected(id, requester, request, connection);
+        }
+    }
+
+    /// Closes all connections between two nodes. A request that is on its way still arrives, but its response does not.
+    pub fn break_connections(&mut self, one: NodeId, other: NodeId) {
+        for (from, to) in [(one, other), (other, one)] {
+            let direction = Direction { from, to };
+            for request in self.in_flight.close_all(direction) {
+                let connection = self.in_flight.open(direction, request);
+                self.tell_disconnected(to, from, request, connection);
+            }
+        }
+        self.note("break", one);
+    }
+
+    pub(super) fn tell_disconnected(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        request: RequestId,
+        connection: Connection,
+    ) {
+        let direction = Direction { from, to };
+        self.tell_failed(direction, request, connection, Errors::BROKER_NOT_AVAILABLE);
+    }
+
+    /// Fails a request. `direction` is that of its response.
+    pub(super) fn tell_failed(
+        &mut self,
+        direction: Direction,
+        request: RequestId,
+        connection: Connection,
+        error: Errors,
+    ) {
+        if self.network.state(direction) == LinkState::Cut {
+            self.in_flight.close(connection);
+            return;
+        }
+        if let Some(machine) = self.machine(direction.from) {
+            let sender = machine.rules.clone();
+            let at = self.now + self.network.delay(direction);
+            let content = Carried::Failed(request, error);
+            let envelope = Envelope {
+                direction,
+                connection,
+                sender,
+                version: None,
+                content,
+            };
+            self.schedule_arrival(at, envelope);
+        }
+    }
+}

@@ -1,0 +1,190 @@
+use std::sync::Arc;
+
+use determinism::Time;
+use node::{Destination, Payload, Reach};
+use raft::Address;
+use records::NodeId;
+use releases::Rules;
+
+use super::event::Event;
+use super::letter::{Carried, Envelope};
+use super::machine::{Machine, Process};
+use super::sight::Sight;
+use super::wire;
+use super::{ADMINISTRATOR, World};
+use crate::{Direction, Fate, Resolved};
+
+/// Finds the receiver of a message, and sends the message over the network.
+impl World {
+    pub(super) fn send_all(&mut self, at: u16) {
+        loop {
+            let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+            let from = machine.id;
+            let Process::Up(node) = &mut machine.process else {
+                return;
+            };
+            let Some((destination, payload)) = node.poll_send() else {
+                return;
+            };
+            let sender = node.shared_rules();
+            self.send(from, sender, destination, payload);
+        }
+    }
+
+    pub(super) fn send(
+        &mut self,
+        from: NodeId,
+        sender: Arc<Rules>,
+        destination: Destination,
+        payload: Payload,
+    ) {
+        self.sent += 1;
+        if self.letters.is_some() {
+            self.put_in_hand(from, sender, destination, payload);
+            return;
+        }
+        // If no process listens at that address, no machine is reached, and the sender learns it from its own one.
+        let found = self.resolve(&destination);
+        let to = found.unwrap_or(from);
+        let mut direction = Direction { from, to };
+        if let Some(request) = payload.request_id() {
+            match self.network.resolved(direction) {
+                Resolved::Machine(to) if found.is_some() => direction.to = to,
+                _ => {
+                    let connection = self.in_flight.open(direction, request);
+                    self.tell_disconnected(to, from, request, connection);
+                    return;
+                }
+            }
+        }
+        let (fate, kind) = (self.fate(direction, &sender, &payload), payload.kind());
+        let to = direction.to;
+        let sight = match fate {
+            Fate::Arrives(arrives) | Fate::Stranded(arrives) => Sight::Sent { to, kind, arrives },
+            Fate::Lost => Sight::Lost { to, kind },
+        };
+        self.sights.message(self.now, from, sight);
+        let connection = match (&destination, payload.request_id(), fate) {
+            (Destination::Answer { connection, .. }, _, Fate::Arrives(_)) => *connection,
+            (Destination::Answer { connection, .. }, _, Fate::Lost) => {
+                self.in_flight.close(*connection);
+                return;
+            }
+            (Destination::Answer { connection, .. }, _, Fate::Stranded(_)) => {
+                if let Some(request) = payload.answers() {
+                    self.tell_disconnected(from, to, request, *connection);
+                }
+                return;
+            }
+            (_, Some(request), Fate::Lost) => {
+                return self.request_lost(direction, &payload, request);
+            }
+            (_, Some(request), Fate::Arrives(_) | Fate::Stranded(_)) => {
+                self.clients.delivered(direction);
+                let connection = self.in_flight.open(direction, request);
+                if let Some(error) = self.rejection(direction, &destination) {
+                    let back = Direction { from: to, to: from };
+                    self.tell_failed(back, request, connection, error);
+                    return;
+                }
+                if matches!(fate, Fate::Stranded(_)) {
+                    self.tell_disconnected(to, from, request, connection);
+                }
+                connection
+            }
+            _ => return,
+        };
+        if let Fate::Arrives(at) | Fate::Stranded(at) = fate {
+            let content = Carried::Message(payload);
+            let envelope = Envelope {
+                direction,
+                connection,
+                sender,
+                version: None,
+                content,
+            };
+            self.schedule_arrival(at, envelope);
+        }
+    }
+
+    fn fate(&mut self, direction: Direction, sender: &Rules, payload: &Payload) -> Fate {
+        let size = self.size_on(direction, sender, payload);
+        let leaves = self.now + self.lag;
+        match payload.narrower_kind() {
+            Some(narrower) => {
+                let kinds = [payload.kind(), narrower];
+                self.network.send(leaves, direction, &kinds, size)
+            }
+            None => self
+                .network
+                .send(leaves, direction, &[payload.kind()], size),
+        }
+    }
+
+    /// The size of a message, if its link transports only so many bytes in a second.
+    fn size_on(&self, direction: Direction, sender: &Rules, payload: &Payload) -> u64 {
+        if !self.network.is_limited(direction) {
+            return 0;
+        }
+        let receiver = self.machine(direction.to).map(Machine::rules);
+        wire::size(payload, &sender.raft, &receiver.unwrap_or(sender).raft)
+    }
+
+    pub(super) fn schedule_arrival(&mut self, at: Time, envelope: Envelope) {
+        let to = envelope.direction.to;
+        let message = self.messages.insert(envelope);
+        let event = if to == ADMINISTRATOR {
+            Event::Answer { message }
+        } else {
+            let machine = self.by_id[&to];
+            Event::Arrive { machine, message }
+        };
+        self.schedule(at, event);
+    }
+
+    pub(super) fn resolve(&self, destination: &Destination) -> Option<NodeId> {
+        match destination {
+            Destination::Node(id) | Destination::Answer { node: id, .. } => {
+                (*id == ADMINISTRATOR || self.by_id.contains_key(id)).then_some(*id)
+            }
+            Destination::Address { address, expected } => self.at_address(address, *expected),
+        }
+    }
+
+    /// The machine at an address. If no configuration contains this address, the result is the expected node, if it
+    /// listens on this port at all. Otherwise it is the only node that listens on this port of all its addresses.
+    fn at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
+        let reached = |how: Reach| {
+            self.machines
+                .iter()
+                .filter(move |machine| machine.reached_at(address) == how)
+                .map(|machine| machine.id)
+        };
+        let mut exact = reached(Reach::Exact);
+        if let Some(first) = exact.next() {
+            // A node's own entry in the voters only claims the address. A listener that is bound to it has it.
+            let is_bound = |id: &NodeId| {
+                let mut listeners = self
+                    .machine(*id)
+                    .into_iter()
+                    .flat_map(|one| one.config().server().controller_listeners());
+                listeners.any(|one| {
+                    one.host.as_deref() == Some(&*address.host)
+                        && one.port == i32::from(address.port)
+                })
+            };
+            return Some(
+                exact
+                    .find(is_bound)
+                    .filter(|_| !is_bound(&first))
+                    .unwrap_or(first),
+            );
+        }
+        let meant = expected.and_then(|id| self.machine(id));
+        if let Some(meant) = meant.filter(|meant| meant.reached_at(address) != Reach::No) {
+            return Some(meant.id);
+        }
+        let mut listening = reached(Reach::AnyHostAtPort);
+        listening.next().filter(|_| listening.next().is_none())
+    }
+}

@@ -1,0 +1,264 @@
+use std::collections::{BTreeMap, BinaryHeap};
+use std::sync::Arc;
+
+use determinism::{Digest, Rng, Time};
+use node::NodeConfig;
+use records::NodeId;
+use releases::Rules;
+
+use super::administrator::Administrator;
+use super::alarms::Alarms;
+use super::event::{Event, Scheduled};
+use super::in_flight::InFlight;
+use super::letter::Envelope;
+use super::letter::Letter;
+use super::machine::Machine;
+use super::network_client::NetworkClients;
+use super::sight::{Detail, Sight, Sights};
+use super::slab::Slab;
+use super::wire::Wire;
+use crate::Network;
+use crate::SimDisk;
+
+/// Default delay of a link.
+const LINK_DELAY: Time = Time::from_millis(5);
+
+/// The simulated world: machines with their disks, clocks and processes, the network between them, and the order of
+/// events.
+///
+/// A world is a plain value. A clone behaves exactly like the original. The result depends only on the seed and on
+/// the calls.
+///
+/// There are four groups of methods: *setup* ([`Self::add`], [`Self::disk_mut`], …), *changes* ([`Self::start`],
+/// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::pass_to`]; or [by hand](Self::by_hand))
+/// and *inspection* ([`Self::machine`], [`Self::hash`], …).
+#[derive(Clone, Debug)]
+pub struct World {
+    pub(super) now: Time,
+    pub(super) machines: Vec<Arc<Machine>>,
+    pub(super) by_id: BTreeMap<NodeId, u16>,
+    pub(super) network: Network,
+    pub(super) queue: BinaryHeap<Scheduled>,
+    pub(super) alarms: Alarms,
+    pub(super) messages: Slab<Envelope>,
+    pub(super) in_flight: InFlight,
+    pub(super) clients: NetworkClients,
+    pub(super) root: Rng,
+    pub(super) ties: Rng,
+    pub(super) scheduled: u64,
+    pub(super) handled: u64,
+    pub(super) sent: u64,
+    pub(super) touched: Option<u16>,
+    pub(super) digest: Digest,
+    pub(super) administrator: Administrator,
+    pub(super) wire: Wire,
+    pub(super) wire_faults: Vec<String>,
+    pub(super) sights: Sights,
+    /// The messages that were sent and not taken yet, in a manually scheduled world.
+    pub(super) letters: Option<Vec<Letter>>,
+    /// How long the disk operations of the current event took. Its messages leave after them.
+    pub(super) lag: Time,
+    /// Whether any machine ever had a configuration with which requests can be rejected.
+    pub(super) may_reject: bool,
+}
+
+impl World {
+    /// An empty world. All random numbers of the run come from `seed`.
+    pub fn new(seed: u64) -> Self {
+        let root = Rng::from_seed(seed);
+        World {
+            now: Time::ZERO,
+            machines: Vec::new(),
+            by_id: BTreeMap::new(),
+            network: Network::new(LINK_DELAY),
+            queue: BinaryHeap::new(),
+            alarms: Alarms::default(),
+            messages: Slab::new(),
+            in_flight: InFlight::default(),
+            clients: NetworkClients::default(),
+            ties: root.fork("schedule"),
+            root,
+            scheduled: 0,
+            handled: 0,
+            sent: 0,
+            touched: None,
+            digest: Digest::new(),
+            administrator: Administrator::default(),
+            wire: Wire::Off,
+            wire_faults: Vec::new(),
+            sights: Sights::default(),
+            letters: None,
+            lag: Time::ZERO,
+            may_reject: false,
+        }
+    }
+
+    /// Adds a machine with an empty disk. If the machine exists, sets the configuration and the release for its next
+    /// process.
+    pub fn add(&mut self, config: NodeConfig, rules: Rules) {
+        let id = config.node_id();
+        self.may_reject |= config::preflight::may_reject(config.server());
+        let (config, rules) = (Arc::new(config), Arc::new(rules));
+        if let Some(at) = self.by_id.get(&id) {
+            let machine = Arc::make_mut(&mut self.machines[usize::from(*at)]);
+            machine.set_config(config);
+            machine.rules = rules;
+            return;
+        }
+        let at = u16::try_from(self.machines.len()).expect("a world has fewer than 2^16 machines");
+        self.by_id.insert(id, at);
+        self.alarms.add_machine();
+        self.machines
+            .push(Arc::new(Machine::new(id, config, rules)));
+    }
+
+    /// Sets the release for the machine's next process.
+    pub fn set_rules(&mut self, id: NodeId, rules: Rules) {
+        if let Some(machine) = self.machine_mut(id) {
+            machine.rules = Arc::new(rules);
+        }
+    }
+
+    /// The disk of a machine, for preparing a simulation. A running process is not notified.
+    pub fn disk_mut(&mut self, id: NodeId) -> Option<&mut SimDisk> {
+        self.machine_mut(id).map(|machine| &mut machine.disk)
+    }
+
+    /// Sets what a right wall clock shows at the beginning of the run. The next process uses it. A clock that is wrong stays wrong.
+    pub fn set_wall_clock(&mut self, id: NodeId, at_start_ms: i64) {
+        if let Some(machine) = self.machine_mut(id) {
+            let moved = at_start_ms - machine.right_at_start_ms;
+            machine.wall_clock = machine.wall_clock.moved_by(moved);
+            machine.right_at_start_ms = at_start_ms;
+        }
+    }
+
+    /// The network with its delays, cuts and dropped messages.
+    pub fn network_mut(&mut self) -> &mut Network {
+        &mut self.network
+    }
+
+    /// Sets whether messages are encoded and decoded from now on.
+    pub fn set_wire(&mut self, wire: Wire) {
+        self.wire = wire;
+    }
+
+    /// Sets which messages and disk operations are recorded from now on. Disk operations are recorded from the next
+    /// start of a process.
+    pub fn keep_sights(&mut self, detail: Detail) {
+        self.sights.detail = detail;
+    }
+
+    /// Whether there are recorded events.
+    pub fn has_sights(&self) -> bool {
+        !self.sights.kept.is_empty()
+    }
+
+    /// The recorded events since the last call, in order.
+    pub fn take_sights(&mut self) -> Vec<(Time, NodeId, Sight)> {
+        std::mem::take(&mut self.sights.kept)
+    }
+
+    /// Collects the recorded operations of a machine's disk.
+    pub(super) fn see_disk(&mut self, at: u16) {
+        if !self.sights.detail.disk {
+            return;
+        }
+        let now = self.now;
+        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let (id, kept) = (machine.id, machine.disk.take_kept());
+        let sights = kept.into_iter();
+        let sights = sights.map(|(operation, path)| (now, id, Sight::Disk { operation, path }));
+        self.sights.kept.extend(sights);
+    }
+
+    /// Messages that could not be encoded or decoded, with the reasons. The list must be empty.
+    pub fn wire_faults(&self) -> &[String] {
+        &self.wire_faults
+    }
+
+    /// A stream of random numbers for a purpose outside the world. It does not change any numbers inside the world.
+    pub fn stream(&self, purpose: &str) -> Rng {
+        self.root.fork(purpose)
+    }
+
+    /// The current simulated time.
+    pub fn now(&self) -> Time {
+        self.now
+    }
+
+    /// The machine with this id; `None` if there is none.
+    pub fn machine(&self, id: NodeId) -> Option<&Machine> {
+        self.by_id
+            .get(&id)
+            .map(|at| &*self.machines[usize::from(*at)])
+    }
+
+    /// All machines in the order in which they were added.
+    pub fn machines(&self) -> impl Iterator<Item = &Machine> {
+        self.machines.iter().map(|machine| &**machine)
+    }
+
+    pub fn network(&self) -> &Network {
+        &self.network
+    }
+
+    /// The hash of the run. It covers every event and the resulting states.
+    pub fn hash(&self) -> u64 {
+        self.digest.value()
+    }
+
+    /// Number of handled events.
+    pub fn events(&self) -> u64 {
+        self.handled
+    }
+
+    /// Number of sent messages.
+    pub fn messages_sent(&self) -> u64 {
+        self.sent
+    }
+
+    pub(super) fn machine_mut(&mut self, id: NodeId) -> Option<&mut Machine> {
+        let at = self.by_id.get(&id)?;
+        Some(Arc::make_mut(&mut self.machines[usize::from(*at)]))
+    }
+
+    pub(super) fn note(&mut self, what: &str, id: NodeId) {
+        self.digest.write_u64(self.now.as_micros());
+        self.digest.write_bytes(what.as_bytes());
+        self.digest.write_i64(i64::from(id.0));
+    }
+
+    pub(super) fn schedule(&mut self, at: Time, event: Event) {
+        let tie = draw_tie(&mut self.ties);
+        self.schedule_with(at, tie, event);
+    }
+
+    /// Schedules an event after all others at that time. It draws no random number.
+    pub(super) fn schedule_last(&mut self, at: Time, event: Event) {
+        self.schedule_with(at, u32::MAX, event);
+    }
+
+    /// Schedules an event before all others at that time. It draws no random number.
+    pub(super) fn schedule_first(&mut self, at: Time, event: Event) {
+        self.schedule_with(at, 0, event);
+    }
+
+    fn schedule_with(&mut self, at: Time, tie: u32, event: Event) {
+        if self.letters.is_some() {
+            return;
+        }
+        self.queue.push(Scheduled {
+            at,
+            tie,
+            number: self.scheduled,
+            event,
+        });
+        self.scheduled += 1;
+    }
+}
+
+/// A random number that decides which of two events at the same time is first.
+pub(super) fn draw_tie(ties: &mut Rng) -> u32 {
+    (ties.next_u64() >> 32) as u32
+}
