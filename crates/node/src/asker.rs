@@ -2,7 +2,7 @@ use quorum_controller::{ControllerResponse, RequestError};
 use raft::message::Response;
 use records::NodeId;
 
-use crate::message::{Connection, Destination, Payload, RequestId};
+use crate::{Connection, Destination, Payload, RequestId};
 
 /// The sender of a request that raft will answer.
 #[derive(Clone, Copy, Debug)]

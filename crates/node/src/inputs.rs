@@ -7,7 +7,7 @@ use releases::Mutant;
 
 use crate::Node;
 use crate::asker::{Asker, ControllerAsker};
-use crate::message::{Destination, Payload, RequestId, Sender, Versions};
+use crate::{Destination, Payload, RequestId, Sender, Versions};
 
 impl Node {
     /// Delivers a message.

@@ -67,8 +67,6 @@ mod ended;
 mod exit_reason;
 mod heard;
 mod inputs;
-mod message;
-mod message_digest;
 mod metadata;
 mod node;
 mod parts;
@@ -85,10 +83,11 @@ pub use directories::DirectoryRefusal;
 pub use ended::Ended;
 pub use exit_reason::ExitReason;
 pub use heard::{Heard, Hearer};
-pub use message::{Connection, Destination, Payload, RequestId, Sender, Versions, error_code};
-pub use metadata::ToldFeatures;
 pub use node::{Lifecycle, Node, RaftEvent};
 pub use parts::Parts;
+pub use protocol::payload::{
+    Connection, Destination, Payload, RequestId, Sender, ToldFeatures, Versions, error_code,
+};
 pub use registrar::RegistrationState;
 pub use seam::{RaftCall, SeamWatcher};
 pub use start::{

@@ -9,6 +9,7 @@ use releases::loader::UnknownFeatures;
 use releases::{Mutant, Rules};
 
 use crate::Ended;
+use crate::ToldFeatures;
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 
@@ -29,33 +30,23 @@ pub(crate) struct PublishedFeatures {
     pub(crate) epoch: Option<i64>,
 }
 
-/// The finalized features in the response to an `ApiVersions` request, without kraft.version.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ToldFeatures {
-    /// Up to which offset the metadata reached that changed them last; `None` if the node does not know them.
-    pub epoch: Option<i64>,
-    pub levels: BTreeMap<String, i16>,
+fn told(epoch: Option<i64>, features: &FeaturesImage) -> ToldFeatures {
+    let version = features.metadata_version();
+    let version = version.map(|version| (METADATA_VERSION.to_owned(), version.0));
+    let others = features
+        .levels()
+        .map(|(name, level)| (name.to_owned(), level));
+    ToldFeatures {
+        epoch,
+        levels: others.chain(version).collect(),
+    }
 }
 
-impl ToldFeatures {
-    fn of(epoch: Option<i64>, features: &FeaturesImage) -> Self {
-        let version = features.metadata_version();
-        let version = version.map(|version| (METADATA_VERSION.to_owned(), version.0));
-        let others = features
-            .levels()
-            .map(|(name, level)| (name.to_owned(), level));
-        ToldFeatures {
-            epoch,
-            levels: others.chain(version).collect(),
-        }
-    }
-
-    fn of_version(version: MetadataVersion) -> Self {
-        let levels = BTreeMap::from([(METADATA_VERSION.to_owned(), version.0)]);
-        ToldFeatures {
-            epoch: None,
-            levels,
-        }
+fn told_version(version: MetadataVersion) -> ToldFeatures {
+    let levels = BTreeMap::from([(METADATA_VERSION.to_owned(), version.0)]);
+    ToldFeatures {
+        epoch: None,
+        levels,
     }
 }
 
@@ -63,22 +54,20 @@ impl PublishedFeatures {
     /// The features for a client.
     pub(crate) fn told(&self, rules: &Rules) -> ToldFeatures {
         if self.epoch.is_some() {
-            return ToldFeatures::of(self.epoch, &self.features);
+            return told(self.epoch, &self.features);
         }
         if rules.has(Mutant::UnknownFeaturesAreGuessed) {
-            return ToldFeatures::of_version(rules.features.latest_production);
+            return told_version(rules.features.latest_production);
         }
         match rules.loader.unknown_features {
             UnknownFeatures::SaidUnknown => ToldFeatures::default(),
-            UnknownFeatures::CalledOldest => {
-                ToldFeatures::of_version(rules.features.minimum_supported)
-            }
+            UnknownFeatures::CalledOldest => told_version(rules.features.minimum_supported),
         }
     }
 
     /// A planted bug: the features that the controller has written, but that may not be committed.
     pub(crate) fn told_early(&self, written: &FeaturesImage) -> ToldFeatures {
-        ToldFeatures::of(self.epoch, written)
+        told(self.epoch, written)
     }
 
     fn image_published(&mut self, publication: &Publication) {

@@ -12,10 +12,10 @@ use releases::Rules;
 
 use crate::ExitReason;
 use crate::asker::{Asker, ControllerAsker};
-use crate::message::{Destination, Payload};
 use crate::metadata::Metadata;
 use crate::parts::{Listeners, Parts};
 use crate::seam::{SeamWatcher, Watched};
+use crate::{Destination, Payload};
 use crate::{Ended, Heard, Hearer, NodeConfig, Thread};
 
 /// How long a stopping leader waits until another leader is known (`4.4:raft/…/KafkaRaftClientDriver.java`).

@@ -10,7 +10,7 @@ use raft::message::ApiKey;
 use records::NodeId;
 use releases::{Mutant, Rules};
 
-use crate::metadata::ToldFeatures;
+use crate::ToldFeatures;
 use crate::{Heard, Hearer, Lifecycle, Node, NodeConfig, RegistrationState};
 
 static NOTHING_KNOWN: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);

@@ -40,13 +40,11 @@ impl From<RequestError> for NotChanged {
     }
 }
 
-impl FeatureUpdate {
-    fn refuse(&self, reason: impl Into<String>) -> RequestError {
-        RequestError::InvalidUpdateVersion {
-            feature: self.feature.clone(),
-            level: self.level,
-            reason: reason.into(),
-        }
+fn refuse(update: &FeatureUpdate, reason: impl Into<String>) -> RequestError {
+    RequestError::InvalidUpdateVersion {
+        feature: update.feature.clone(),
+        level: update.level,
+        reason: reason.into(),
     }
 }
 
@@ -141,7 +139,7 @@ fn update_feature(
     raft: &mut impl RaftClient,
 ) -> Result<Option<VersionedRecord>, NotChanged> {
     if change.upgrade_type == UpgradeType::Unknown {
-        return Err(change.refuse("there is no such upgrade type").into());
+        return Err(refuse(change, "there is no such upgrade type").into());
     }
     let by_raft = change.feature == KRAFT_VERSION
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
@@ -153,18 +151,14 @@ fn update_feature(
         view.image().features().level(&change.feature)
     };
     if change.level < 0 {
-        return Err(change.refuse("a level cannot be negative").into());
+        return Err(refuse(change, "a level cannot be negative").into());
     }
     check_everybody_supports(view, change, version)?;
     if change.level < current && change.upgrade_type == UpgradeType::Upgrade {
-        return Err(change
-            .refuse("a downgrade has to be asked for as one")
-            .into());
+        return Err(refuse(change, "a downgrade has to be asked for as one").into());
     }
     if change.level > current && change.upgrade_type != UpgradeType::Upgrade {
-        return Err(change
-            .refuse("a downgrade cannot go to a newer level")
-            .into());
+        return Err(refuse(change, "a downgrade cannot go to a newer level").into());
     }
     if change.feature == METADATA_VERSION {
         return Ok(Some(update_metadata_version(view, change, version)?));
@@ -189,12 +183,15 @@ fn check_everybody_supports(
             return Ok(());
         }
         if range.max == 0 {
-            return Err(change.refuse(format!("{who} does not support this feature")));
+            return Err(refuse(
+                change,
+                format!("{who} does not support this feature"),
+            ));
         }
-        Err(change.refuse(format!(
-            "{who} supports levels {} to {} only",
-            range.min, range.max
-        )))
+        Err(refuse(
+            change,
+            format!("{who} supports levels {} to {} only", range.min, range.max),
+        ))
     };
     let own = view.config.node_id;
     check(
@@ -242,9 +239,10 @@ fn check_everybody_supports(
         .iter()
         .find(|id| !found_controllers.contains(id))
     {
-        Some(id) => Err(change.refuse(format!(
-            "controller {id} has not registered, and may not support it"
-        ))),
+        Some(id) => Err(refuse(
+            change,
+            format!("controller {id} has not registered, and may not support it"),
+        )),
         None => Ok(()),
     }
 }
@@ -256,9 +254,12 @@ fn update_metadata_version(
 ) -> Result<VersionedRecord, RequestError> {
     let features = view.rules.features;
     let wanted =
-        known_version(features, change.level).map_err(|error| change.refuse(error.to_string()))?;
+        known_version(features, change.level).map_err(|error| refuse(change, error.to_string()))?;
     if zk_migration::is_in_progress(view.image().features().zk_migration_state()) {
-        return Err(change.refuse("the migration from ZooKeeper is in progress"));
+        return Err(refuse(
+            change,
+            "the migration from ZooKeeper is in progress",
+        ));
     }
     let minimum = features.minimum_bootstrap;
     if wanted < minimum {
@@ -266,7 +267,7 @@ fn update_metadata_version(
             "the oldest metadata.version that may be set is {}",
             version_name(features, minimum)
         );
-        return Err(change.refuse(reason));
+        return Err(refuse(change, reason));
     }
     let loses_metadata = features
         .metadata_versions
@@ -278,7 +279,7 @@ fn update_metadata_version(
             UpgradeType::UnsafeDowngrade => "a downgrade that loses metadata is not supported",
             _ => "the downgrade might delete metadata",
         };
-        return Err(change.refuse(reason));
+        return Err(refuse(change, reason));
     }
     Ok(feature_record(METADATA_VERSION, wanted.0))
 }
@@ -292,20 +293,26 @@ fn check_dependencies(
     let level_of = |name: &str| proposed.get(name).copied();
     let minimum = features.minimum_supported;
     if change.level >= 1 && level_of(METADATA_VERSION).is_none_or(|level| level < minimum.0) {
-        return Err(change.refuse(format!("it depends on metadata.version level {minimum}")));
+        return Err(refuse(
+            change,
+            format!("it depends on metadata.version level {minimum}"),
+        ));
     }
     let level = features
         .feature(&change.feature)
         .and_then(|feature| feature.level(change.level));
     let Some(level) = level else {
-        return Err(change.refuse("there is no such level"));
+        return Err(refuse(change, "there is no such level"));
     };
     let unmet = level
         .dependencies
         .iter()
         .find(|(name, needed)| level_of(name).is_none_or(|l| l < *needed));
     match unmet {
-        Some((name, needed)) => Err(change.refuse(format!("it depends on {name} level {needed}"))),
+        Some((name, needed)) => Err(refuse(
+            change,
+            format!("it depends on {name} level {needed}"),
+        )),
         None => Ok(()),
     }
 }
@@ -348,12 +355,12 @@ fn update_kraft_version(
             }
             UpgradeError::Unsupported
             | UpgradeError::FutureEpoch { .. }
-            | UpgradeError::Invalid { .. } => change.refuse(error.to_string()).into(),
+            | UpgradeError::Invalid { .. } => refuse(change, error.to_string()).into(),
         })?;
         return Ok(Some(VersionedRecord::new(0, NoOpRecord::default())));
     }
     if change.level == current {
         return Ok(None);
     }
-    Err(change.refuse("kraft.version cannot go down").into())
+    Err(refuse(change, "kraft.version cannot go down").into())
 }

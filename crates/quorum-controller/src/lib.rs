@@ -36,7 +36,6 @@
 
 pub mod activation;
 mod alter_partition;
-pub mod api_error;
 pub mod bootstrap;
 mod broker_control;
 mod broker_partitions;
@@ -62,7 +61,6 @@ mod replay_checks;
 mod replay_error;
 mod replica_placer;
 mod replication_control;
-pub mod request;
 pub mod result;
 mod sessions;
 pub mod timeline;
@@ -82,6 +80,7 @@ pub use control_state::ControlState;
 pub use controller::{Controller, EventKind};
 pub use fault::{CheckpointError, CountedFault, FatalFault};
 pub use periodic_task::PeriodicTask;
+pub use protocol::{api_error, controller as request};
 pub use registration_manager::{RegistrationConfig, RegistrationManager};
 pub use replay_error::ReplayError;
 pub use request::{

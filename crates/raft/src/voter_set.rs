@@ -6,21 +6,8 @@ use determinism::java::{HashTable, hash_all, hash_string, sort_as_immutable_set}
 use records::{NodeId, ReplicaKey};
 use releases::raft::SetOrder;
 
+use crate::SupportedVersionRange;
 use crate::{Address, Endpoints, ListenerName};
-
-/// A range of supported feature levels.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct SupportedVersionRange {
-    pub min: i16,
-    pub max: i16,
-}
-
-impl SupportedVersionRange {
-    /// Whether `level` is in the range, ends included.
-    pub fn contains(self, level: i16) -> bool {
-        (self.min..=self.max).contains(&level)
-    }
-}
 
 /// One voter, with its addresses and its supported levels of kraft.version.
 #[derive(Clone, Debug, PartialEq, Eq)]

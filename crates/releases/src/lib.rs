@@ -63,6 +63,7 @@ pub use quirk::{QUIRKS, Quirk, UnknownQuirk};
 pub use raft::RaftRules;
 pub use release::{Release, RuleSet, UnknownRelease, nearest};
 pub use replication::ReplicationRules;
+pub use rpc::controller_api_versions;
 pub use rule::{Behaviour, Behaviours, RuleRow};
 pub use rules::Rules;
 pub use safeguards::{Safeguard, SafeguardRules};

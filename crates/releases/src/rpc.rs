@@ -2,7 +2,10 @@
 
 use std::ops::RangeInclusive;
 
+use records::feature::Line;
+
 use crate::raft::RaftApiVersions;
+use crate::rule::in_force;
 
 /// An API, with its version range for each variant of [`RaftApiVersions`]. Versions that a release marks as unstable
 /// are not included.
@@ -56,4 +59,39 @@ impl RaftApiVersions {
         let max = row.ranges.iter().map(|range| range.1).max()?;
         Some(min..=max)
     }
+}
+
+/// The versions of a controller RPC that a line serves; `None` if it lacks the RPC. The source is the same as for raft's RPCs.
+#[expect(clippy::match_same_arms, reason = "a row for each RPC")]
+pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
+    let range = match api_key {
+        // CreateTopics
+        19 => in_force(line, Some((0, 7)), &[(Line::V4_0, Some((2, 7)))]),
+        // DeleteTopics
+        20 => in_force(line, Some((0, 6)), &[(Line::V4_0, Some((1, 6)))]),
+        // ElectLeaders
+        43 => Some((0, 2)),
+        // IncrementalAlterConfigs
+        44 => Some((0, 1)),
+        // AlterPartitionReassignments
+        45 => in_force(line, Some((0, 0)), &[(Line::V4_1, Some((0, 1)))]),
+        // AlterPartition
+        56 => in_force(line, Some((0, 3)), &[(Line::V4_0, Some((2, 3)))]),
+        // UpdateFeatures
+        57 => in_force(line, Some((0, 1)), &[(Line::V4_0, Some((0, 2)))]),
+        // BrokerRegistration
+        62 => Some((0, 4)),
+        // BrokerHeartbeat
+        63 => in_force(line, Some((0, 1)), &[(Line::V4_3, Some((0, 2)))]),
+        // UnregisterBroker
+        64 => Some((0, 0)),
+        // AllocateProducerIds
+        67 => Some((0, 0)),
+        // AssignReplicasToDirs
+        73 => Some((0, 0)),
+        // UnregisterController
+        94 => in_force(line, None, &[(Line::V4_4, Some((0, 0)))]),
+        _ => None,
+    };
+    range.map(|(min, max)| min..=max)
 }

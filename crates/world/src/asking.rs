@@ -6,7 +6,8 @@ use records::NodeId;
 use super::World;
 use super::administrator::{ADMINISTRATOR, AdministratorAnswer, Question};
 use super::letter::{Carried, Envelope};
-use super::wire::{self, Wire};
+use super::wire::Wire;
+use protocol::transit;
 
 /// Sends requests like the tools of an administrator.
 impl World {
@@ -62,10 +63,10 @@ impl World {
             }
             Carried::Message(payload) => {
                 payload.digest(&mut self.digest);
-                let rules = &sender.raft;
+                let rules = &*sender;
                 let carried = match self.wire {
                     Wire::Off => Ok(payload),
-                    Wire::On => wire::through_bytes(payload, rules, rules),
+                    Wire::On => transit::through_bytes(payload, rules, rules),
                 };
                 match carried {
                     Ok(payload) => answer_of(payload),

@@ -13,8 +13,9 @@ use super::event::{Event, Scheduled};
 use super::letter::{Carried, Envelope};
 use super::machine::{Down, Machine, Process};
 use super::sight::Sight;
-use super::wire::{self, Wire};
+use super::wire::Wire;
 use super::world::draw_tie;
+use protocol::transit;
 
 /// The target of the tracing spans with the simulated time and the node. A subscriber must always enable it.
 pub const SCOPE_TARGET: &str = "simulated";
@@ -286,7 +287,7 @@ impl World {
                 payload.digest(&mut self.digest);
                 let carried = match self.wire {
                     Wire::Off => Ok(payload),
-                    Wire::On => wire::through_bytes(payload, &sender.raft, &node.rules().raft),
+                    Wire::On => transit::through_bytes(payload, &sender, node.rules()),
                 };
                 let payload = match carried {
                     Ok(payload) => payload,

@@ -10,9 +10,9 @@ use super::event::Event;
 use super::letter::{Carried, Envelope};
 use super::machine::{Machine, Process};
 use super::sight::Sight;
-use super::wire;
 use super::{ADMINISTRATOR, World};
 use crate::{Direction, Fate, Resolved};
+use protocol::transit;
 
 /// Finds the receiver of a message, and sends the message over the network.
 impl World {
@@ -127,7 +127,7 @@ impl World {
             return 0;
         }
         let receiver = self.machine(direction.to).map(Machine::rules);
-        wire::size(payload, &sender.raft, &receiver.unwrap_or(sender).raft)
+        transit::size(payload, sender, receiver.unwrap_or(sender))
     }
 
     pub(super) fn schedule_arrival(&mut self, at: Time, envelope: Envelope) {

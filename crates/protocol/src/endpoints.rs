@@ -1,0 +1,155 @@
+use std::fmt;
+use std::sync::Arc;
+
+use determinism::java::{HashTable, hash_all, hash_string};
+
+/// Name of a listener in upper case, as Kafka normalizes it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct ListenerName(Arc<str>);
+
+impl ListenerName {
+    /// The listener with this name.
+    pub fn normalised(name: &str) -> Self {
+        ListenerName(name.to_uppercase().into())
+    }
+
+    fn hash_code(&self) -> i32 {
+        hash_string(&self.0)
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+}
+
+impl fmt::Display for ListenerName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+/// Host and port. The host name is not resolved.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Address {
+    /// Host name or address as configured.
+    pub host: Arc<str>,
+    pub port: u16,
+}
+
+impl Address {
+    /// `host:port`.
+    pub fn new(host: &str, port: u16) -> Self {
+        Address {
+            host: host.into(),
+            port,
+        }
+    }
+
+    /// Returns the same value as `InetSocketAddress.hashCode()` for an unresolved address.
+    fn hash_code(&self) -> i32 {
+        hash_string(&self.host.to_lowercase()).wrapping_add(self.port.into())
+    }
+}
+
+impl fmt::Display for Address {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}", self.host, self.port)
+    }
+}
+
+/// The addresses of a replica, one for each listener, in the order of Kafka's map. A clone is cheap, because it
+/// shares the data.
+///
+/// Source: `4.4:raft/…/Endpoints.java`.
+#[derive(Clone, Debug, Default)]
+pub struct Endpoints(Arc<[(ListenerName, Address)]>);
+
+impl PartialEq for Endpoints {
+    fn eq(&self, other: &Self) -> bool {
+        let is_in_other = |(name, address)| other.address(name) == Some(address);
+        self.len() == other.len() && self.iter().all(is_in_other)
+    }
+}
+
+impl Eq for Endpoints {}
+
+impl Endpoints {
+    /// Makes endpoints from the addresses of a record or a request, one for each listener.
+    pub fn new(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
+        let mut listed: Vec<(ListenerName, Address)> = Vec::new();
+        for (name, address) in addresses {
+            match listed.iter_mut().find(|(other, _)| *other == name) {
+                Some((_, known)) => *known = address,
+                None => listed.push((name, address)),
+            }
+        }
+        HashTable::with_capacity(listed.len()).sort(&mut listed, |(name, _)| name.hash_code());
+        Endpoints(listed.into())
+    }
+
+    /// Makes the endpoints of the local node from its configuration. Kafka uses a Scala map there, which keeps the
+    /// order of up to four entries (`4.4:core/…/server/SharedServer.scala`).
+    pub fn in_order(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
+        Endpoints(addresses.into_iter().collect())
+    }
+
+    /// Endpoints without an address, which means that they are unknown.
+    pub fn empty() -> Self {
+        Endpoints::default()
+    }
+
+    /// The address at a listener.
+    pub fn address(&self, listener: &ListenerName) -> Option<&Address> {
+        let mut endpoints = self.iter();
+        endpoints.find_map(|(name, address)| (name == listener).then_some(address))
+    }
+
+    /// Number of listeners.
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Whether there are no listeners.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Iterates over the listeners.
+    pub fn iter(&self) -> impl ExactSizeIterator<Item = (&ListenerName, &Address)> {
+        self.0.iter().map(|(name, address)| (name, address))
+    }
+
+    /// Returns the same value as `Endpoints.hashCode()`. This value decides the iteration order of Kafka's hash
+    /// tables of voters.
+    pub fn hash_code(&self) -> i32 {
+        let entries = self
+            .iter()
+            .map(|(name, address)| name.hash_code() ^ address.hash_code());
+        hash_all([entries.fold(0, i32::wrapping_add)])
+    }
+}
+
+impl fmt::Display for Endpoints {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut separator = "";
+        for (listener, address) in self.iter() {
+            write!(f, "{separator}{listener}://{address}")?;
+            separator = ",";
+        }
+        Ok(())
+    }
+}
+
+/// A range of supported feature levels.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct SupportedVersionRange {
+    pub min: i16,
+    pub max: i16,
+}
+
+impl SupportedVersionRange {
+    /// Whether `level` is in the range, ends included.
+    pub fn contains(self, level: i16) -> bool {
+        (self.min..=self.max).contains(&level)
+    }
+}

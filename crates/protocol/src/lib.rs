@@ -1,0 +1,16 @@
+//! The RPCs between the nodes of a KRaft cluster and its clients: typed messages, versions, codecs and frames. It does no I/O.
+//!
+//! Reading order: [`message`] (the messages of raft), [`controller`] (requests to the active controller and their results) with
+//! [`wire::controller_rpc`] (their form in Kafka's schemas), [`wire`] (bytes, versions, headers and frames), [`payload`] (what one
+//! process sends to another), [`transit`] (between payloads and frames).
+
+pub mod api_error;
+pub mod controller;
+mod endpoints;
+pub mod message;
+mod message_digest;
+pub mod payload;
+pub mod transit;
+pub mod wire;
+
+pub use endpoints::{Address, Endpoints, ListenerName, SupportedVersionRange};

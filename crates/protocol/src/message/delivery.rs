@@ -1,0 +1,50 @@
+use super::node::Node;
+use super::request::Request;
+use super::response::Response;
+use crate::ListenerName;
+
+/// The messages that a replica returns.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outbound {
+    /// A request from this replica. The caller must return the response, or [`Response::failed`], as
+    /// [`Inbound::Response`], with the same `correlation_id` and with `to` as the source.
+    Request {
+        to: Node,
+        /// A unique number among the requests of this replica.
+        correlation_id: i32,
+        /// The request, in the newest version.
+        request: Request,
+    },
+    /// The response to the request with this token.
+    Reply {
+        /// The token from [`InboundRequest::token`].
+        token: u64,
+        response: Response,
+    },
+}
+
+/// The messages that a replica takes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Inbound {
+    Request(InboundRequest),
+    /// A response to a request from this replica.
+    Response {
+        /// The node to which the request was sent.
+        source: Node,
+        /// The number from [`Outbound::Request`].
+        correlation_id: i32,
+        response: Response,
+    },
+}
+
+/// A received request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InboundRequest {
+    /// A number that the caller chooses. The reply has the same token.
+    pub token: u64,
+    /// The listener that received the request. The reply contains the leader's address for this listener.
+    pub listener_name: ListenerName,
+    /// The version of the request.
+    pub api_version: i16,
+    pub request: Request,
+}

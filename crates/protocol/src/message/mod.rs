@@ -1,0 +1,61 @@
+//! The messages between replicas, with types and with Kafka's field names. Each message concerns exactly one
+//! partition.
+//!
+//! Batches and parts of checkpoints are shared bytes. The types have the fields of the newest version.
+//! [`Request::at_version`] removes the fields that an older version does not have. A response is always made for the
+//! version of its request.
+//!
+//! Each message is described here once, field by field, with Kafka's names and versions. `rpc!` describes a message
+//! with the same fields as Kafka's schema. If raft needs a different view of a message, `message!` describes its form
+//! in the schema, and the code converts in both directions. [`crate::wire`] encodes messages with these descriptions.
+
+mod api_key;
+mod api_versions;
+mod delivery;
+mod describe;
+mod describe_quorum;
+mod errors;
+mod fetch;
+mod fetch_form;
+mod fetch_snapshot;
+mod node;
+mod quorum_epoch;
+mod registration;
+mod request;
+mod response;
+mod rpc;
+mod vote;
+mod voters;
+
+pub use api_key::{ApiKey, UnsupportedVersion};
+pub use api_versions::ApiVersionsResponse;
+pub use delivery::{Inbound, InboundRequest, Outbound};
+pub use describe_quorum::{
+    DescribeQuorumPartitionResponse, DescribeQuorumResponse, ReplicaStateInfo, VoterListeners,
+};
+pub use errors::Errors;
+pub use fetch::{DivergingEpoch, FetchPartitionResponse, FetchRequest, FetchResponse};
+pub use fetch_snapshot::{
+    FetchSnapshotPartitionResponse, FetchSnapshotRequest, FetchSnapshotResponse,
+};
+pub use node::{Node, NodeEndpoint};
+pub use quorum_epoch::{
+    BeginQuorumEpochRequest, EndQuorumEpochRequest, QuorumEpochPartitionResponse,
+    QuorumEpochResponse,
+};
+pub use registration::{
+    ControllerRegistrationRequest, ControllerRegistrationResponse, RegisteredFeature,
+    RegisteredListener,
+};
+pub use request::Request;
+pub use response::Response;
+pub use vote::{VotePartitionResponse, VoteRequest, VoteResponse};
+pub use voters::{
+    AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateRaftVoterRequest, UpdateRaftVoterResponse,
+    VoterChangeResponse,
+};
+
+pub(crate) use api_versions::ApiVersionsRequest;
+pub(crate) use describe_quorum::DescribeQuorumRequest;
+pub(crate) use registration::as_they_are;
+pub(crate) use rpc::{Content, Rpc};

@@ -1,0 +1,71 @@
+use records::Uuid;
+use records::wire::message;
+
+use super::errors::Errors;
+use super::rpc::{Content, Rpc};
+
+message! {
+    /// `CONTROLLER_REGISTRATION` (KIP-919).
+    pub struct ControllerRegistrationRequest {
+        controller_id: i32 = "controllerId", since 0;
+        /// A random id; each start of the controller's process draws a new one.
+        incarnation_id: Uuid = "incarnationId", since 0;
+        /// Whether the controller is ready for a migration from `ZooKeeper`.
+        zk_migration_ready: bool = "zkMigrationReady", since 0;
+        /// Listeners of the controller. Their order is significant.
+        listeners: Vec<RegisteredListener> = "listeners", since 0;
+        /// Features that the controller supports. Their order is significant.
+        features: Vec<RegisteredFeature> = "features", since 0;
+    }
+
+    /// A listener of a [`ControllerRegistrationRequest`].
+    pub struct RegisteredListener {
+        name: String = "name", since 0;
+        host: String = "host", since 0;
+        port: u16 = "port", since 0;
+        /// Id of the security protocol; 0 is PLAINTEXT.
+        security_protocol: i16 = "securityProtocol", since 0;
+    }
+
+    /// A feature of a [`ControllerRegistrationRequest`].
+    pub struct RegisteredFeature {
+        name: String = "name", since 0;
+        /// Lowest supported level.
+        min_supported_version: i16 = "minSupportedVersion", since 0;
+        /// Highest supported level.
+        max_supported_version: i16 = "maxSupportedVersion", since 0;
+    }
+
+    /// Response to [`ControllerRegistrationRequest`].
+    pub struct ControllerRegistrationResponse {
+        /// How long the receiver throttled the sender, in ms.
+        throttle_time_ms: i32 = "throttleTimeMs", since 0;
+        error_code: Errors = "errorCode", since 0;
+        /// Explanation of the error.
+        error_message: Option<String> = "errorMessage", since 0;
+    }
+}
+
+/// Makes each of these messages its own form.
+macro_rules! as_they_are {
+    ($($message:ty),*) => {$(
+        impl Rpc for $message {
+            type Form = Self;
+
+            fn to_form(&self, _: i16) -> Self {
+                self.clone()
+            }
+
+            fn of_form(form: Self, _: i16) -> Result<Self, Content> {
+                Ok(form)
+            }
+        }
+    )*};
+}
+
+pub(crate) use as_they_are;
+
+as_they_are!(
+    ControllerRegistrationRequest,
+    ControllerRegistrationResponse
+);

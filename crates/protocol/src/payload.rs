@@ -1,0 +1,305 @@
+//! What one process sends to another, as typed values.
+
+use std::collections::BTreeMap;
+
+use crate::Address;
+use crate::controller::{
+    ControllerRegistration, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
+};
+use crate::message::{Errors, Request, Response};
+use determinism::Digest;
+use records::NodeId;
+use releases::RaftRules;
+
+use crate::message_digest;
+
+/// Identifies a request among all requests of one process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum RequestId {
+    /// A request of raft, with its correlation id.
+    Raft(i32),
+    /// A registration, with its own number.
+    Registration(u32),
+    /// A feature change of an administrator, with the administrator's number.
+    Features(u32),
+    /// Any other request of an administrator, with the administrator's number.
+    Controller(u32),
+}
+
+/// Identifies the connection of a request. The caller chooses the number.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Connection(pub u64);
+
+/// The sender of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Sender<'a> {
+    pub node: NodeId,
+    /// The versions that the sender uses.
+    pub versions: Versions<'a>,
+    /// The connection for the response.
+    pub connection: Connection,
+}
+
+/// The versions that the sender of a request uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Versions<'a> {
+    /// The newest versions that both sides support. These are the rules of the sender's release.
+    Newest(&'a RaftRules),
+    Exactly(i16),
+}
+
+/// The destination of a message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Destination {
+    /// A response, over the connection of its request.
+    Answer {
+        node: NodeId,
+        /// The value of [`Sender::connection`].
+        connection: Connection,
+    },
+    /// A node, at any address.
+    Node(NodeId),
+    /// The node that listens at an address. `expected` is the node that should listen there, if it is known.
+    Address {
+        address: Address,
+        /// The node that the sender expects.
+        expected: Option<NodeId>,
+    },
+}
+
+/// A message between processes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Payload {
+    RaftRequest {
+        /// The sender's number for the request.
+        correlation_id: i32,
+        /// The request in the newest version.
+        request: Request,
+    },
+    /// A response to a raft request.
+    RaftResponse {
+        /// The number from the request.
+        correlation_id: i32,
+        response: Response,
+    },
+    /// A controller registers.
+    Registration {
+        /// The sender's number for the request.
+        number: u32,
+        /// The registration data.
+        registration: Box<ControllerRegistration>,
+    },
+    /// The reply to a registration.
+    RegistrationReply {
+        /// The number from the request.
+        number: u32,
+        outcome: Result<ControllerResponse, RequestError>,
+    },
+    /// An administrator changes finalized features.
+    UpdateFeatures {
+        /// The sender's number for the request.
+        number: u32,
+        /// The requested changes.
+        update: UpdateFeatures,
+    },
+    /// The reply to a feature change.
+    UpdateFeaturesReply {
+        /// The number from the request.
+        number: u32,
+        outcome: Result<ControllerResponse, RequestError>,
+    },
+    /// A client asks for the finalized features.
+    AskForFeatures {
+        /// The sender's number for the request.
+        number: u32,
+    },
+    /// The finalized features for a client.
+    Features {
+        /// The number from the request.
+        number: u32,
+        features: ToldFeatures,
+    },
+    /// An administrator sends any other request to the controller.
+    Controller {
+        /// The sender's number for the request.
+        number: u32,
+        request: Box<ControllerRequest>,
+    },
+    /// The reply to such a request.
+    ControllerReply {
+        /// The number from the request.
+        number: u32,
+        outcome: Result<ControllerResponse, RequestError>,
+    },
+}
+
+impl Payload {
+    /// The id of this request; `None` for a response.
+    pub fn request_id(&self) -> Option<RequestId> {
+        match self {
+            Payload::RaftRequest { correlation_id, .. } => Some(RequestId::Raft(*correlation_id)),
+            Payload::Registration { number, .. } => Some(RequestId::Registration(*number)),
+            Payload::UpdateFeatures { number, .. } | Payload::AskForFeatures { number } => {
+                Some(RequestId::Features(*number))
+            }
+            Payload::Controller { number, .. } => Some(RequestId::Controller(*number)),
+            Payload::RaftResponse { .. }
+            | Payload::RegistrationReply { .. }
+            | Payload::UpdateFeaturesReply { .. }
+            | Payload::Features { .. }
+            | Payload::ControllerReply { .. } => None,
+        }
+    }
+
+    /// The id of the request that this message answers; `None` for a request.
+    pub fn answers(&self) -> Option<RequestId> {
+        match self {
+            Payload::RaftResponse { correlation_id, .. } => Some(RequestId::Raft(*correlation_id)),
+            Payload::RegistrationReply { number, .. } => Some(RequestId::Registration(*number)),
+            Payload::UpdateFeaturesReply { number, .. } | Payload::Features { number, .. } => {
+                Some(RequestId::Features(*number))
+            }
+            Payload::ControllerReply { number, .. } => Some(RequestId::Controller(*number)),
+            Payload::RaftRequest { .. }
+            | Payload::Registration { .. }
+            | Payload::UpdateFeatures { .. }
+            | Payload::AskForFeatures { .. }
+            | Payload::Controller { .. } => None,
+        }
+    }
+
+    /// The name of its kind in scenarios, such as `fetch-response`.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Payload::RaftRequest { request, .. } => kind::of_request(request),
+            Payload::RaftResponse { response, .. } => kind::of_response(response),
+            Payload::Registration { .. } => "controller-registration-request",
+            Payload::RegistrationReply { .. } => "controller-registration-response",
+            Payload::UpdateFeatures { .. } => "update-features-request",
+            Payload::UpdateFeaturesReply { .. } => "update-features-response",
+            Payload::AskForFeatures { .. } => "api-versions-request",
+            Payload::Features { .. } => "api-versions-response",
+            Payload::Controller { .. } => "controller-request",
+            Payload::ControllerReply { .. } => "controller-response",
+        }
+    }
+
+    /// A more specific name, if there is one. `data-fetch-response` is a fetch response with records that raft itself
+    /// did not write.
+    pub fn narrower_kind(&self) -> Option<&'static str> {
+        match self {
+            Payload::RaftResponse {
+                response: Response::Fetch(fetch),
+                ..
+            } if fetch.carries_data() => Some("data-fetch-response"),
+            _ => None,
+        }
+    }
+
+    /// Adds the content to a digest.
+    pub fn digest(&self, digest: &mut Digest) {
+        digest.write_bytes(self.kind().as_bytes());
+        match self {
+            Payload::RaftRequest {
+                correlation_id,
+                request,
+            } => {
+                digest.write_i64(i64::from(*correlation_id));
+                message_digest::of_request(request, digest);
+            }
+            Payload::RaftResponse {
+                correlation_id,
+                response,
+            } => {
+                digest.write_i64(i64::from(*correlation_id));
+                message_digest::of_response(response, digest);
+            }
+            Payload::Registration {
+                number,
+                registration,
+            } => {
+                digest.write_u64(u64::from(*number));
+                digest.write_bytes(registration.incarnation_id.as_bytes());
+            }
+            Payload::UpdateFeatures { number, update } => {
+                digest.write_u64(u64::from(*number));
+                for of in &update.updates {
+                    digest.write_bytes(of.feature.as_bytes());
+                    digest.write_i64(i64::from(of.level) << 8 | of.upgrade_type as i64);
+                }
+            }
+            Payload::AskForFeatures { number } => digest.write_u64(u64::from(*number)),
+            Payload::Features { number, features } => {
+                digest.write_u64(u64::from(*number));
+                digest.write_i64(features.epoch.unwrap_or(-1));
+            }
+            Payload::Controller { number, request } => {
+                digest.write_u64(u64::from(*number));
+                digest.write_bytes(request.name().as_bytes());
+            }
+            Payload::RegistrationReply { number, outcome }
+            | Payload::UpdateFeaturesReply { number, outcome }
+            | Payload::ControllerReply { number, outcome } => {
+                digest.write_u64(u64::from(*number) << 8 | u64::from(outcome.is_ok()));
+            }
+        }
+    }
+}
+
+/// The protocol's error code for an error of the controller.
+pub fn error_code(error: &RequestError) -> Errors {
+    match error {
+        RequestError::NotController { .. } => Errors::NOT_CONTROLLER,
+        RequestError::TimedOut => Errors::REQUEST_TIMED_OUT,
+        RequestError::UnsupportedVersion { .. } => Errors::UNSUPPORTED_VERSION,
+        RequestError::InvalidUpdateVersion { .. } => Errors::INVALID_UPDATE_VERSION,
+        RequestError::PolicyViolation { .. } => Errors::POLICY_VIOLATION,
+        RequestError::InvalidRegistration { .. } => Errors::INVALID_REGISTRATION,
+        RequestError::ControllerIdNotRegistered { .. } => Errors::CONTROLLER_ID_NOT_REGISTERED,
+        RequestError::InvalidRequest { .. } => Errors::INVALID_REQUEST,
+        RequestError::Refused(refusal) => Errors(refusal.error.code()),
+        RequestError::Unknown(_) => Errors::UNKNOWN_SERVER_ERROR,
+    }
+}
+
+mod kind {
+    use crate::message::{ApiKey, Request, Response};
+
+    pub(super) fn of_request(request: &Request) -> &'static str {
+        match request.api() {
+            ApiKey::Fetch => "fetch-request",
+            ApiKey::ApiVersions => "api-versions-request",
+            ApiKey::Vote => "vote-request",
+            ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-request",
+            ApiKey::EndQuorumEpoch => "end-quorum-epoch-request",
+            ApiKey::DescribeQuorum => "describe-quorum-request",
+            ApiKey::FetchSnapshot => "fetch-snapshot-request",
+            ApiKey::AddRaftVoter => "add-raft-voter-request",
+            ApiKey::RemoveRaftVoter => "remove-raft-voter-request",
+            ApiKey::UpdateRaftVoter => "update-raft-voter-request",
+        }
+    }
+
+    pub(super) fn of_response(response: &Response) -> &'static str {
+        match response.api() {
+            ApiKey::Fetch => "fetch-response",
+            ApiKey::ApiVersions => "api-versions-response",
+            ApiKey::Vote => "vote-response",
+            ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-response",
+            ApiKey::EndQuorumEpoch => "end-quorum-epoch-response",
+            ApiKey::DescribeQuorum => "describe-quorum-response",
+            ApiKey::FetchSnapshot => "fetch-snapshot-response",
+            ApiKey::AddRaftVoter => "add-raft-voter-response",
+            ApiKey::RemoveRaftVoter => "remove-raft-voter-response",
+            ApiKey::UpdateRaftVoter => "update-raft-voter-response",
+        }
+    }
+}
+
+/// The finalized features in the response to an `ApiVersions` request, without kraft.version.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ToldFeatures {
+    /// Up to which offset the metadata reached that changed them last; `None` if the node does not know them.
+    pub epoch: Option<i64>,
+    pub levels: BTreeMap<String, i16>,
+}

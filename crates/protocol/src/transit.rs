@@ -1,0 +1,326 @@
+//! Converts a [`Payload`] to frames and back.
+
+use crate::controller::ControllerRequest;
+use crate::controller::{ControllerRegistration, ControllerResponse, RequestError};
+use crate::message::Errors;
+use crate::payload::{Payload, error_code};
+use crate::wire::controller_rpc::{ControllerApi, ControllerMessage};
+use crate::wire::frame::{Frame, RequestHeader, ResponseHeader};
+use crate::wire::{
+    Api, ControllerRegistrationRequest, ControllerRegistrationResponse, DecodeError, EncodeError,
+    Message, UnknownTaggedFields, version_between,
+};
+use bytes::Bytes;
+use records::{NodeId, TaggedFields};
+use releases::Rules;
+
+/// Why a message was lost: it could not be encoded or decoded. This is a bug of the model.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum WireFault {
+    /// It could not be written.
+    #[error("cannot be written: {0}")]
+    Encode(#[from] EncodeError),
+    /// It could not be read again.
+    #[error("cannot be read: {0}")]
+    Decode(#[from] DecodeError),
+}
+
+/// Number of bytes of the size field before a frame.
+const SIZE_BYTES: usize = 4;
+/// The size of a message that is not encoded.
+const SMALL_MESSAGE: u64 = 100;
+
+/// Encodes and decodes a message.
+///
+/// If a version cannot represent a message at all, Kafka's sender does not send it, and makes the error response
+/// itself. Here the receiver makes this response, so the message passes unchanged. So do the controller's responses, whose
+/// errors hold more than a code and a text, and requests that have no RPC.
+pub fn through_bytes(
+    payload: Payload,
+    sender: &Rules,
+    receiver: &Rules,
+) -> Result<Payload, WireFault> {
+    let Some((number, message)) = untyped(&payload) else {
+        return controller_request_through_bytes(payload, sender, receiver);
+    };
+    let api = message.kind().api;
+    let Some(version) = version_between(api, sender, receiver) else {
+        return Ok(payload);
+    };
+    let asks = payload.request_id().is_some();
+    let carried = if asks {
+        carry_request(api, version, number, message)
+    } else {
+        carry_response(api, version, number, message)
+    };
+    match carried {
+        Ok((number, message)) => Ok(typed(number, message)?),
+        Err(WireFault::Encode(EncodeError::Unsupported(_))) if asks => Ok(payload),
+        Err(fault) => Err(fault),
+    }
+}
+
+fn controller_request_through_bytes(
+    payload: Payload,
+    sender: &Rules,
+    receiver: &Rules,
+) -> Result<Payload, WireFault> {
+    let (number, request) = match &payload {
+        Payload::UpdateFeatures { number, update } => {
+            (*number, ControllerRequest::UpdateFeatures(update.clone()))
+        }
+        Payload::Controller { number, request } => (*number, (**request).clone()),
+        _ => return Ok(payload),
+    };
+    let carried = ControllerApi::of(&request).and_then(|api| {
+        let version = version_between(api.into(), sender, receiver)?;
+        Some((
+            api,
+            version,
+            ControllerMessage::of_request(&request, version)?,
+        ))
+    });
+    let Some((api, version, message)) = carried else {
+        return Ok(payload);
+    };
+    let (_, read) = carry_request(
+        api.into(),
+        version,
+        number.cast_signed(),
+        Message::Controller(message),
+    )?;
+    Ok(match (payload, typed(number.cast_signed(), read)?) {
+        (Payload::UpdateFeatures { .. }, Payload::Controller { number, request }) => match *request
+        {
+            ControllerRequest::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
+            _ => Payload::Controller { number, request },
+        },
+        (_, read) => read,
+    })
+}
+
+/// The number of bytes of a message on its way. Messages that do not belong to raft are small.
+pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
+    let encoded = untyped(payload).and_then(|(number, message)| {
+        let api = message.kind().api;
+        let version = version_between(api, sender, receiver)?;
+        let frame = if payload.request_id().is_some() {
+            request_frame(api, version, number, message)
+        } else {
+            response_frame(version, number, message)
+        };
+        frame.ok()
+    });
+    encoded.map_or(SMALL_MESSAGE, |frame| frame.len() as u64)
+}
+
+/// The message in the form in which it is encoded; `None` if it does not belong to raft.
+fn untyped(payload: &Payload) -> Option<(i32, Message)> {
+    match payload {
+        Payload::RaftRequest {
+            correlation_id,
+            request,
+        } => Some((*correlation_id, Message::Request(request.clone()))),
+        Payload::RaftResponse {
+            correlation_id,
+            response,
+        } => Some((*correlation_id, Message::Response(response.clone()))),
+        Payload::Registration {
+            number,
+            registration,
+        } => Some((number.cast_signed(), registration_request(registration))),
+        Payload::RegistrationReply { number, outcome } => {
+            Some((number.cast_signed(), registration_response(outcome)))
+        }
+        Payload::UpdateFeatures { .. }
+        | Payload::UpdateFeaturesReply { .. }
+        | Payload::AskForFeatures { .. }
+        | Payload::Features { .. }
+        | Payload::Controller { .. }
+        | Payload::ControllerReply { .. } => None,
+    }
+}
+
+fn carry_request(
+    api: Api,
+    version: i16,
+    correlation_id: i32,
+    message: Message,
+) -> Result<(i32, Message), WireFault> {
+    let bytes = request_frame(api, version, correlation_id, message)?.slice(SIZE_BYTES..);
+    let read = Frame::<RequestHeader>::decode(&bytes)?;
+    Ok((read.header.correlation_id, read.message))
+}
+
+fn request_frame(
+    api: Api,
+    version: i16,
+    correlation_id: i32,
+    message: Message,
+) -> Result<Bytes, EncodeError> {
+    let header = RequestHeader {
+        api,
+        version,
+        correlation_id,
+        client_id: Some("raft-client".to_owned()),
+        unknown_tagged_fields: TaggedFields::new(),
+    };
+    let frame = Frame {
+        header,
+        message,
+        unknown_tagged_fields: UnknownTaggedFields::none(),
+    };
+    frame.encode()
+}
+
+fn carry_response(
+    api: Api,
+    version: i16,
+    correlation_id: i32,
+    message: Message,
+) -> Result<(i32, Message), WireFault> {
+    let bytes = response_frame(version, correlation_id, message)?.slice(SIZE_BYTES..);
+    let read = Frame::<ResponseHeader>::decode(api, version, &bytes)?;
+    Ok((read.header.correlation_id, read.message))
+}
+
+fn response_frame(
+    version: i16,
+    correlation_id: i32,
+    message: Message,
+) -> Result<Bytes, EncodeError> {
+    let header = ResponseHeader {
+        correlation_id,
+        unknown_tagged_fields: TaggedFields::new(),
+    };
+    let frame = Frame {
+        header,
+        message,
+        unknown_tagged_fields: UnknownTaggedFields::none(),
+    };
+    frame.encode(version)
+}
+
+/// Converts a decoded message for the process.
+pub fn typed(number: i32, message: Message) -> Result<Payload, DecodeError> {
+    Ok(match message {
+        Message::Controller(message) => Payload::Controller {
+            number: number.cast_unsigned(),
+            request: Box::new(message.into_request()?),
+        },
+        Message::Request(request) => Payload::RaftRequest {
+            correlation_id: number,
+            request,
+        },
+        Message::Response(response) => Payload::RaftResponse {
+            correlation_id: number,
+            response,
+        },
+        Message::ControllerRegistrationRequest(request) => Payload::Registration {
+            number: number.cast_unsigned(),
+            registration: Box::new(registration(request)),
+        },
+        Message::ControllerRegistrationResponse(response) => Payload::RegistrationReply {
+            number: number.cast_unsigned(),
+            outcome: outcome(response),
+        },
+    })
+}
+
+fn registration_request(registration: &ControllerRegistration) -> Message {
+    Message::ControllerRegistrationRequest(ControllerRegistrationRequest {
+        controller_id: registration.controller_id.0,
+        incarnation_id: registration.incarnation_id,
+        zk_migration_ready: registration.zk_migration_ready,
+        listeners: registration.endpoints.iter().map(Into::into).collect(),
+        features: registration.features.iter().map(Into::into).collect(),
+        ..ControllerRegistrationRequest::default()
+    })
+}
+
+fn registration(request: ControllerRegistrationRequest) -> ControllerRegistration {
+    ControllerRegistration {
+        controller_id: NodeId(request.controller_id),
+        incarnation_id: request.incarnation_id,
+        zk_migration_ready: request.zk_migration_ready,
+        endpoints: request.listeners.into_iter().map(Into::into).collect(),
+        features: request.features.into_iter().map(Into::into).collect(),
+    }
+}
+
+fn registration_response(outcome: &Result<ControllerResponse, RequestError>) -> Message {
+    let response = match outcome {
+        Ok(_) => ControllerRegistrationResponse::default(),
+        Err(error) => ControllerRegistrationResponse {
+            error_code: error_code(error),
+            error_message: Some(error.to_string()),
+            ..ControllerRegistrationResponse::default()
+        },
+    };
+    Message::ControllerRegistrationResponse(response)
+}
+
+fn outcome(response: ControllerRegistrationResponse) -> Result<ControllerResponse, RequestError> {
+    let words = response.error_message.unwrap_or_default();
+    match response.error_code {
+        Errors::NONE => Ok(ControllerResponse::Done),
+        Errors::NOT_CONTROLLER => Err(RequestError::NotController { active: None }),
+        Errors::REQUEST_TIMED_OUT => Err(RequestError::TimedOut),
+        code => Err(RequestError::Unknown(format!("{code}: {words}"))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::message::{FetchRequest, Request, VoteRequest};
+    use records::Uuid;
+    use releases::Release;
+
+    use super::{Payload, through_bytes};
+
+    fn sent(request: Request) -> Payload {
+        Payload::RaftRequest {
+            correlation_id: 7,
+            request,
+        }
+    }
+
+    fn fetch(high_watermark: i64) -> Payload {
+        sent(Request::Fetch(FetchRequest {
+            cluster_id: Some("c2NlbmFyaW8tY2x1c3Rlcg".into()),
+            replica_id: 2,
+            replica_directory_id: Uuid::from_bytes([9; 16]),
+            max_wait_ms: 500,
+            max_bytes: 1000,
+            current_leader_epoch: 3,
+            fetch_offset: 4,
+            last_fetched_epoch: 2,
+            high_watermark,
+        }))
+    }
+
+    #[test]
+    fn what_a_version_cannot_say_is_lost() {
+        let (old, new) = (Release::V4_0_2.rules(), Release::V4_4_0.rules());
+        assert_eq!(through_bytes(fetch(4), &new, &new), Ok(fetch(4)));
+        assert_eq!(through_bytes(fetch(4), &new, &old), Ok(fetch(i64::MAX)));
+    }
+
+    #[test]
+    fn what_no_version_may_leave_out_stays_for_the_receiver_to_refuse() {
+        let (old, new) = (Release::V3_9_2.rules(), Release::V4_4_0.rules());
+        let pre_vote = sent(Request::Vote(VoteRequest {
+            cluster_id: None,
+            voter_id: 2,
+            replica_epoch: 5,
+            replica_id: 1,
+            replica_directory_id: Uuid::ZERO,
+            voter_directory_id: Uuid::ZERO,
+            last_offset_epoch: 4,
+            last_offset: 17,
+            pre_vote: true,
+        }));
+        assert_eq!(through_bytes(pre_vote.clone(), &new, &old), Ok(pre_vote));
+    }
+}

@@ -1,0 +1,273 @@
+//! The RPCs of administrators, field by field (`4.4:clients/src/main/resources/common/message`).
+
+use records::Uuid;
+use records::wire::message;
+
+use crate::message::Errors;
+
+message! {
+    /// The request of `CREATE_TOPICS`.
+    #[non_exhaustive]
+    pub struct CreateTopicsRequest {
+        topics: Vec<CreatableTopic> = "topics", since 0;
+        timeout_ms: i32 = "timeoutMs", since 0, default 60000;
+        validate_only: bool = "validateOnly", since 1;
+    }
+
+    /// An element of `topics` in [`CreateTopicsRequest`].
+    #[non_exhaustive]
+    pub struct CreatableTopic {
+        name: String = "name", since 0;
+        num_partitions: i32 = "numPartitions", since 0;
+        replication_factor: i16 = "replicationFactor", since 0;
+        assignments: Vec<CreatableAssignment> = "assignments", since 0;
+        configs: Vec<CreatableConfig> = "configs", since 0;
+    }
+
+    /// An element of `assignments` in [`CreatableTopic`].
+    #[non_exhaustive]
+    pub struct CreatableAssignment {
+        partition_index: i32 = "partitionIndex", since 0;
+        broker_ids: Vec<i32> = "brokerIds", since 0;
+    }
+
+    /// An element of `configs` in [`CreatableTopic`].
+    #[non_exhaustive]
+    pub struct CreatableConfig {
+        name: String = "name", since 0;
+        value: Option<String> = "value", since 0;
+    }
+
+    /// The response of `CREATE_TOPICS`.
+    #[non_exhaustive]
+    pub struct CreateTopicsResponse {
+        throttle_time_ms: i32 = ignorable "throttleTimeMs", since 2;
+        topics: Vec<CreatedTopicForm> = "topics", since 0;
+    }
+
+    /// An element of `topics` in [`CreateTopicsResponse`].
+    #[non_exhaustive]
+    pub struct CreatedTopicForm {
+        name: String = "name", since 0;
+        topic_id: Uuid = ignorable "topicId", since 7;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = ignorable "errorMessage", since 1;
+        topic_config_error_code: Errors = ignorable "topicConfigErrorCode", since 5, tag 0;
+        num_partitions: i32 = ignorable "numPartitions", since 5, default -1;
+        replication_factor: i16 = ignorable "replicationFactor", since 5, default -1;
+        configs: Option<Vec<CreatedConfig>> = ignorable "configs", since 5;
+    }
+
+    /// An element of `configs` in [`CreatedTopicForm`].
+    #[non_exhaustive]
+    pub struct CreatedConfig {
+        name: String = "name", since 5;
+        value: Option<String> = "value", since 5;
+        read_only: bool = "readOnly", since 5;
+        config_source: i8 = ignorable "configSource", since 5, default -1;
+        is_sensitive: bool = "isSensitive", since 5;
+    }
+
+    /// The request of `DELETE_TOPICS`.
+    #[non_exhaustive]
+    pub struct DeleteTopicsRequest {
+        topics: Vec<DeletableTopic> = "topics", since 6;
+        topic_names: Vec<String> = ignorable "topicNames", since 0 until 5;
+        timeout_ms: i32 = "timeoutMs", since 0;
+    }
+
+    /// An element of `topics` in [`DeleteTopicsRequest`].
+    #[non_exhaustive]
+    pub struct DeletableTopic {
+        name: Option<String> = "name", since 6;
+        topic_id: Uuid = "topicId", since 6;
+    }
+
+    /// The response of `DELETE_TOPICS`.
+    #[non_exhaustive]
+    pub struct DeleteTopicsResponse {
+        throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
+        responses: Vec<DeletedTopic> = "responses", since 0;
+    }
+
+    /// An element of `responses` in [`DeleteTopicsResponse`].
+    #[non_exhaustive]
+    pub struct DeletedTopic {
+        name: Option<String> = "name", since 0;
+        topic_id: Uuid = ignorable "topicId", since 6;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = ignorable "errorMessage", since 5;
+    }
+
+    /// The request of `INCREMENTAL_ALTER_CONFIGS`.
+    #[non_exhaustive]
+    pub struct IncrementalAlterConfigsRequest {
+        resources: Vec<AlterableResource> = "resources", since 0;
+        validate_only: bool = "validateOnly", since 0;
+    }
+
+    /// An element of `resources` in [`IncrementalAlterConfigsRequest`].
+    #[non_exhaustive]
+    pub struct AlterableResource {
+        resource_type: i8 = "resourceType", since 0;
+        resource_name: String = "resourceName", since 0;
+        configs: Vec<AlterableConfig> = "configs", since 0;
+    }
+
+    /// An element of `configs` in [`AlterableResource`].
+    #[non_exhaustive]
+    pub struct AlterableConfig {
+        name: String = "name", since 0;
+        config_operation: i8 = "configOperation", since 0;
+        value: Option<String> = "value", since 0;
+    }
+
+    /// The response of `INCREMENTAL_ALTER_CONFIGS`.
+    #[non_exhaustive]
+    pub struct IncrementalAlterConfigsResponse {
+        throttle_time_ms: i32 = "throttleTimeMs", since 0;
+        responses: Vec<AlteredResource> = "responses", since 0;
+    }
+
+    /// An element of `responses` in [`IncrementalAlterConfigsResponse`].
+    #[non_exhaustive]
+    pub struct AlteredResource {
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = "errorMessage", since 0;
+        resource_type: i8 = "resourceType", since 0;
+        resource_name: String = "resourceName", since 0;
+    }
+
+    /// The request of `ELECT_LEADERS`.
+    #[non_exhaustive]
+    pub struct ElectLeadersRequest {
+        election_type: i8 = "electionType", since 1;
+        topic_partitions: Option<Vec<ElectionTopic>> = "topicPartitions", since 0;
+        timeout_ms: i32 = "timeoutMs", since 0, default 60000;
+    }
+
+    /// An element of `topicPartitions` in [`ElectLeadersRequest`].
+    #[non_exhaustive]
+    pub struct ElectionTopic {
+        topic: String = "topic", since 0;
+        partitions: Vec<i32> = "partitions", since 0;
+    }
+
+    /// The response of `ELECT_LEADERS`.
+    #[non_exhaustive]
+    pub struct ElectLeadersResponse {
+        throttle_time_ms: i32 = "throttleTimeMs", since 0;
+        error_code: Errors = "errorCode", since 1;
+        replica_election_results: Vec<ElectedTopic> = "replicaElectionResults", since 0;
+    }
+
+    /// An element of `replicaElectionResults` in [`ElectLeadersResponse`].
+    #[non_exhaustive]
+    pub struct ElectedTopic {
+        topic: String = "topic", since 0;
+        partition_result: Vec<ElectedPartition> = "partitionResult", since 0;
+    }
+
+    /// An element of `partitionResult` in [`ElectedTopic`].
+    #[non_exhaustive]
+    pub struct ElectedPartition {
+        partition_id: i32 = "partitionId", since 0;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = "errorMessage", since 0;
+    }
+
+    /// The request of `ALTER_PARTITION_REASSIGNMENTS`.
+    #[non_exhaustive]
+    pub struct AlterPartitionReassignmentsRequest {
+        timeout_ms: i32 = "timeoutMs", since 0, default 60000;
+        allow_replication_factor_change: bool = "allowReplicationFactorChange", since 1, default true;
+        topics: Vec<ReassignableTopic> = "topics", since 0;
+    }
+
+    /// An element of `topics` in [`AlterPartitionReassignmentsRequest`].
+    #[non_exhaustive]
+    pub struct ReassignableTopic {
+        name: String = "name", since 0;
+        partitions: Vec<ReassignablePartition> = "partitions", since 0;
+    }
+
+    /// An element of `partitions` in [`ReassignableTopic`].
+    #[non_exhaustive]
+    pub struct ReassignablePartition {
+        partition_index: i32 = "partitionIndex", since 0;
+        replicas: Option<Vec<i32>> = "replicas", since 0;
+    }
+
+    /// The response of `ALTER_PARTITION_REASSIGNMENTS`.
+    #[non_exhaustive]
+    pub struct AlterPartitionReassignmentsResponse {
+        throttle_time_ms: i32 = "throttleTimeMs", since 0;
+        allow_replication_factor_change: bool = ignorable "allowReplicationFactorChange", since 1, default true;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = "errorMessage", since 0;
+        responses: Vec<ReassignedTopic> = "responses", since 0;
+    }
+
+    /// An element of `responses` in [`AlterPartitionReassignmentsResponse`].
+    #[non_exhaustive]
+    pub struct ReassignedTopic {
+        name: String = "name", since 0;
+        partitions: Vec<ReassignedPartition> = "partitions", since 0;
+    }
+
+    /// An element of `partitions` in [`ReassignedTopic`].
+    #[non_exhaustive]
+    pub struct ReassignedPartition {
+        partition_index: i32 = "partitionIndex", since 0;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = "errorMessage", since 0;
+    }
+
+    /// The request of `UPDATE_FEATURES`.
+    #[non_exhaustive]
+    pub struct UpdateFeaturesRequest {
+        timeout_ms: i32 = "timeoutMs", since 0, default 60000;
+        feature_updates: Vec<FeatureUpdateForm> = "featureUpdates", since 0;
+        validate_only: bool = "validateOnly", since 1;
+    }
+
+    /// An element of `featureUpdates` in [`UpdateFeaturesRequest`].
+    #[non_exhaustive]
+    pub struct FeatureUpdateForm {
+        feature: String = "feature", since 0;
+        max_version_level: i16 = "maxVersionLevel", since 0;
+        allow_downgrade: bool = "allowDowngrade", since 0 until 0;
+        upgrade_type: i8 = "upgradeType", since 1, default 1;
+    }
+
+    /// The response of `UPDATE_FEATURES`.
+    #[non_exhaustive]
+    pub struct UpdateFeaturesResponse {
+        throttle_time_ms: i32 = "throttleTimeMs", since 0;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = "errorMessage", since 0;
+        results: Vec<UpdatedFeature> = ignorable "results", since 0 until 1;
+    }
+
+    /// An element of `results` in [`UpdateFeaturesResponse`].
+    #[non_exhaustive]
+    pub struct UpdatedFeature {
+        feature: String = "feature", since 0;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = "errorMessage", since 0;
+    }
+
+    /// The request of `UNREGISTER_CONTROLLER`.
+    #[non_exhaustive]
+    pub struct UnregisterControllerRequest {
+        controller_id: i32 = "controllerId", since 0;
+    }
+
+    /// The response of `UNREGISTER_CONTROLLER`.
+    #[non_exhaustive]
+    pub struct UnregisterControllerResponse {
+        throttle_time_ms: i32 = "throttleTimeMs", since 0;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = "errorMessage", since 0;
+    }
+}

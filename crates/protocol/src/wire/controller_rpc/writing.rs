@@ -1,0 +1,320 @@
+//! From a typed request to its form.
+
+use records::feature::VersionRange;
+use records::wire::Wire;
+
+use super::{
+    AllocateProducerIdsRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest,
+    AlterableConfig, AlterableResource, AssignReplicasToDirsRequest, BrokerHeartbeatRequest,
+    BrokerRegistrationRequest, ControllerApi, ControllerMessage, CreatableTopic,
+    CreateTopicsRequest, DeletableTopic, DeleteTopicsRequest, DirectoryForm, DirectoryPartition,
+    DirectoryTopic, ElectLeadersRequest, ElectionTopic, FeatureUpdateForm,
+    IncrementalAlterConfigsRequest, IsrMember, IsrPartition, IsrTopic, ReassignablePartition,
+    ReassignableTopic, UnregisterBrokerRequest, UnregisterControllerRequest, UpdateFeaturesRequest,
+};
+use crate::controller::{
+    AlterPartition, AlterPartitionForm, AssignReplicas, BrokerWish, ControllerRequest,
+    ElectionKind, Endpoint, Execution, FactorChange, Reassign, SetConfigs, UpdateFeatures,
+    UpgradeType,
+};
+use crate::message::{RegisteredFeature, RegisteredListener};
+
+/// A form with these fields, and defaults for the others.
+macro_rules! form {
+    ($form:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => { $form { $($field $(: $value)?,)* ..Default::default() } };
+}
+
+/// The message with this form; returns `None` if the version cannot represent it.
+macro_rules! request {
+    ($version:ident, $form:ident { $($fields:tt)* }) => {{
+        let mut form = form!($form { $($fields)* });
+        form.reduce($version).ok()?;
+        Some(ControllerMessage::$form(form))
+    }};
+}
+
+fn each<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
+    items.iter().map(convert).collect()
+}
+
+impl ControllerApi {
+    /// The RPC that carries a request; `None` for the registration of a controller, and for requests that only a simulation makes.
+    pub fn of(request: &ControllerRequest) -> Option<Self> {
+        Some(match request {
+            ControllerRequest::UpdateFeatures(_) => Self::UpdateFeatures,
+            ControllerRequest::RegisterBroker(_) => Self::BrokerRegistration,
+            ControllerRequest::UnregisterBroker(_) => Self::UnregisterBroker,
+            ControllerRequest::BrokerHeartbeat(_) => Self::BrokerHeartbeat,
+            ControllerRequest::CreateTopics(_) => Self::CreateTopics,
+            ControllerRequest::DeleteTopics(_) => Self::DeleteTopics,
+            ControllerRequest::SetConfigs(_) => Self::IncrementalAlterConfigs,
+            ControllerRequest::ElectLeaders(_) => Self::ElectLeaders,
+            ControllerRequest::AlterPartition(_) => Self::AlterPartition,
+            ControllerRequest::Reassign(_) => Self::AlterPartitionReassignments,
+            ControllerRequest::AssignReplicas(_) => Self::AssignReplicasToDirs,
+            ControllerRequest::AllocateProducerIds { .. } => Self::AllocateProducerIds,
+            ControllerRequest::UnregisterController(_) => Self::UnregisterController,
+            ControllerRequest::RegisterController(_)
+            | ControllerRequest::WriteRecords(_)
+            | ControllerRequest::MeetBug => return None,
+        })
+    }
+}
+
+impl ControllerMessage {
+    /// The form of a request in a version; `None` if it has no [`ControllerApi`], or if the version cannot represent it. The
+    /// cluster id of a broker's registration is left empty.
+    pub fn of_request(request: &ControllerRequest, version: i16) -> Option<Self> {
+        match request {
+            ControllerRequest::UpdateFeatures(update) => update_features(update, version),
+            ControllerRequest::SetConfigs(configs) => set_configs(configs, version),
+            ControllerRequest::AlterPartition(alter) => alter_partition(alter, version),
+            ControllerRequest::Reassign(reassignment) => reassign(reassignment, version),
+            ControllerRequest::AssignReplicas(assignment) => assign_replicas(assignment, version),
+            ControllerRequest::RegisterBroker(it) => request!(
+                version,
+                BrokerRegistrationRequest {
+                    broker_id: it.broker_id.0,
+                    incarnation_id: it.incarnation_id,
+                    listeners: each(&it.endpoints, |endpoint| endpoint.into()),
+                    features: each(&it.features, |feature| feature.into()),
+                    log_dirs: it.log_dirs.clone(),
+                    previous_broker_epoch: it.previous_epoch.unwrap_or(-1),
+                }
+            ),
+            ControllerRequest::BrokerHeartbeat(it) => request!(
+                version,
+                BrokerHeartbeatRequest {
+                    broker_id: it.broker_id.0,
+                    broker_epoch: it.broker_epoch,
+                    current_metadata_offset: it.metadata_offset,
+                    want_fence: matches!(it.wish, BrokerWish::Fence | BrokerWish::FenceAndShutDown),
+                    want_shut_down: matches!(
+                        it.wish,
+                        BrokerWish::ShutDown | BrokerWish::FenceAndShutDown
+                    ),
+                    offline_log_dirs: it.offline_log_dirs.clone(),
+                    cordoned_log_dirs: it.cordoned_log_dirs.clone(),
+                }
+            ),
+            ControllerRequest::CreateTopics(topics) => {
+                let topics = topics.iter().map(|topic| {
+                    Some(form!(CreatableTopic {
+                        name: topic.name.clone(),
+                        num_partitions: topic.partitions,
+                        replication_factor: topic.replication_factor.try_into().ok()?,
+                    }))
+                });
+                request!(
+                    version,
+                    CreateTopicsRequest {
+                        topics: topics.collect::<Option<_>>()?
+                    }
+                )
+            }
+            ControllerRequest::DeleteTopics(names) if version < 6 => request!(
+                version,
+                DeleteTopicsRequest {
+                    topic_names: names.clone()
+                }
+            ),
+            ControllerRequest::DeleteTopics(names) => request!(
+                version,
+                DeleteTopicsRequest {
+                    topics: each(names, |name| form!(DeletableTopic {
+                        name: Some(name.clone())
+                    })),
+                }
+            ),
+            ControllerRequest::ElectLeaders(it) => request!(
+                version,
+                ElectLeadersRequest {
+                    election_type: i8::from(it.kind == ElectionKind::Unclean),
+                    topic_partitions: Some(each(&it.partitions, |(topic, partitions)| {
+                        form!(ElectionTopic {
+                            topic: topic.clone(),
+                            partitions: partitions.clone()
+                        })
+                    })),
+                }
+            ),
+            ControllerRequest::AllocateProducerIds {
+                broker,
+                broker_epoch,
+            } => {
+                request!(
+                    version,
+                    AllocateProducerIdsRequest {
+                        broker_id: broker.0,
+                        broker_epoch: *broker_epoch
+                    }
+                )
+            }
+            ControllerRequest::UnregisterBroker(id) => {
+                request!(version, UnregisterBrokerRequest { broker_id: id.0 })
+            }
+            ControllerRequest::UnregisterController(id) => request!(
+                version,
+                UnregisterControllerRequest {
+                    controller_id: id.0
+                }
+            ),
+            ControllerRequest::RegisterController(_)
+            | ControllerRequest::WriteRecords(_)
+            | ControllerRequest::MeetBug => None,
+        }
+    }
+}
+
+fn update_features(update: &UpdateFeatures, version: i16) -> Option<ControllerMessage> {
+    let feature_updates = each(&update.updates, |it| {
+        // Version 0 has a flag instead of the type.
+        let allow_downgrade = version == 0 && it.upgrade_type == UpgradeType::SafeDowngrade;
+        let upgrade_type = (1..=3).find(|code| UpgradeType::from_code(*code) == it.upgrade_type);
+        form!(FeatureUpdateForm {
+            feature: it.feature.clone(),
+            max_version_level: it.level,
+            allow_downgrade,
+            upgrade_type: if allow_downgrade {
+                1
+            } else {
+                upgrade_type.unwrap_or(0)
+            },
+        })
+    });
+    request!(
+        version,
+        UpdateFeaturesRequest {
+            feature_updates,
+            validate_only: update.execution == Execution::ValidateOnly,
+        }
+    )
+}
+
+fn set_configs(configs: &SetConfigs, version: i16) -> Option<ControllerMessage> {
+    let resource = form!(AlterableResource {
+        resource_type: configs.resource.kind as i8,
+        resource_name: configs.resource.name.clone(),
+        configs: each(&configs.values, |(name, value)| form!(AlterableConfig {
+            name: name.clone(),
+            value: Some(value.clone())
+        })),
+    });
+    request!(
+        version,
+        IncrementalAlterConfigsRequest {
+            resources: vec![resource]
+        }
+    )
+}
+
+fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMessage> {
+    if (alter.form == AlterPartitionForm::ByName) != (version < 2) {
+        return None;
+    }
+    let topics = each(&alter.topics, |topic| {
+        let partitions = each(&topic.partitions, |it| {
+            let (plain, with_epochs) = it.isr.split_at(if version < 3 { it.isr.len() } else { 0 });
+            form!(IsrPartition {
+                partition_index: it.partition,
+                leader_epoch: it.leader_epoch,
+                new_isr: each(plain, |(id, _)| *id),
+                new_isr_with_epochs: each(with_epochs, |(id, epoch)| form!(IsrMember {
+                    broker_id: *id,
+                    broker_epoch: *epoch
+                })),
+                leader_recovery_state: it.recovery_state,
+                partition_epoch: it.partition_epoch,
+            })
+        });
+        IsrTopic {
+            topic_name: topic.name.clone(),
+            topic_id: topic.id,
+            partitions,
+            ..IsrTopic::default()
+        }
+    });
+    request!(
+        version,
+        AlterPartitionRequest {
+            broker_id: alter.broker,
+            broker_epoch: alter.broker_epoch,
+            topics
+        }
+    )
+}
+
+fn reassign(reassignment: &Reassign, version: i16) -> Option<ControllerMessage> {
+    let topics = each(&reassignment.topics, |(name, targets)| {
+        let partitions = each(targets, |(index, replicas)| {
+            form!(ReassignablePartition {
+                partition_index: *index,
+                replicas: replicas.clone()
+            })
+        });
+        ReassignableTopic {
+            name: name.clone(),
+            partitions,
+            ..ReassignableTopic::default()
+        }
+    });
+    request!(
+        version,
+        AlterPartitionReassignmentsRequest {
+            allow_replication_factor_change: reassignment.replication_factor
+                == FactorChange::Allowed,
+            topics,
+        }
+    )
+}
+
+fn assign_replicas(assignment: &AssignReplicas, version: i16) -> Option<ControllerMessage> {
+    let directories = each(&assignment.directories, |(id, topics)| {
+        let topics = each(topics, |(id, indexes)| {
+            let partitions = each(indexes, |index| {
+                form!(DirectoryPartition {
+                    partition_index: *index
+                })
+            });
+            DirectoryTopic {
+                topic_id: *id,
+                partitions,
+                ..DirectoryTopic::default()
+            }
+        });
+        DirectoryForm {
+            id: *id,
+            topics,
+            ..DirectoryForm::default()
+        }
+    });
+    request!(
+        version,
+        AssignReplicasToDirsRequest {
+            broker_id: assignment.broker,
+            broker_epoch: assignment.broker_epoch,
+            directories,
+        }
+    )
+}
+
+impl From<&Endpoint> for RegisteredListener {
+    fn from(it: &Endpoint) -> Self {
+        form!(Self {
+            name: it.name.clone(),
+            host: it.host.clone(),
+            port: it.port,
+            security_protocol: it.security_protocol
+        })
+    }
+}
+
+impl From<&(String, VersionRange)> for RegisteredFeature {
+    fn from((name, range): &(String, VersionRange)) -> Self {
+        form!(Self {
+            name: name.clone(),
+            min_supported_version: range.min,
+            max_supported_version: range.max
+        })
+    }
+}

@@ -1,0 +1,32 @@
+use super::api::{Api, Kind};
+use super::controller_rpc::ControllerMessage;
+use crate::message::{
+    ControllerRegistrationRequest, ControllerRegistrationResponse, Request, Response,
+};
+
+/// A message between processes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Message {
+    /// A request of raft.
+    Request(Request),
+    /// An answer of raft.
+    Response(Response),
+    /// A controller asks the active controller to register it.
+    ControllerRegistrationRequest(ControllerRegistrationRequest),
+    /// The response to a controller registration.
+    ControllerRegistrationResponse(ControllerRegistrationResponse),
+    /// Any other request or response of the controller.
+    Controller(ControllerMessage),
+}
+
+impl Message {
+    pub fn kind(&self) -> Kind {
+        match self {
+            Message::Request(request) => Api::Raft(request.api()).request(),
+            Message::Response(response) => Api::Raft(response.api()).response(),
+            Message::ControllerRegistrationRequest(_) => Api::ControllerRegistration.request(),
+            Message::ControllerRegistrationResponse(_) => Api::ControllerRegistration.response(),
+            Message::Controller(message) => message.kind(),
+        }
+    }
+}

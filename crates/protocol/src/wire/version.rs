@@ -1,0 +1,40 @@
+use std::ops::RangeInclusive;
+
+use records::feature::Line;
+use releases::raft::RaftApiVersions;
+use releases::{RaftRules, Rules, controller_api_versions};
+
+use super::api::Api;
+
+/// The newest version that both the sender and the receiver support; `None` if there is none.
+///
+/// Source: `latestUsableVersion` in `4.4:clients/…/NodeApiVersions.java`.
+pub fn version_for(api: Api, sender: &RaftRules, receiver: &RaftRules) -> Option<i16> {
+    let of = |rules: &RaftRules| rules.api_versions.versions(api.code());
+    newest(&of(sender)?, &of(receiver)?)
+}
+
+/// Like [`version_for`], which knows only the RPCs of raft and the registration of controllers, for every API.
+pub fn version_between(api: Api, sender: &Rules, receiver: &Rules) -> Option<i16> {
+    let Api::Controller(_) = api else {
+        return version_for(api, &sender.raft, &receiver.raft);
+    };
+    let of = |rules: &Rules| controller_api_versions(rules.release.rule_set().line(), api.code());
+    newest(&of(sender)?, &of(receiver)?)
+}
+
+fn newest(one: &RangeInclusive<i16>, other: &RangeInclusive<i16>) -> Option<i16> {
+    let version = (*one.end()).min(*other.end());
+    (one.contains(&version) && other.contains(&version)).then_some(version)
+}
+
+/// Whether any release supports this version.
+pub(super) fn exists(api: Api, version: i16) -> bool {
+    let of_controllers = Line::ALL
+        .iter()
+        .filter_map(|line| controller_api_versions(*line, api.code()));
+    let mut ranges = RaftApiVersions::versions_of_any(api.code())
+        .into_iter()
+        .chain(of_controllers);
+    ranges.any(|range| range.contains(&version))
+}

@@ -1,0 +1,16 @@
+//! Tests of the encoding. They compare it with the bytes of Kafka's own classes and with the table of facts, decode
+//! what was encoded, and try invalid bytes.
+
+#![allow(clippy::unwrap_used, reason = "tests end at what does not work")]
+
+mod controller;
+mod expected;
+mod frames;
+mod hostile;
+mod json;
+mod library;
+mod recorded;
+mod round_trips;
+mod strategies;
+mod unknown_fields;
+mod versions;
