@@ -4,7 +4,7 @@
 //! This crate does not know other nodes, the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!
-//! Reading order: [`NodeConfig`] (the configuration), [`Parts`] and [`NodeChance`] (other inputs of a start), `start`
+//! Reading order: [`Process`] (the interface for drivers), [`NodeConfig`] (the configuration), [`Parts`] and [`NodeChance`] (other inputs of a start), `start`
 //! (the conditions for a start: [`StartRefusal`]), `directories` (the checks of `meta.properties`), [`Node`] (the
 //! running process with its [`Thread`]s; `view` contains its getters), [`SeamWatcher`] (observes the calls between
 //! raft and its listeners), [`Payload`] (the messages; `asker` stores the senders that wait for a response),
@@ -70,6 +70,7 @@ mod inputs;
 mod metadata;
 mod node;
 mod parts;
+mod process;
 mod registrar;
 mod seam;
 mod snapshots;
@@ -85,6 +86,7 @@ pub use exit_reason::ExitReason;
 pub use heard::{Heard, Hearer};
 pub use node::{Lifecycle, Node, RaftEvent};
 pub use parts::Parts;
+pub use process::Process;
 pub use protocol::payload::{
     Connection, Destination, Payload, RequestId, Sender, ToldFeatures, Versions, error_code,
 };

@@ -11,6 +11,7 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
 use simulator::run::{Run, Setting};
+use simulator::world::Choice;
 use simulator::{DiskFault, Down, FaultEffect, NamePattern, World};
 use storage_tool::{FormatRequest, SeededDraws, plan};
 
@@ -260,4 +261,63 @@ fn a_node_in_an_endless_loop_ends_with_a_word_and_does_not_count_as_exited() {
         "endless loop in the raft thread: Kafka reads the log for ever: nothing is at offset 0, and the log ends at 100"
     );
     assert!(run.run_until(Time::from_secs(20), |run| active(run).is_some()));
+}
+
+#[test]
+fn applying_the_first_enabled_event_is_a_step() {
+    let mut run = formatted(1, Release::V4_4_0);
+    start_all(&mut run);
+    let (mut stepped, mut applied) = (run.world().clone(), run.world().clone());
+    stepped.stop(NodeId(3));
+    applied.stop(NodeId(3));
+    for _ in 0..2_000 {
+        let first = applied.enabled()[0];
+        assert_eq!(stepped.next_at(), Some(first.at));
+        assert_eq!(applied.apply(first.choice).ok(), stepped.step());
+        assert_eq!(applied.hash(), stepped.hash());
+    }
+}
+
+#[test]
+fn another_choice_is_another_run_and_a_message_arrives_once() {
+    let mut run = formatted(1, Release::V4_4_0);
+    start_all(&mut run);
+    let world = run.world_mut();
+    let late = loop {
+        let later = world.enabled().into_iter().skip(1);
+        if let Some(event) = later
+            .rev()
+            .find(|event| matches!(event.choice, Choice::Deliver(_)))
+        {
+            break event;
+        }
+        world.step().unwrap();
+    };
+    let mut usual = world.clone();
+    usual.step();
+    assert_eq!(world.apply(late.choice), Ok(late.at));
+    assert_ne!(world.hash(), usual.hash());
+    assert!(world.apply(late.choice).is_err());
+    assert!(world.step() >= Some(late.at), "the clock does not go back");
+}
+
+#[test]
+fn a_manual_world_elects_a_leader_by_choices_alone() {
+    let (seeded, mut world) = (formatted(1, Release::V4_4_0), World::by_hand(1));
+    for machine in seeded.world().machines() {
+        world.add(machine.config().clone(), machine.rules().clone());
+        *world.disk_mut(machine.id()).unwrap() = machine.disk().clone();
+        world.start(machine.id());
+    }
+    assert_eq!(world.step(), None);
+    let is_active = |world: &World| {
+        world
+            .machines()
+            .any(|machine| machine.node().unwrap().is_active())
+    };
+    let activated = (0..100_000).any(|_| {
+        world.apply(world.enabled()[0].choice).unwrap();
+        is_active(&world)
+    });
+    assert!(activated);
 }

@@ -73,6 +73,16 @@ impl Alarms {
         (next.at < Time::MAX).then_some(next)
     }
 
+    /// Every thread that has work.
+    pub(super) fn due(&self) -> impl Iterator<Item = Due> {
+        let alarms = self
+            .all
+            .iter()
+            .enumerate()
+            .filter(|(_, alarm)| alarm.at < Time::MAX);
+        alarms.map(|(place, &Alarm { at, tie, .. })| Due { at, tie, place })
+    }
+
     pub(super) fn take(&mut self, due: Due) {
         self.all[due.place].at = Time::MAX;
     }

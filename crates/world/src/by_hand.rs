@@ -10,7 +10,8 @@ use releases::Rules;
 
 use super::World;
 use super::letter::{Carried, Envelope, Letter};
-use super::machine::Process;
+use super::machine::ProcessState;
+use super::scheduler::{Manual, Scheduler};
 use crate::Direction;
 use crate::SimDisk;
 
@@ -21,7 +22,7 @@ impl World {
     /// An empty world for manual scheduling.
     pub fn by_hand(seed: u64) -> Self {
         World {
-            letters: Some(Vec::new()),
+            scheduler: Scheduler::Manual(Manual::default()),
             ..World::new(seed)
         }
     }
@@ -64,7 +65,7 @@ impl World {
         let at = *self.by_id.get(&id)?;
         let _scope = self.scope(at);
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
-        let Process::Up(node) = &mut machine.process else {
+        let ProcessState::Up(node) = &mut machine.process else {
             return None;
         };
         let answer = act(node, self.now, &mut machine.disk);
@@ -72,12 +73,16 @@ impl World {
         Some(answer)
     }
 
-    /// The new messages since the last call, in order.
+    /// Takes the messages that wait, in order. They are no longer among the [enabled](Self::enabled) events.
     pub fn take_letters(&mut self) -> Vec<Letter> {
-        self.letters
-            .as_mut()
-            .map(std::mem::take)
-            .unwrap_or_default()
+        match &mut self.scheduler {
+            Scheduler::Manual(manual) => manual
+                .pending
+                .drain(..)
+                .map(|(_, message)| message)
+                .collect(),
+            Scheduler::Seeded(_) => Vec::new(),
+        }
     }
 
     /// Whether the process that sent this request, or that expects this response, is still running.
@@ -135,7 +140,7 @@ impl World {
     }
 
     /// Passes a message to the caller instead of sending it.
-    pub(super) fn put_in_hand(
+    pub(super) fn hold(
         &mut self,
         from: NodeId,
         sender: Arc<Rules>,
@@ -153,7 +158,7 @@ impl World {
             }
             (_, None) => return,
         };
-        self.letters.get_or_insert_default().push(Letter {
+        let message = Letter {
             from,
             to,
             destination,
@@ -161,6 +166,9 @@ impl World {
             payload,
             sender,
             connection,
-        });
+        };
+        if let Scheduler::Manual(manual) = &mut self.scheduler {
+            manual.pending.push((self.sent, message));
+        }
     }
 }

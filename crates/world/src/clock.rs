@@ -5,7 +5,7 @@ use raft::WallClock;
 use records::NodeId;
 
 use super::World;
-use super::machine::Process;
+use super::machine::ProcessState;
 
 /// Changes of a machine's wall clock. The monotonic clock of every machine is the simulated time.
 impl World {
@@ -34,7 +34,7 @@ impl World {
             let behind = machine.clock_behind_until.max(now);
             machine.clock_behind_until = behind + Time::from_millis(back.unsigned_abs());
         }
-        if let Process::Up(node) | Process::Paused(node) = &mut machine.process {
+        if let ProcessState::Up(node) | ProcessState::Paused(node) = &mut machine.process {
             node.set_clock(now, machine.wall_clock);
         }
         self.note("clock", id);

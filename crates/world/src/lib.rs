@@ -1,18 +1,16 @@
-//! The simulated world: machines, their network, and the order of events.
+//! The simulated world: machines with their disks, clocks and processes, the network, and the order of events.
 //!
-//! Reading order: [`World`], [`Machine`] (a disk, a clock, a process), `process` (starting and ending processes), `clock` (wrong
-//! clocks),
-//! `administrator` (requests from outside), `schedule` (the order of events), `sending` (the receivers of messages),
-//! `admission` (authentication and authorization),
-//! `by_hand` (a world that its caller schedules), `letter` (an undelivered message: [`Letter`]), `wire` (encoded
-//! messages), `event` (the events of the scheduler), `alarms` (the times at which threads have work), `in_flight` (requests that wait for a response), `slab` (the
-//! memory for messages), `sight` (recorded messages and disk operations).
+//! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, cuts, lost
+//! messages), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
+//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `asking` (requests of an
+//! administrator), [`Sight`] (recorded messages and disk operations).
 
 mod administrator;
 mod admission;
 mod alarms;
 mod asking;
 mod by_hand;
+mod choice;
 mod clock;
 mod disk;
 mod event;
@@ -24,6 +22,7 @@ mod network;
 mod network_client;
 mod process;
 mod schedule;
+mod scheduler;
 mod sending;
 mod sight;
 mod slab;
@@ -36,6 +35,7 @@ mod world;
 
 pub use self::disk::{DiskFault, DiskState, FaultEffect, FileSight, NamePattern, SimDisk};
 pub use administrator::{ADMINISTRATOR, AdministratorAnswer, Question};
+pub use choice::{Choice, EnabledEvent, NotEnabled};
 pub use letter::Letter;
 pub use machine::{Down, EPOCH_MS, Machine};
 pub use network::{Direction, Fate, LinkState, MessageFate, MessageRule, Network, Resolved};

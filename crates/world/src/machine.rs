@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::path;
-use node::{Ended, ExitReason, Node, NodeConfig, Reach, StartRefusal, Thread};
+use node::{Ended, ExitReason, Node, NodeConfig, Process, Reach, StartRefusal, Thread};
 use raft::{Address, WallClock};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
@@ -62,10 +62,20 @@ impl fmt::Display for Down {
 
 /// The process of a machine.
 #[derive(Clone, Debug)]
-pub(super) enum Process {
+pub(super) enum ProcessState {
     Down(Down),
     Up(Box<Node>),
     Paused(Box<Node>),
+}
+
+impl ProcessState {
+    /// The process, if it runs and is not paused. The world drives it only through this interface.
+    pub(super) fn running(&mut self) -> Option<&mut impl Process> {
+        match self {
+            ProcessState::Up(node) => Some(&mut **node),
+            ProcessState::Paused(_) | ProcessState::Down(_) => None,
+        }
+    }
 }
 
 /// A machine with a disk, a clock, and at most one process.
@@ -81,7 +91,7 @@ pub struct Machine {
     partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
     pub(super) disk: SimDisk,
-    pub(super) process: Process,
+    pub(super) process: ProcessState,
     /// The last process, if it has ended. Its final state can still be inspected.
     pub(super) last: Option<Box<Node>>,
     /// Why the process will halt.
@@ -149,7 +159,7 @@ impl Machine {
             config,
             rules,
             disk: SimDisk::new(),
-            process: Process::Down(Down::NeverStarted),
+            process: ProcessState::Down(Down::NeverStarted),
             last: None,
             found_unsynced_log: false,
             lost_unsynced_log: false,
@@ -212,8 +222,8 @@ impl Machine {
     /// The running process, which may be paused.
     pub fn node(&self) -> Option<&Node> {
         match &self.process {
-            Process::Up(node) | Process::Paused(node) => Some(node),
-            Process::Down(_) => None,
+            ProcessState::Up(node) | ProcessState::Paused(node) => Some(node),
+            ProcessState::Down(_) => None,
         }
     }
 
@@ -224,7 +234,7 @@ impl Machine {
 
     /// Whether the process is paused.
     pub fn is_paused(&self) -> bool {
-        matches!(self.process, Process::Paused(_))
+        matches!(self.process, ProcessState::Paused(_))
     }
 
     /// Whether a thread waits for the disk at this time, and therefore notices nothing.
@@ -240,8 +250,8 @@ impl Machine {
     /// Why there is no running process; `None` if there is one.
     pub fn down(&self) -> Option<&Down> {
         match &self.process {
-            Process::Down(why) => Some(why),
-            Process::Up(_) | Process::Paused(_) => None,
+            ProcessState::Down(why) => Some(why),
+            ProcessState::Up(_) | ProcessState::Paused(_) => None,
         }
     }
 

@@ -1,5 +1,8 @@
 use determinism::{Rng, Time};
-use node::{Connection, Ended, Node, NodeChance, NodeStart, Parts, RequestId, StartError, Thread};
+use node::{
+    Connection, Ended, Node, NodeChance, NodeStart, Parts, Process as _, RequestId, StartError,
+    Thread,
+};
 use raft::message::Errors;
 use records::NodeId;
 use std::sync::Arc;
@@ -7,7 +10,8 @@ use std::sync::Arc;
 use super::World;
 use super::event::Event;
 use super::letter::{Carried, Envelope};
-use super::machine::{Down, Process};
+use super::machine::{Down, ProcessState};
+use super::scheduler::{Order, Scheduler};
 use crate::{Direction, LinkState};
 
 /// The usual limit for a clean stop. After that, the process is killed.
@@ -55,10 +59,10 @@ impl World {
         };
         machine.started = (start.config.clone(), start.rules.clone());
         machine.process = match Node::start(start, now, &mut machine.disk) {
-            Ok(node) => Process::Up(Box::new(node)),
-            Err(StartError::Crashed) => Process::Down(Down::Ended(Ended::CrashedAtDisk)),
-            Err(StartError::Refused(refusal)) => Process::Down(Down::Refused(refusal)),
-            Err(StartError::Hangs(reason)) => Process::Down(Down::Ended(Ended::Hangs {
+            Ok(node) => ProcessState::Up(Box::new(node)),
+            Err(StartError::Crashed) => ProcessState::Down(Down::Ended(Ended::CrashedAtDisk)),
+            Err(StartError::Refused(refusal)) => ProcessState::Down(Down::Refused(refusal)),
+            Err(StartError::Hangs(reason)) => ProcessState::Down(Down::Ended(Ended::Hangs {
                 thread: Thread::Raft,
                 reason,
             })),
@@ -107,14 +111,14 @@ impl World {
         };
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
-        if let Process::Up(node) = &mut machine.process {
-            node.begin_stop(now);
+        if let Some(process) = machine.process.running() {
+            process.begin_stop(now);
             let ticket = machine.starts;
             let kill = Event::StopLimit {
                 machine: at,
                 ticket,
             };
-            self.schedule_last(now + limit, kill);
+            self.scheduler.schedule(now + limit, Order::Last, kill);
         }
         self.note("stop", id);
         self.after(at);
@@ -124,9 +128,9 @@ impl World {
     pub fn pause(&mut self, id: NodeId) {
         if let Some(machine) = self.machine_mut(id) {
             machine.ticket += 1;
-            let down = Process::Down(Down::NeverStarted);
+            let down = ProcessState::Down(Down::NeverStarted);
             machine.process = match std::mem::replace(&mut machine.process, down) {
-                Process::Up(node) => Process::Paused(node),
+                ProcessState::Up(node) => ProcessState::Paused(node),
                 other => other,
             };
         }
@@ -139,8 +143,9 @@ impl World {
             return;
         };
         let ticket = self.machines[usize::from(at)].ticket;
-        self.schedule(
+        self.scheduler.schedule(
             self.now + after,
+            Order::Random,
             Event::Resume {
                 machine: at,
                 ticket,
@@ -155,15 +160,16 @@ impl World {
         };
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
-        let down = Process::Down(Down::NeverStarted);
+        let down = ProcessState::Down(Down::NeverStarted);
         machine.process = match std::mem::replace(&mut machine.process, down) {
-            Process::Paused(node) => Process::Up(node),
+            ProcessState::Paused(node) => ProcessState::Up(node),
             other => other,
         };
         machine.ticket += 1;
         for message in std::mem::take(&mut machine.parked) {
-            self.schedule(
+            self.scheduler.schedule(
                 now,
+                Order::Random,
                 Event::Arrive {
                     machine: at,
                     message,
@@ -181,8 +187,8 @@ impl World {
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         machine.halting = None;
         self.alarms.forget(at);
-        if let Process::Up(node) | Process::Paused(node) =
-            std::mem::replace(&mut machine.process, Process::Down(why))
+        if let ProcessState::Up(node) | ProcessState::Paused(node) =
+            std::mem::replace(&mut machine.process, ProcessState::Down(why))
         {
             machine.last = Some(node);
         }
@@ -197,8 +203,8 @@ impl World {
     /// Notifies every node that waits for a response from `id` that the connection was lost.
     fn connections_lost(&mut self, id: NodeId) {
         let lost = self.in_flight.end_of(id);
-        if self.letters.is_some() {
-            return; // The schedule says what happens to them.
+        if let Scheduler::Manual(_) = self.scheduler {
+            return; // The caller decides what happens to them.
         }
         for (requester, request, connection) in lost {
             self.tell_disconnected(id, requester, request, connection);

@@ -2,19 +2,20 @@ use std::fmt;
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Ended, Lifecycle, Payload, RaftEvent, SeamWatcher, Sender, Thread, Versions};
+use node::{Ended, Lifecycle, Payload, Process as _, SeamWatcher, Sender, Thread, Versions};
 use raft::message::Request;
 use records::NodeId;
 
 use tracing::level_filters::LevelFilter;
 
 use super::World;
+use super::alarms::Due;
 use super::event::{Event, Scheduled};
 use super::letter::{Carried, Envelope};
-use super::machine::{Down, Machine, Process};
+use super::machine::{Down, Machine, ProcessState};
+use super::scheduler::{Next, Order, Scheduler};
 use super::sight::Sight;
 use super::wire::Wire;
-use super::world::draw_tie;
 use protocol::transit;
 
 /// The target of the tracing spans with the simulated time and the node. A subscriber must always enable it.
@@ -52,30 +53,37 @@ fn is_fetch(payload: &Payload) -> bool {
 
 /// Running the world: takes the next event from the scheduler and handles it.
 impl World {
-    /// Handles the next event; `None` if there are no more events.
+    /// Handles the event that the seed puts next; `None` if there is none, and in a [manual](Self::manual) world.
     pub fn step(&mut self) -> Option<Time> {
-        let (alarm, event) = (self.alarms.next(), self.queue.peek());
-        let thread_first = match (alarm, event) {
-            (Some(alarm), Some(event)) => (alarm.at, alarm.tie) < (event.at, event.tie),
-            (alarm, _) => alarm.is_some(),
+        let Scheduler::Seeded(seeded) = &mut self.scheduler else {
+            return None;
         };
-        if let Some(alarm) = alarm.filter(|_| thread_first) {
-            self.alarms.take(alarm);
-            self.begin(alarm.at, Some(alarm.machine()));
-            let _scope = self.scope(alarm.machine());
-            self.wake(alarm.machine(), alarm.thread());
-        } else {
-            let Scheduled { at, event, .. } = self.queue.pop()?;
-            let machine = event.machine();
-            self.begin(at, machine);
-            let _scope = machine.and_then(|at| self.scope(at));
-            self.handle(event);
+        match seeded.choose(self.alarms.next())? {
+            Next::Thread(due) => self.run_due(due),
+            Next::Event(event) => {
+                seeded.take(event.number);
+                self.run_scheduled(event);
+            }
         }
         Some(self.now)
     }
 
-    fn begin(&mut self, now: Time, touched: Option<u16>) {
-        self.now = now;
+    pub(super) fn run_due(&mut self, due: Due) {
+        self.alarms.take(due);
+        self.begin(due.at, Some(due.machine()));
+        let _scope = self.scope(due.machine());
+        self.wake(due.machine(), due.thread());
+    }
+
+    pub(super) fn run_scheduled(&mut self, Scheduled { at, event, .. }: Scheduled) {
+        let machine = event.machine();
+        self.begin(at, machine);
+        let _scope = machine.and_then(|at| self.scope(at));
+        self.handle(event);
+    }
+
+    pub(super) fn begin(&mut self, due: Time, touched: Option<u16>) {
+        self.now = self.now.max(due);
         self.lag = Time::ZERO;
         self.handled += 1;
         self.touched = touched;
@@ -123,11 +131,15 @@ impl World {
         self.touched.map(|at| &*self.machines[usize::from(at)])
     }
 
-    /// The time of the next event.
+    /// The time of the event that [`Self::step`] would handle.
     pub fn next_at(&self) -> Option<Time> {
-        let (alarm, event) = (self.alarms.next(), self.queue.peek());
-        let both = alarm.map(|alarm| alarm.at).into_iter();
-        both.chain(event.map(|event| event.at)).min()
+        let Scheduler::Seeded(seeded) = &self.scheduler else {
+            return None;
+        };
+        Some(match seeded.choose(self.alarms.next())? {
+            Next::Thread(due) => due.at,
+            Next::Event(event) => event.at,
+        })
     }
 
     /// Advances the clock. There must be no event before this time.
@@ -141,7 +153,7 @@ impl World {
 
     fn wake(&mut self, at: u16, thread: Thread) {
         let machine = &self.machines[usize::from(at)];
-        if matches!(machine.process, Process::Up(_)) {
+        if matches!(machine.process, ProcessState::Up(_)) {
             self.alarms.busy(at, thread, self.now + EVENT_COST);
             // If the process has ended, this was already handled.
             let _ = self.run(at, thread, &mut ());
@@ -157,27 +169,24 @@ impl World {
     ) -> Result<(), Ended> {
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
-        let Process::Up(node) = &mut machine.process else {
+        let Some(process) = machine.process.running() else {
             return Ok(());
         };
         self.digest
             .write_u64(now.as_micros() << 16 | u64::from(at) << 4 | thread as u64);
         let id = machine.id;
         let disk = &mut machine.disk;
-        let event = if self.letters.is_some() {
-            RaftEvent::Iteration
-        } else {
-            RaftEvent::BetweenWaits
-        };
-        let outcome = node.run(thread, event, now, disk, watcher);
+        let outcome = process.run(thread, self.scheduler.raft_event(), now, disk, watcher);
+        let stopped = process.lifecycle() == Lifecycle::Stopped;
         self.lag = machine.disk.take_lag();
         if self.lag > Time::ZERO {
             machine.busy_until = now + self.lag;
         }
         match outcome {
             Ok(()) => {
-                node.digest(&mut self.digest);
-                let stopped = node.lifecycle() == Lifecycle::Stopped;
+                if let Some(node) = machine.node() {
+                    node.digest(&mut self.digest);
+                }
                 self.alarms.delay(at, thread, self.lag);
                 self.after(at);
                 if stopped {
@@ -188,7 +197,8 @@ impl World {
             // In a manually scheduled world, the caller can also inspect a process that hangs.
             Err(ended)
                 if matches!(ended, Ended::Fault { .. })
-                    || matches!(ended, Ended::Hangs { .. }) && self.letters.is_some() =>
+                    || matches!(ended, Ended::Hangs { .. })
+                        && matches!(self.scheduler, Scheduler::Manual(_)) =>
             {
                 self.halt(at, thread, ended.clone());
                 Err(ended)
@@ -219,11 +229,12 @@ impl World {
                 machine: at,
                 ticket,
             };
-            if delay == Time::ZERO {
-                self.schedule_first(self.now, halt);
+            let order = if delay == Time::ZERO {
+                Order::First
             } else {
-                self.schedule(self.now + delay, halt);
-            }
+                Order::Random
+            };
+            self.scheduler.schedule(self.now + delay, order, halt);
         }
         self.after(at);
     }
@@ -247,7 +258,7 @@ impl World {
     /// Whether the raft thread can handle a message immediately.
     fn raft_waits_for_it(&self, at: u16) -> bool {
         let machine = &self.machines[usize::from(at)];
-        let Process::Up(node) = &machine.process else {
+        let ProcessState::Up(node) = &machine.process else {
             return false;
         };
         node.next_at(Thread::Raft) <= self.now
@@ -266,7 +277,7 @@ impl World {
         } = envelope;
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
-        let Process::Up(node) = &mut machine.process else {
+        let ProcessState::Up(node) = &mut machine.process else {
             if let Carried::Message(payload) = content
                 && let Some(request) = payload.request_id()
             {
@@ -299,7 +310,7 @@ impl World {
                 if is_fetch(&payload) {
                     machine.note_fetch(direction.from, now);
                 }
-                let Process::Up(node) = &mut machine.process else {
+                let Some(process) = machine.process.running() else {
                     return;
                 };
                 let sender = Sender {
@@ -307,13 +318,14 @@ impl World {
                     versions: version.map_or(Versions::Newest(&sender.raft), Versions::Exactly),
                     connection,
                 };
-                node.deliver(now, sender, payload);
+                process.deliver(now, sender, payload);
             }
             Carried::Failed(request, error) => {
-                if !self.in_flight.close(connection) {
-                    return;
+                if self.in_flight.close(connection)
+                    && let Some(process) = machine.process.running()
+                {
+                    process.request_failed(now, request, error);
                 }
-                node.request_failed(now, request, error);
             }
         }
     }
@@ -327,20 +339,16 @@ impl World {
 
     fn wake_all(&mut self, at: u16, now: Time) {
         let machine = &self.machines[usize::from(at)];
-        let Process::Up(node) = &machine.process else {
+        let ProcessState::Up(node) = &machine.process else {
             return;
         };
-        if self.letters.is_some() {
-            return;
-        }
         for thread in Thread::ALL {
             let next = if machine.stopped_threads[thread as usize] {
                 Time::MAX
             } else {
                 node.next_at(thread).max(now)
             };
-            let ties = &mut self.ties;
-            self.alarms.set(at, thread, next, || draw_tie(ties));
+            self.alarms.set(at, thread, next, || self.scheduler.tie());
         }
     }
 }

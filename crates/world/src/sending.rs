@@ -1,14 +1,15 @@
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Destination, Payload, Reach};
+use node::{Destination, Payload, Process, Reach};
 use raft::Address;
 use records::NodeId;
 use releases::Rules;
 
 use super::event::Event;
 use super::letter::{Carried, Envelope};
-use super::machine::{Machine, Process};
+use super::machine::Machine;
+use super::scheduler::{Order, Scheduler};
 use super::sight::Sight;
 use super::{ADMINISTRATOR, World};
 use crate::{Direction, Fate, Resolved};
@@ -20,13 +21,12 @@ impl World {
         loop {
             let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
             let from = machine.id;
-            let Process::Up(node) = &mut machine.process else {
+            let Some((destination, payload)) =
+                machine.process.running().and_then(Process::poll_send)
+            else {
                 return;
             };
-            let Some((destination, payload)) = node.poll_send() else {
-                return;
-            };
-            let sender = node.shared_rules();
+            let sender = machine.started.1.clone();
             self.send(from, sender, destination, payload);
         }
     }
@@ -39,12 +39,22 @@ impl World {
         payload: Payload,
     ) {
         self.sent += 1;
-        if self.letters.is_some() {
-            self.put_in_hand(from, sender, destination, payload);
-            return;
+        match self.scheduler {
+            Scheduler::Seeded(_) => self.transmit(from, sender, &destination, payload),
+            Scheduler::Manual(_) => self.hold(from, sender, destination, payload),
         }
+    }
+
+    /// Sends a message over the simulated network.
+    fn transmit(
+        &mut self,
+        from: NodeId,
+        sender: Arc<Rules>,
+        destination: &Destination,
+        payload: Payload,
+    ) {
         // If no process listens at that address, no machine is reached, and the sender learns it from its own one.
-        let found = self.resolve(&destination);
+        let found = self.resolve(destination);
         let to = found.unwrap_or(from);
         let mut direction = Direction { from, to };
         if let Some(request) = payload.request_id() {
@@ -64,7 +74,7 @@ impl World {
             Fate::Lost => Sight::Lost { to, kind },
         };
         self.sights.message(self.now, from, sight);
-        let connection = match (&destination, payload.request_id(), fate) {
+        let connection = match (destination, payload.request_id(), fate) {
             (Destination::Answer { connection, .. }, _, Fate::Arrives(_)) => *connection,
             (Destination::Answer { connection, .. }, _, Fate::Lost) => {
                 self.in_flight.close(*connection);
@@ -82,7 +92,7 @@ impl World {
             (_, Some(request), Fate::Arrives(_) | Fate::Stranded(_)) => {
                 self.clients.delivered(direction);
                 let connection = self.in_flight.open(direction, request);
-                if let Some(error) = self.rejection(direction, &destination) {
+                if let Some(error) = self.rejection(direction, destination) {
                     let back = Direction { from: to, to: from };
                     self.tell_failed(back, request, connection, error);
                     return;
@@ -139,7 +149,7 @@ impl World {
             let machine = self.by_id[&to];
             Event::Arrive { machine, message }
         };
-        self.schedule(at, event);
+        self.scheduler.schedule(at, Order::Random, event);
     }
 
     pub(super) fn resolve(&self, destination: &Destination) -> Option<NodeId> {

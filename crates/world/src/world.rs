@@ -1,4 +1,4 @@
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use determinism::{Digest, Rng, Time};
@@ -8,12 +8,11 @@ use releases::Rules;
 
 use super::administrator::Administrator;
 use super::alarms::Alarms;
-use super::event::{Event, Scheduled};
 use super::in_flight::InFlight;
 use super::letter::Envelope;
-use super::letter::Letter;
 use super::machine::Machine;
 use super::network_client::NetworkClients;
+use super::scheduler::{Scheduler, Seeded};
 use super::sight::{Detail, Sight, Sights};
 use super::slab::Slab;
 use super::wire::Wire;
@@ -30,7 +29,7 @@ const LINK_DELAY: Time = Time::from_millis(5);
 /// the calls.
 ///
 /// There are four groups of methods: *setup* ([`Self::add`], [`Self::disk_mut`], …), *changes* ([`Self::start`],
-/// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::pass_to`]; or [by hand](Self::by_hand))
+/// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::pass_to`]; or [`Self::enabled`] and [`Self::apply`])
 /// and *inspection* ([`Self::machine`], [`Self::hash`], …).
 #[derive(Clone, Debug)]
 pub struct World {
@@ -38,14 +37,12 @@ pub struct World {
     pub(super) machines: Vec<Arc<Machine>>,
     pub(super) by_id: BTreeMap<NodeId, u16>,
     pub(super) network: Network,
-    pub(super) queue: BinaryHeap<Scheduled>,
+    pub(super) scheduler: Scheduler,
     pub(super) alarms: Alarms,
     pub(super) messages: Slab<Envelope>,
     pub(super) in_flight: InFlight,
     pub(super) clients: NetworkClients,
     pub(super) root: Rng,
-    pub(super) ties: Rng,
-    pub(super) scheduled: u64,
     pub(super) handled: u64,
     pub(super) sent: u64,
     pub(super) touched: Option<u16>,
@@ -54,8 +51,6 @@ pub struct World {
     pub(super) wire: Wire,
     pub(super) wire_faults: Vec<String>,
     pub(super) sights: Sights,
-    /// The messages that were sent and not taken yet, in a manually scheduled world.
-    pub(super) letters: Option<Vec<Letter>>,
     /// How long the disk operations of the current event took. Its messages leave after them.
     pub(super) lag: Time,
     /// Whether any machine ever had a configuration with which requests can be rejected.
@@ -71,14 +66,12 @@ impl World {
             machines: Vec::new(),
             by_id: BTreeMap::new(),
             network: Network::new(LINK_DELAY),
-            queue: BinaryHeap::new(),
+            scheduler: Scheduler::Seeded(Seeded::new(root.fork("schedule"))),
             alarms: Alarms::default(),
             messages: Slab::new(),
             in_flight: InFlight::default(),
             clients: NetworkClients::default(),
-            ties: root.fork("schedule"),
             root,
-            scheduled: 0,
             handled: 0,
             sent: 0,
             touched: None,
@@ -87,7 +80,6 @@ impl World {
             wire: Wire::Off,
             wire_faults: Vec::new(),
             sights: Sights::default(),
-            letters: None,
             lag: Time::ZERO,
             may_reject: false,
         }
@@ -228,37 +220,4 @@ impl World {
         self.digest.write_bytes(what.as_bytes());
         self.digest.write_i64(i64::from(id.0));
     }
-
-    pub(super) fn schedule(&mut self, at: Time, event: Event) {
-        let tie = draw_tie(&mut self.ties);
-        self.schedule_with(at, tie, event);
-    }
-
-    /// Schedules an event after all others at that time. It draws no random number.
-    pub(super) fn schedule_last(&mut self, at: Time, event: Event) {
-        self.schedule_with(at, u32::MAX, event);
-    }
-
-    /// Schedules an event before all others at that time. It draws no random number.
-    pub(super) fn schedule_first(&mut self, at: Time, event: Event) {
-        self.schedule_with(at, 0, event);
-    }
-
-    fn schedule_with(&mut self, at: Time, tie: u32, event: Event) {
-        if self.letters.is_some() {
-            return;
-        }
-        self.queue.push(Scheduled {
-            at,
-            tie,
-            number: self.scheduled,
-            event,
-        });
-        self.scheduled += 1;
-    }
-}
-
-/// A random number that decides which of two events at the same time is first.
-pub(super) fn draw_tie(ties: &mut Rng) -> u32 {
-    (ties.next_u64() >> 32) as u32
 }

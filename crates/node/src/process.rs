@@ -1,0 +1,87 @@
+//! The interface between a server process and whatever runs it.
+
+use determinism::Time;
+use disk::Disk;
+use raft::WallClock;
+use raft::message::Errors;
+
+use crate::{
+    Destination, Ended, Lifecycle, Node, Payload, RaftEvent, RequestId, SeamWatcher, Sender, Thread,
+};
+
+/// A server process without I/O. Its driver owns the clock, the disk and the network: the simulated world is one driver, and a
+/// loop over sockets can be another.
+///
+/// A driver repeats three things:
+///
+/// 1. It passes in what happened outside: [`deliver`](Self::deliver), [`request_failed`](Self::request_failed),
+///    [`begin_stop`](Self::begin_stop), [`set_clock`](Self::set_clock). These only add work to queues.
+/// 2. It calls [`run`](Self::run) for a thread whose [`next_at`](Self::next_at) has come. The order of the threads is its choice.
+/// 3. After every call, it takes messages from [`poll_send`](Self::poll_send) until there are none. What a message promises is
+///    already on the disk.
+pub trait Process {
+    /// A message has arrived.
+    fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload);
+    /// A request of this process will get no response.
+    fn request_failed(&mut self, now: Time, request: RequestId, error: Errors);
+    /// Begins a clean shutdown, which is complete at [`Lifecycle::Stopped`].
+    fn begin_stop(&mut self, now: Time);
+    /// The wall clock was set or adjusted.
+    fn set_clock(&mut self, now: Time, clock: WallClock);
+    /// When a thread has work; `Time::MAX` means never, and is the answer for a thread that this process does not have.
+    fn next_at(&self, thread: Thread) -> Time;
+    /// Runs one event of a thread. After an error, that thread must not run again, and the process exits.
+    fn run(
+        &mut self,
+        thread: Thread,
+        event: RaftEvent,
+        now: Time,
+        disk: &mut impl Disk,
+        watcher: &mut impl SeamWatcher,
+    ) -> Result<(), Ended>;
+    /// The next message to send.
+    fn poll_send(&mut self) -> Option<(Destination, Payload)>;
+    /// Whether the process runs, is shutting down, or can exit.
+    fn lifecycle(&self) -> Lifecycle;
+}
+
+impl Process for Node {
+    fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
+        Node::deliver(self, now, sender, payload);
+    }
+
+    fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
+        Node::request_failed(self, now, request, error);
+    }
+
+    fn begin_stop(&mut self, now: Time) {
+        Node::begin_stop(self, now);
+    }
+
+    fn set_clock(&mut self, now: Time, clock: WallClock) {
+        Node::set_clock(self, now, clock);
+    }
+
+    fn next_at(&self, thread: Thread) -> Time {
+        Node::next_at(self, thread)
+    }
+
+    fn run(
+        &mut self,
+        thread: Thread,
+        event: RaftEvent,
+        now: Time,
+        disk: &mut impl Disk,
+        watcher: &mut impl SeamWatcher,
+    ) -> Result<(), Ended> {
+        Node::run(self, thread, event, now, disk, watcher)
+    }
+
+    fn poll_send(&mut self) -> Option<(Destination, Payload)> {
+        Node::poll_send(self)
+    }
+
+    fn lifecycle(&self) -> Lifecycle {
+        Node::lifecycle(self)
+    }
+}
