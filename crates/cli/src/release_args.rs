@@ -106,6 +106,12 @@ impl TypedValueParser for QuirkParser {
             Ok(id) => return Ok(id),
             Err(unknown) => unknown,
         };
+        if unknown.hint().is_some() {
+            return Err(clap::Error::raw(
+                ErrorKind::InvalidValue,
+                format!("{unknown}\n"),
+            ));
+        }
         let mut error = clap::Error::new(ErrorKind::InvalidValue).with_cmd(command);
         let text = |text: &str| ContextValue::String(text.to_owned());
         if let Some(arg) = arg {

@@ -2,7 +2,7 @@
 
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::Mutant;
+use releases::mutant;
 
 use crate::parts::{
     acls::AclsImage,
@@ -150,7 +150,7 @@ impl MetadataImage {
             MetadataRecord::UnfenceBroker(r) => self.cluster.unfence(r, delta, hash)?,
             MetadataRecord::RemoveTopic(r) => {
                 let name = self.topics.remove_topic(r, delta, hash)?;
-                if !dialect.mutants.has(Mutant::ConfigOfDeletedTopicStays) {
+                if !mutant!(dialect.mutants, ConfigOfDeletedTopicStays) {
                     self.configs.remove_topic(&name, delta, hash);
                 }
             }
@@ -179,7 +179,7 @@ impl MetadataImage {
                 self.delegation_tokens.remove(r, delta, hash);
             }
             MetadataRecord::RegisterController(r)
-                if dialect.mutants.has(Mutant::OldRegistrationStays)
+                if mutant!(dialect.mutants, OldRegistrationStays)
                     && self.cluster.controller(NodeId(r.controller_id)).is_some() => {}
             MetadataRecord::RegisterController(r) => {
                 self.cluster.register_controller(r, delta, hash)?;

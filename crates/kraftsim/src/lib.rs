@@ -22,6 +22,7 @@
 //!
 //! * `cli` (on unless you say `default-features = false`): the program, and [`run`], which is one command line of it. Without it the library needs no
 //!   crate for terminals, archives or JSON.
+//! * `mutants` (on as well): the injected bugs that test the invariants. Without it, their names are refused.
 //! * `proptest` (on as well): the strategies of [`upgrade`].
 
 mod cluster;

@@ -3,7 +3,7 @@
 use determinism::Time;
 use quorum_controller::RequestError;
 use raft::message::{Errors, Inbound, InboundRequest, Request, Response};
-use releases::Mutant;
+use releases::mutant;
 
 use crate::Node;
 use crate::asker::{Asker, ControllerAsker};
@@ -97,7 +97,7 @@ impl Node {
         let api = request.api();
         let api_version = match versions {
             Versions::Newest(rules) => {
-                let too_new = self.rules.has(Mutant::RequestVersionTooNew);
+                let too_new = mutant!(self.rules, RequestVersionTooNew);
                 let version = api.common_version(&self.rules.raft, rules) + i16::from(too_new);
                 if !self.request_versions.contains(&(api, version)) {
                     self.request_versions.push((api, version));

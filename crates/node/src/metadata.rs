@@ -6,7 +6,7 @@ use image::{FeaturesImage, Loader, LoadingFault, Publication};
 use raft::Replica;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::loader::UnknownFeatures;
-use releases::{Mutant, Rules};
+use releases::{Rules, mutant};
 
 use crate::Ended;
 use crate::ToldFeatures;
@@ -56,7 +56,7 @@ impl PublishedFeatures {
         if self.epoch.is_some() {
             return told(self.epoch, &self.features);
         }
-        if rules.has(Mutant::UnknownFeaturesAreGuessed) {
+        if mutant!(rules, UnknownFeaturesAreGuessed) {
             return told_version(rules.features.latest_production);
         }
         match rules.loader.unknown_features {

@@ -6,7 +6,7 @@ use raft::{CreateSnapshotError, Replica};
 use raft_log::checkpoint::SnapshotWriterError;
 use records::feature::METADATA_VERSION;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::{Mutant, Mutants, Rules, Safeguard};
+use releases::{Mutants, Rules, Safeguard, mutant};
 
 /// Number of records that are passed to the writer at a time (`4.4:metadata/…/image/publisher/SnapshotEmitter.java`).
 const RECORDS_PER_APPEND: usize = 1024;
@@ -131,7 +131,7 @@ impl Snapshots {
         let version = publication.image.features().metadata_version();
         let version = version.unwrap_or(self.dialect.features.minimum_supported);
         let mut records = publication.image.snapshot_records(version, &self.dialect)?;
-        if self.mutants.has(Mutant::LastFeatureNotInCheckpoint)
+        if mutant!(self.mutants, LastFeatureNotInCheckpoint)
             && let Some(last) = records.iter().rposition(sets_other_feature)
         {
             records.remove(last);

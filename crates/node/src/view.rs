@@ -8,7 +8,7 @@ use quorum_controller::{Activation, Controller};
 use raft::Replica;
 use raft::message::ApiKey;
 use records::NodeId;
-use releases::{Mutant, Rules};
+use releases::{Rules, mutant};
 
 use crate::ToldFeatures;
 use crate::{Heard, Hearer, Lifecycle, Node, NodeConfig, RegistrationState};
@@ -74,7 +74,7 @@ impl Node {
             .controller()
             .filter(|controller| controller.is_active());
         match active {
-            Some(controller) if self.rules.has(Mutant::FeaturesToldEarly) => {
+            Some(controller) if mutant!(self.rules, FeaturesToldEarly) => {
                 metadata.features.told_early(controller.image().features())
             }
             _ => metadata.features.told(&self.rules),

@@ -12,7 +12,7 @@ use records::metadata::{
     VersionedRecord, ZkMigrationStateRecord,
 };
 use releases::controller::{ElrConfigRecord, ZkMigration, ZkStateRecord};
-use releases::{ControllerRules, Mutant, Mutants};
+use releases::{ControllerRules, Mutants, mutant};
 
 use crate::bootstrap::{BootstrapMetadata, BootstrapRefusal, BootstrapSource, version_name};
 use crate::config::{ControllerConfig, ZkMigrationConfig};
@@ -137,8 +137,8 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
         .features
         .supports(version, Capability::MetadataTransactions);
     let mutants = input.mutants;
-    let goes_on = input.transaction_start.is_some() && mutants.has(Mutant::OpenTransactionGoesOn);
-    let marked = transactions && !mutants.has(Mutant::BootstrapWithoutTransaction);
+    let goes_on = input.transaction_start.is_some() && mutant!(mutants, OpenTransactionGoesOn);
+    let marked = transactions && !mutant!(mutants, BootstrapWithoutTransaction);
     let count = bootstrap.records().len();
     let content = format!(
         "{count} bootstrap record(s) at metadata.version {name} from {}, {}",
@@ -172,19 +172,19 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     }
     let begins_at = records.len();
     records.extend_from_slice(bootstrap.records());
-    if mutants.has(Mutant::BootstrapLacksARecord) {
+    if mutant!(mutants, BootstrapLacksARecord) {
         records.pop();
     }
-    if mutants.has(Mutant::MetadataVersionIsLast) {
+    if mutant!(mutants, MetadataVersionIsLast) {
         records[begins_at..].reverse();
     }
     if let Some(text) = push_zk_state(input, transactions, &name, &mut records)? {
         message.push(text);
     }
-    if !mutants.has(Mutant::MinIsrNotWritten) {
+    if !mutant!(mutants, MinIsrNotWritten) {
         push_elr_config(input, &mut records);
     }
-    if marked && !mutants.has(Mutant::BootstrapWithoutEnd) {
+    if marked && !mutant!(mutants, BootstrapWithoutEnd) {
         records.push(VersionedRecord::new(0, EndTransactionRecord::default()));
     }
     Ok(Activation {

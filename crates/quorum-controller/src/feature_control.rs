@@ -13,8 +13,8 @@ use records::feature::{
     MetadataVersion, VersionRange,
 };
 use records::metadata::{NoOpRecord, VersionedRecord};
-use releases::Mutant;
 use releases::controller::{FeatureUpdates, KRaftVersionUpdate};
+use releases::mutant;
 use releases::replication::EligibleLeaders;
 
 use crate::bootstrap::version_name;
@@ -100,8 +100,7 @@ pub(crate) fn update_features(
     }
     let mutants = view.rules.mutants;
     let is_checked_only = update.execution == Execution::ValidateOnly;
-    if mutants.has(Mutant::UpdateIsNotWritten)
-        || is_checked_only && !mutants.has(Mutant::DryRunIsWritten)
+    if mutant!(mutants, UpdateIsNotWritten) || is_checked_only && !mutant!(mutants, DryRunIsWritten)
     {
         records.clear();
     } else if enables_eligible_leaders(view, &updates) {

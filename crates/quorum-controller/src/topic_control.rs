@@ -6,7 +6,7 @@ use image::parts::topics::TopicImage;
 use records::metadata::{
     PartitionRecord, RecordKind, RemoveTopicRecord, TopicRecord, VersionedRecord,
 };
-use releases::Mutant;
+use releases::mutant;
 use releases::topic_configs::{TopicConfig, Visibility};
 
 use crate::api_error::{ApiError, ErrorCode};
@@ -60,7 +60,7 @@ pub(crate) fn create_topics(
             Some(error) => Err(error),
             None => create_topic(view, heartbeats, chance, topic, &mut records)?,
         };
-        let outcome = if view.rules.has(Mutant::NewTopicCalledFailed) && outcome.is_ok() {
+        let outcome = if mutant!(view.rules, NewTopicCalledFailed) && outcome.is_ok() {
             let text = "the topic is not created";
             Err(ApiError::new(ErrorCode::InvalidReplicationFactor, text))
         } else {

@@ -4,7 +4,7 @@
 
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::{OffsetAndEpoch, ReplicaKey};
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::{OwnVoteAtStart, VoteMemory};
 
 use crate::RaftFault;
@@ -99,7 +99,7 @@ impl Replica {
             QuorumStateFile::v0(epoch, leader, voted_key.map(|key| key.id), voters)
         };
         let path = self.quorum_state_path();
-        if self.shared.rules.has(Mutant::VoteWrittenInPlace) {
+        if mutant!(self.shared.rules, VoteWrittenInPlace) {
             cx.disk.create(&path)?;
             cx.disk.append(&path, &file.to_bytes())?;
             return Ok(());
@@ -113,20 +113,7 @@ impl Replica {
         format!("{folder}/{}", quorum_state::FILE_NAME)
     }
 
-    /// Syncs the election state of a role, and only then changes the role. `forgotten` is the mutant that does not
-    /// sync it.
-    pub(crate) fn durable_transition_to(
-        &mut self,
-        cx: &mut Cx<'_>,
-        next: State,
-        forgotten: Mutant,
-    ) -> Result<(), RaftFault> {
-        if !self.shared.rules.has(forgotten) {
-            self.store_election(cx, &*next)?;
-        }
-        self.memory_transition_to(cx, next)
-    }
-
+    /// Changes the role. If its election state differs, [`Self::store_election`] must have synced it before.
     pub(crate) fn memory_transition_to(
         &mut self,
         cx: &mut Cx<'_>,
@@ -142,7 +129,7 @@ impl Replica {
     /// The stored election state. If there is none, it is epoch 0 without leader and vote.
     pub(crate) fn read_election(&self, cx: &mut Cx<'_>) -> Result<Election, RaftFault> {
         let file = QuorumStateFile::read(cx.disk, &self.quorum_state_path())?;
-        let file = file.filter(|_| !self.shared.rules.has(Mutant::ElectionForgotten));
+        let file = file.filter(|_| !mutant!(self.shared.rules, ElectionForgotten));
         Ok(match file {
             None => Election {
                 epoch: 0,

@@ -3,7 +3,7 @@
 //! Source: `4.4:raft/…/QuorumState.java`, `3.9:raft/…/QuorumState.java`.
 
 use records::{NodeId, ReplicaKey};
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::{AfterResignation, PreVote, UpdateVoter};
 
 use crate::accumulator::Accumulator;
@@ -139,7 +139,10 @@ impl Replica {
             high_watermark: self.role.high_watermark(),
             election_timer: Timer::new(cx.now_ms, timeout_ms),
         });
-        self.durable_transition_to(cx, next, Mutant::EpochNotStored)
+        if !mutant!(self.shared.rules, EpochNotStored) {
+            self.store_election(cx, &*next)?;
+        }
+        self.memory_transition_to(cx, next)
     }
 
     /// A running election timeout continues. Otherwise new epochs of other replicas could delay this replica forever.
@@ -192,7 +195,10 @@ impl Replica {
             }
             _ => return Err(self.wrong("a vote", "neither Unattached nor Prospective")),
         };
-        self.durable_transition_to(cx, next, Mutant::VoteNotStored)
+        if !mutant!(self.shared.rules, VoteNotStored) {
+            self.store_election(cx, &*next)?;
+        }
+        self.memory_transition_to(cx, next)
     }
 
     fn prospective(
@@ -253,7 +259,10 @@ impl Replica {
             voted,
             self.role.high_watermark(),
         );
-        self.durable_transition_to(cx, next, Mutant::LeaderNotStored)
+        if !mutant!(self.shared.rules, LeaderNotStored) {
+            self.store_election(cx, &*next)?;
+        }
+        self.memory_transition_to(cx, next)
     }
 
     /// Changes to Prospective and asks for pre-votes. Nothing is written to disk. Returns true if its own vote is a
@@ -296,7 +305,10 @@ impl Replica {
         let next = self.candidate(cx, epoch, self.role.high_watermark(), retries)?;
         let elected = next.elected(self.shared.rules.raft.granting_voters_order);
         let next = State::Candidate(next);
-        self.durable_transition_to(cx, next, Mutant::CandidacyNotStored)?;
+        if !mutant!(self.shared.rules, CandidacyNotStored) {
+            self.store_election(cx, &*next)?;
+        }
+        self.memory_transition_to(cx, next)?;
         Ok(elected)
     }
 

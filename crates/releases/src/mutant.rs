@@ -1,7 +1,19 @@
 //! Planted bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
 //!
-//! No release has a mutant. `--with MUTANT-…` adds one to every release, in a scenario `with MUTANT-…`. The code asks
-//! [`Rules::has`](crate::Rules::has) at one place: where the bug is.
+//! No release has a mutant. `--with MUTANT-…` adds one to every release, in a scenario `with MUTANT-…`. The model asks
+//! [`mutant!`](crate::mutant!) at one place: where the bug is.
+
+/// Whether this build has the feature `mutants`.
+pub const ENABLED: bool = cfg!(feature = "mutants");
+
+/// `mutant!(rules, VoteNotStored)`: whether these [`Rules`](crate::Rules) or [`Mutants`] have the mutant. Without the feature
+/// `mutants` it is the constant `false`, and the compiler removes the bug.
+#[macro_export]
+macro_rules! mutant {
+    ($rules:expr, $name:ident) => {
+        $crate::mutant::ENABLED && $rules.has($crate::Mutant::$name)
+    };
+}
 
 /// What a mutant damages. `docs/mutants.md` has one table for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -293,10 +305,10 @@ impl Mutant {
         1 << self as u32
     }
 
-    /// Finds a mutant by its name.
+    /// Finds a mutant by its name. Without the feature `mutants` there is none, so no run can pass for lack of its bug.
     pub fn named(given: &str) -> Option<Mutant> {
         let mut all = Mutant::ALL.iter().copied();
-        all.find(|mutant| mutant.name().eq_ignore_ascii_case(given))
+        all.find(|mutant| ENABLED && mutant.name().eq_ignore_ascii_case(given))
     }
 }
 
@@ -306,6 +318,17 @@ mod tests {
     use crate::Release;
 
     #[test]
+    #[cfg(not(feature = "mutants"))]
+    fn a_build_without_mutants_refuses_them() {
+        let error = Release::V4_4_0
+            .rules()
+            .with(Mutant::VoteNotStored.name())
+            .unwrap_err();
+        assert!(error.hint().is_some());
+    }
+
+    #[test]
+    #[cfg(feature = "mutants")]
     fn no_release_has_a_mutant_and_every_release_can_get_one() {
         for mutant in Mutant::ALL {
             let rules = Release::V4_4_0.rules();

@@ -11,7 +11,7 @@ use crate::raft::{
     ObserverFetchTimeout,
 };
 use crate::storage::{FormatKRaftVersion, StaticVotersWithDynamicFlag};
-use crate::{Mutant, Release, Rules, Safeguard};
+use crate::{Mutant, Release, Rules, Safeguard, mutant};
 
 pub use crate::rules::Quirk;
 
@@ -239,12 +239,29 @@ const PUBLISHED_BUGS: &[Quirk] = &[
 
 /// There is no quirk with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown quirk `{given}`: did you mean {nearest}? Known are {}", QUIRKS.iter().map(|q| q.id).collect::<Vec<_>>().join(", "))]
+#[error("unknown quirk `{given}`: {}", self.hint().map_or_else(|| self.alternatives(), str::to_owned))]
 pub struct UnknownQuirk {
     /// The given name.
     pub given: String,
     /// The quirk with the most similar name.
     pub nearest: &'static str,
+}
+
+impl UnknownQuirk {
+    /// The reason, if the name may be right and only this build lacks it.
+    pub fn hint(&self) -> Option<&'static str> {
+        (!mutant::ENABLED && self.given.to_uppercase().starts_with("MUTANT-"))
+            .then_some("this build has no mutants; build kraftsim with the feature `mutants`")
+    }
+
+    fn alternatives(&self) -> String {
+        let known: Vec<&str> = QUIRKS.iter().map(|quirk| quirk.id).collect();
+        format!(
+            "did you mean {}? Known are {}",
+            self.nearest,
+            known.join(", ")
+        )
+    }
 }
 
 /// Bugs that only delay something.

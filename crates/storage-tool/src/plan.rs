@@ -13,7 +13,7 @@ use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVers
 use records::metadata::VersionedRecord;
 use records::{NodeId, Uuid};
 use releases::storage::{BootstrapFile, StaticVotersWithDynamicFlag};
-use releases::{Mutant, Rules, Safeguard};
+use releases::{Rules, Safeguard, mutant};
 
 use crate::dynamic_voters::DynamicVoters;
 use crate::existing::Existing;
@@ -118,7 +118,7 @@ impl FormatPlan {
 
 fn recorded_voters(rules: &Rules, voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
     let mut record = voters_record(voters, listener_name);
-    if rules.has(Mutant::FormatLosesAVoter) && record.voters.len() > 1 {
+    if mutant!(rules, FormatLosesAVoter) && record.voters.len() > 1 {
         record.voters.pop();
     }
     record
@@ -151,10 +151,10 @@ pub fn plan(
     let levels = levels::effective(rules, config, &request.quorum, version, &requested)?;
     version::check_bootstrap(rules, version)?;
     let mut bootstrap_records = bootstrap_records::of_levels(&levels);
-    if rules.has(Mutant::FormatLosesAFeature) && bootstrap_records.len() > 1 {
+    if mutant!(rules, FormatLosesAFeature) && bootstrap_records.len() > 1 {
         bootstrap_records.pop();
     }
-    if rules.has(Mutant::FormatPutsVersionLast) {
+    if mutant!(rules, FormatPutsVersionLast) {
         bootstrap_records.reverse();
     }
     if rules.safeguards.scram_is_written.is_present() {

@@ -4,7 +4,7 @@
 use raft_log::batch::Batch;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::loader::{AbortedRecords, RecordSeen};
-use releases::{Mutant, Mutants, Rules};
+use releases::{Mutants, Rules, mutant};
 
 use super::fault::{LoadingFault, RecordFault};
 use super::publication::{Manifest, Publication};
@@ -123,7 +123,7 @@ impl BatchLoader {
         self.last_epoch = batch.leader_epoch();
         for (index, record) in records.iter().enumerate() {
             let offset = batch.base_offset() + index as i64;
-            if index == 2 && self.mutants.has(Mutant::LoaderSkipsARecord) {
+            if index == 2 && mutant!(self.mutants, LoaderSkipsARecord) {
                 continue;
             }
             if let Err(reason) = self.replay(record, dialect) {
@@ -153,7 +153,7 @@ impl BatchLoader {
         publish: &mut dyn FnMut(&BatchLoader, Publication) -> Result<(), LoadingFault>,
     ) -> Result<(), LoadingFault> {
         match self.transaction {
-            TransactionState::Continued if self.mutants.has(Mutant::LoaderShowsOpenTransaction) => {
+            TransactionState::Continued if mutant!(self.mutants, LoaderShowsOpenTransaction) => {
                 let open = self.transaction;
                 self.hand_out(Alignment::BatchAligned, publish)?;
                 self.transaction = open;
@@ -209,7 +209,7 @@ impl BatchLoader {
                 Ok(())
             }
             MetadataRecord::EndTransaction(_) => self.close(record, TransactionState::Ended),
-            MetadataRecord::AbortTransaction(_) if self.mutants.has(Mutant::LoaderKeepsAborted) => {
+            MetadataRecord::AbortTransaction(_) if mutant!(self.mutants, LoaderKeepsAborted) => {
                 self.close(record, TransactionState::Ended)
             }
             MetadataRecord::AbortTransaction(_) => {

@@ -9,8 +9,8 @@ use records::feature::{
 use records::metadata::{
     FeatureLevelRecord, MetadataRecord, VersionedRecord, ZkMigrationStateRecord,
 };
-use releases::Mutant;
 use releases::controller::{KRaftVersionFeatureRecord, ZkMigration};
+use releases::mutant;
 
 use crate::{ApplyError, Dialect, entry_hash};
 
@@ -96,8 +96,7 @@ impl FeaturesImage {
         match (record.name.as_str(), dialect.kraft_version_record) {
             (KRAFT_VERSION, KRaftVersionFeatureRecord::Skipped) => {}
             (_, _)
-                if record.feature_level == 0
-                    && dialect.mutants.has(Mutant::DisabledFeatureStays) => {}
+                if record.feature_level == 0 && mutant!(dialect.mutants, DisabledFeatureStays) => {}
             (_, _) if record.feature_level == 0 => {
                 let old = self.levels.remove(&record.name);
                 replace(hash, &record.name, old, None);

@@ -7,7 +7,7 @@ use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::metadata::VersionedRecord;
 use releases::bootstrap::ZeroCheckpointUse;
-use releases::{Mutant, Safeguard};
+use releases::{Safeguard, mutant};
 
 use super::Controller;
 use super::event::ControllerEvent;
@@ -165,7 +165,7 @@ impl Controller {
         };
         let records = read_all(SnapshotRecords::of(reader, &self.rules.safeguards))
             .map_err(|text| failed(CheckpointError::Unreadable(text)))?;
-        if records.is_empty() || self.rules.has(Mutant::ZeroCheckpointIgnored) {
+        if records.is_empty() || mutant!(self.rules, ZeroCheckpointIgnored) {
             return Ok(());
         }
         let found = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)
@@ -246,7 +246,7 @@ impl Controller {
         for (request, _) in self.deferred.drain().into_iter().flatten() {
             self.reply(request, Err(RequestError::NotController { active: None }));
         }
-        let stays = self.rules.has(Mutant::RenouncedStateStays);
+        let stays = mutant!(self.rules, RenouncedStateStays);
         let kept = stays.then(|| self.offsets.state().clone());
         self.offsets
             .deactivate()

@@ -18,7 +18,7 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::bootstrap::ZeroCheckpointUse;
 use releases::controller::{EmptyLogTest, OpenTransactionRecords};
 use releases::replication::SessionTracking;
-use releases::{Mutant, Rules};
+use releases::{Rules, mutant};
 
 pub use event::EventKind;
 
@@ -358,7 +358,7 @@ impl Controller {
             }
         };
         let counts = self.offsets.transaction_start_offset().is_some()
-            && self.rules.has(Mutant::OpenBootstrapCounts);
+            && mutant!(self.rules, OpenBootstrapCounts);
         if empty && !counts {
             LogContent::Empty
         } else {

@@ -3,7 +3,7 @@
 use determinism::Time;
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::Mutant;
+use releases::mutant;
 
 use super::Controller;
 use crate::replay_checks;
@@ -25,9 +25,7 @@ impl Controller {
             MetadataRecord::EndTransaction(_) => {
                 return Ok(self.offsets.end_transaction(offset)?);
             }
-            MetadataRecord::AbortTransaction(_)
-                if self.rules.has(Mutant::ControllerKeepsAborted) =>
-            {
+            MetadataRecord::AbortTransaction(_) if mutant!(self.rules, ControllerKeepsAborted) => {
                 return Ok(self.offsets.end_transaction(offset)?);
             }
             MetadataRecord::AbortTransaction(_) => {

@@ -5,8 +5,8 @@ use determinism::Time;
 use image::FaultPolicy;
 use listener::{AppendError, RaftClient};
 use records::metadata::VersionedRecord;
-use releases::Mutant;
 use releases::controller::ZkMigration;
+use releases::mutant;
 
 use super::Controller;
 use super::event::ControllerEvent;
@@ -76,7 +76,7 @@ impl Controller {
         };
         self.after_write(now, event, &answer, end);
         let answer = request_id(event).map(|id| (id, answer));
-        match waits_for.filter(|_| !self.rules.has(Mutant::AnswerBeforeCommit)) {
+        match waits_for.filter(|_| !mutant!(self.rules, AnswerBeforeCommit)) {
             Some(offset) => {
                 self.deferred
                     .add(offset, answer)

@@ -6,7 +6,7 @@ use listener::{
 };
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::{HighWatermarkNews, KRaftVersionUpgrade as UpgradeRule};
 
 use super::Replica;
@@ -44,7 +44,7 @@ impl Leader {
             // The leader answers the waiting fetches before it flushes its log. It counts itself for the majority
             // before the flush too.
             self.update_end_offset(shared, cx)?;
-            if !shared.rules.has(Mutant::LeaderDoesNotSync) {
+            if !mutant!(shared.rules, LeaderDoesNotSync) {
                 shared.log.flush(cx.disk)?;
             }
         }
@@ -157,7 +157,7 @@ impl RaftClient for Replica {
         }
         // If the leader has resigned already, there is nothing more to do.
         if let State::Leader(leader) = &mut self.role
-            && !self.shared.rules.has(Mutant::ResignationIgnored)
+            && !mutant!(self.shared.rules, ResignationIgnored)
         {
             leader.request_resign();
             self.shared.wakeup();

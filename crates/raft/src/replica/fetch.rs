@@ -6,7 +6,7 @@ use raft_log::batch::Batch;
 use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use raft_log::log::{LogAppendError, Validity};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::{FetchLimit, HighWatermarkNews, SnapshotAlignment};
 
 use super::Replica;
@@ -306,7 +306,7 @@ impl Follower {
         cx: &mut Cx<'_>,
         partition: &FetchPartitionResponse,
     ) -> Result<ResponseOutcome, RaftFault> {
-        let stays = shared.rules.has(Mutant::DivergingLogStays);
+        let stays = mutant!(shared.rules, DivergingLogStays);
         if let Some(diverging) = partition
             .diverging_epoch
             .filter(|end| end.epoch >= 0 && !stays)
@@ -413,7 +413,7 @@ impl Follower {
                 .safeguards
                 .observer_controller_syncs
                 .is_present();
-        let forgets = shared.rules.has(Mutant::FollowerDoesNotSync);
+        let forgets = mutant!(shared.rules, FollowerDoesNotSync);
         if (shared.is_voter() || observer_syncs) && !forgets {
             // The next fetch tells the leader that this replica has the batches, so they must be synced before it.
             shared.log.flush(cx.disk)?;
@@ -431,7 +431,7 @@ impl Follower {
             return Ok(());
         }
         let mut offset = high_watermark.min(shared.log.end_offset());
-        if shared.rules.has(Mutant::FollowerCommitsAll) {
+        if mutant!(shared.rules, FollowerCommitsAll) {
             offset = shared.log.end_offset();
         }
         if self.update_high_watermark(offset)? {

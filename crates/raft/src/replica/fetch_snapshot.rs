@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::FetchSnapshotError;
 use releases::raft::VotersAfterTruncation;
 
@@ -112,7 +112,7 @@ impl Leader {
             ));
         }
         let max_bytes = u64::try_from(request.max_bytes).unwrap_or(0);
-        let from = if shared.rules.has(Mutant::PieceFromTheStart) {
+        let from = if mutant!(shared.rules, PieceFromTheStart) {
             0
         } else {
             request.position as u64
@@ -185,7 +185,7 @@ impl Follower {
             )));
         }
         download.writer.append(cx.disk, &piece.unaligned_records)?;
-        let ends_early = shared.rules.has(Mutant::DownloadEndsEarly);
+        let ends_early = mutant!(shared.rules, DownloadEndsEarly);
         if download.writer.size() as i64 == piece.size || ends_early {
             let download = self.fetching_snapshot.take();
             self.replace_log_by_snapshot(shared, cx, download)?;

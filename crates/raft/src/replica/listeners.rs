@@ -4,7 +4,7 @@ use listener::{BrokenContract, Event, ListenerId, ReadMode, SnapshotReader};
 use raft_log::batch::Batch;
 use raft_log::checkpoint::Checkpoint;
 use releases::listener::CommittedReadLimit;
-use releases::{Mutant, Safeguard};
+use releases::{Safeguard, mutant};
 
 use super::Replica;
 use super::shared::{Cx, Shared};
@@ -48,7 +48,7 @@ impl Replica {
         let shared = &mut self.shared;
         shared.registered = shared.listeners.len();
         if let Some(high_watermark) = self.role.high_watermark() {
-            if matches!(self.role, State::Leader(_)) && shared.rules.has(Mutant::CheckpointAgain) {
+            if matches!(self.role, State::Leader(_)) && mutant!(shared.rules, CheckpointAgain) {
                 shared.load_again(cx)?;
             }
             shared.update_listeners_progress(cx, high_watermark)?;
@@ -77,7 +77,7 @@ impl Leader {
     pub(super) fn announce(&self, shared: &mut Shared) {
         let start = self.epoch_start_offset();
         let needed = match shared.rules.safeguards.leads_after_epoch_start {
-            _ if shared.rules.has(Mutant::LeaderToldEarly) => 0,
+            _ if mutant!(shared.rules, LeaderToldEarly) => 0,
             Safeguard::Present => start + 1,
             Safeguard::Missing => start,
         };

@@ -14,6 +14,7 @@ mod fetch;
 mod fetch_snapshot;
 mod inbound;
 mod listeners;
+mod mutants;
 mod open;
 mod poll;
 mod poll_follower;

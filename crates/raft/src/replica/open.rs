@@ -3,12 +3,12 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::Disk;
-use raft_log::batch::BatchBuilder;
 use raft_log::log::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps, Step};
 use releases::raft::SingleVoterStart;
-use releases::{Mutant, Rules, Safeguard};
+use releases::{Rules, Safeguard, mutant};
 
 use super::Replica;
+use super::mutants;
 use super::shared::{Cx, PollSchedule, Shared, Waiting};
 use crate::buffer_pool::BufferPool;
 use crate::message::Node;
@@ -124,10 +124,13 @@ impl Replica {
         let log_end = self.shared.end_of_log()?;
         let stored = self.read_election(cx)?;
         let state = self.initial_state(cx, &stored, log_end)?;
-        if state.role() == Role::Resigned && self.shared.rules.has(Mutant::LastBatchWrittenAgain) {
-            write_last_batch_again(&mut self.shared.log, cx)?;
+        if state.role() == Role::Resigned && mutant!(self.shared.rules, LastBatchWrittenAgain) {
+            mutants::write_last_batch_again(&mut self.shared.log, cx)?;
         }
-        self.durable_transition_to(cx, state, Mutant::FirstRoleNotStored)?;
+        if !mutant!(self.shared.rules, FirstRoleNotStored) {
+            self.store_election(cx, &*state)?;
+        }
+        self.memory_transition_to(cx, state)?;
         match self.shared.rules.raft.single_voter_start {
             SingleVoterStart::CandidateAtStart => {
                 self.take_up_state(cx)?;
@@ -162,25 +165,10 @@ impl Replica {
     }
 }
 
-/// A planted bug: the last batch gets the current time.
-fn write_last_batch_again(log: &mut MetadataLog, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
-    let Some(last) = log.batches().next_back().filter(|last| !last.is_control()) else {
-        return Ok(());
-    };
-    let (offset, epoch) = (last.base_offset(), last.leader_epoch());
-    let mut again = BatchBuilder::data(offset, epoch, cx.now_ms);
-    for record in last.records() {
-        again.append(None, record?.value.as_deref());
-    }
-    log.truncate_to(cx.disk, offset, cx.now_ms)?;
-    log.append_as_leader(cx.disk, &[again.finish()], epoch, cx.now_ms)?;
-    Ok(log.flush(cx.disk)?)
-}
-
 fn safety_steps(rules: &Rules) -> SafetySteps {
     let safeguards = &rules.safeguards;
-    let unless = |mutant: Mutant| {
-        if rules.has(mutant) {
+    let unless = |is_omitted: bool| {
+        if is_omitted {
             Step::Omitted
         } else {
             Step::Done
@@ -197,14 +185,14 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
         verify_snapshots: step(safeguards.snapshot_checksums_verified),
         keep_old_segments: step(safeguards.only_snapshots_free_segments),
         require_first_snapshot: step(safeguards.log_start_needs_snapshot),
-        sync_snapshot_names: unless(Mutant::CheckpointNameNotSynced),
-        cut_torn_ends: unless(Mutant::TornEndStays),
-        start_at_snapshot: unless(Mutant::LogStartsTooLate),
-        keep_first_snapshot: unless(Mutant::CheckpointDeletedEarly),
-        keep_first_segment: unless(Mutant::StartSegmentDeleted),
+        sync_snapshot_names: unless(mutant!(rules, CheckpointNameNotSynced)),
+        cut_torn_ends: unless(mutant!(rules, TornEndStays)),
+        start_at_snapshot: unless(mutant!(rules, LogStartsTooLate)),
+        keep_first_snapshot: unless(mutant!(rules, CheckpointDeletedEarly)),
+        keep_first_segment: unless(mutant!(rules, StartSegmentDeleted)),
         complete_epochs: step(safeguards.epochs_are_complete),
-        note_epochs: unless(Mutant::EpochsNotNoted),
-        find_divergence: unless(Mutant::DivergenceOverlooked),
+        note_epochs: unless(mutant!(rules, EpochsNotNoted)),
+        find_divergence: unless(mutant!(rules, DivergenceOverlooked)),
     }
 }
 

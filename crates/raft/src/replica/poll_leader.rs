@@ -2,7 +2,7 @@
 
 use determinism::java::HashTable;
 use records::ReplicaKey;
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::BeginQuorumEpochTargets;
 
 use super::shared::{Cx, Shared};
@@ -52,7 +52,7 @@ impl Leader {
             Ok(self.build_begin_quorum_epoch(shared, voter))
         })?;
         self.restart_begin_quorum_epoch_timer(cx.now_ms);
-        if shared.rules.has(Mutant::CheckQuorumCountsRequests) {
+        if mutant!(shared.rules, CheckQuorumCountsRequests) {
             self.restart_check_quorum_timer(cx.now_ms);
         }
         Ok(wait_ms)

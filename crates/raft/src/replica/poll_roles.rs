@@ -3,7 +3,7 @@
 use determinism::java::HashTable;
 use records::ReplicaKey;
 use releases::raft::{AfterResignation, ElectionBackoff, ElectionLoss};
-use releases::{Mutant, Rules};
+use releases::{Rules, mutant};
 
 use super::shared::{Cx, Shared};
 use super::turn::{RoleChange, Turn};
@@ -57,7 +57,7 @@ impl Prospective {
 
     /// A prospective that would not win follows the known leader, or looks for one.
     pub(super) fn loss(&self, rules: &Rules) -> RoleChange {
-        if rules.has(Mutant::LostPreVoteIsIgnored) {
+        if mutant!(rules, LostPreVoteIsIgnored) {
             return RoleChange::Candidate;
         }
         let (epoch, endpoints) = (self.epoch, self.leader_endpoints.clone());
@@ -158,7 +158,7 @@ impl Shared {
         kind: VoteKind,
     ) -> Result<Request, RaftFault> {
         let (end, local) = (self.end_of_log()?, self.local_key());
-        let raised = kind == VoteKind::PreVote && self.rules.has(Mutant::PreVoteRaisesEpoch);
+        let raised = kind == VoteKind::PreVote && mutant!(self.rules, PreVoteRaisesEpoch);
         Ok(Request::Vote(VoteRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
             voter_id: voter.id.0,

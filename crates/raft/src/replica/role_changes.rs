@@ -1,7 +1,7 @@
 //! The effects of a role change: connections, waiting fetches, announcements, and the first batch of a leader.
 
 use records::{NodeId, ReplicaKey};
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::PreVote;
 
 use super::Replica;
@@ -88,7 +88,7 @@ impl Replica {
         )
         .sharing(self.shared.config.shared_batches);
         let mut leader = self.leader_of_new_epoch(cx, elected, accumulator)?;
-        if !self.shared.rules.has(Mutant::LeadershipNotStored) {
+        if !mutant!(self.shared.rules, LeadershipNotStored) {
             self.store_election(cx, &leader)?;
         }
         self.shared.log.initialize_leader_epoch(cx.disk, epoch)?;

@@ -6,7 +6,7 @@ use raft_log::checkpoint::{KRaftRecords, SnapshotWriter, SnapshotWriterError};
 use raft_log::log::{IsNeeded, SnapshotError};
 use records::control::KRaftVersionRecord;
 use records::{EncodeError, OffsetAndEpoch};
-use releases::Mutant;
+use releases::mutant;
 use releases::raft::{SnapshotAlignment, VotersAfterCheckpoint};
 
 use super::Replica;
@@ -70,7 +70,7 @@ impl Replica {
             }
             _ => {}
         }
-        let id = if self.shared.rules.has(Mutant::CheckpointOfThisEpoch) {
+        let id = if mutant!(self.shared.rules, CheckpointOfThisEpoch) {
             OffsetAndEpoch::new(id.offset, self.role.epoch())
         } else {
             id
@@ -95,7 +95,7 @@ impl Replica {
     /// The level of kraft.version and the voters that apply at an offset.
     fn kraft_records_at(&self, offset: i64) -> Result<KRaftRecords, CreateSnapshotError> {
         let version = self.shared.partition.kraft_version_at(offset);
-        let newest = self.shared.rules.has(Mutant::CheckpointWithNewestVoters);
+        let newest = mutant!(self.shared.rules, CheckpointWithNewestVoters);
         let at = if newest { i64::MAX } else { offset };
         let voters = self.shared.partition.voter_set_at(at);
         if !is_reconfig_supported(version) {
@@ -104,7 +104,7 @@ impl Replica {
                 Some(voters) => Err(CreateSnapshotError::UnexpectedVoters(voters.clone())),
             };
         }
-        let voters = voters.filter(|_| !self.shared.rules.has(Mutant::CheckpointWithoutVoters));
+        let voters = voters.filter(|_| !mutant!(self.shared.rules, CheckpointWithoutVoters));
         Ok(KRaftRecords::Present {
             version: KRaftVersionRecord {
                 kraft_version: version,

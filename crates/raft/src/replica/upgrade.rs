@@ -1,5 +1,5 @@
 use listener::{UpgradeError, UpgradeMode};
-use releases::Mutant;
+use releases::mutant;
 
 use super::shared::Shared;
 use crate::control_batch;
@@ -53,7 +53,7 @@ impl Leader {
             return Ok(());
         }
         self.kraft_version_upgrade = KRaftVersionUpgrade::Requested(version);
-        let forgets_version = shared.rules.has(Mutant::VotersWithoutVersion);
+        let forgets_version = mutant!(shared.rules, VotersWithoutVersion);
         self.accumulator
             .append_control(now_ms, &mut shared.buffers, |builder| {
                 if !forgets_version {

@@ -1,8 +1,9 @@
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
-use releases::{Mutant, Rules};
+use releases::{Rules, mutant};
 
 use super::Replica;
 use super::asker::Asker;
+use super::mutants;
 use super::shared::{Cx, Shared, leader_endpoint, leader_id_or_sentinel};
 use super::turn::RoleChange;
 use crate::RaftFault;
@@ -58,36 +59,14 @@ impl Replica {
         } else {
             VoteKind::Vote
         };
-        let granted =
-            self.role.can_grant_vote(candidate, log, kind) || self.grants_wrongly(log, kind);
+        let granted = self.role.can_grant_vote(candidate, log, kind);
+        let granted = granted || mutants::grants_vote(self, log, kind);
         let epoch = request.replica_epoch;
         tracing::debug!(%candidate, epoch, ?kind, ?log, granted, "is asked for a vote");
         if granted && kind == VoteKind::Vote && self.role.voted_key().is_none() {
             self.add_vote(cx, candidate)?;
         }
         Ok(granted)
-    }
-
-    /// Planted bugs: votes that the role does not grant.
-    fn grants_wrongly(&self, log: LogComparison, kind: VoteKind) -> bool {
-        let mutant = match (kind, self.role.role(), log) {
-            (VoteKind::PreVote, Role::Follower, LogComparison::UpToDate) => {
-                Mutant::FollowerGrantsPreVote
-            }
-            (VoteKind::PreVote, Role::Leader, LogComparison::UpToDate) => {
-                Mutant::LeaderGrantsPreVote
-            }
-            (VoteKind::Vote, Role::Unattached | Role::Prospective, LogComparison::UpToDate) => {
-                Mutant::VoterVotesTwice
-            }
-            (VoteKind::Vote, Role::Unattached | Role::Prospective, LogComparison::Behind)
-                if self.role.voted_key().is_none() && self.role.leader().is_none() =>
-            {
-                Mutant::ShortLogGetsVotes
-            }
-            _ => return false,
-        };
-        self.shared.rules.has(mutant)
     }
 
     fn vote_response(&self, asker: &Asker, error_code: Errors, vote_granted: bool) -> VoteResponse {
@@ -182,7 +161,7 @@ impl Prospective {
         before.ok_or_else(|| not_a_voter(voter))?;
         Ok(match answer {
             VoteAnswer::Granted => {
-                let won = self.election.is_vote_granted() || rules.has(Mutant::OnePreVoteIsEnough);
+                let won = self.election.is_vote_granted() || mutant!(rules, OnePreVoteIsEnough);
                 won.then_some(RoleChange::Candidate)
             }
             VoteAnswer::Rejected | VoteAnswer::Unrecorded => {

@@ -3,7 +3,7 @@
 //! Source: `4.4:raft/…/internals/{AddVoterHandler,RemoveVoterHandler,ChangeVoterHandlerState}.java`.
 
 use records::{NodeId, ReplicaKey};
-use releases::Mutant;
+use releases::mutant;
 
 use super::Replica;
 use super::asker::Asker;
@@ -77,7 +77,7 @@ impl Leader {
         let timed_out =
             |message: &str| Refusal::because(Errors::REQUEST_TIMED_OUT, message.to_owned());
         self.expire_voter_changes(shared, now_ms);
-        let hurries = shared.rules.has(Mutant::TwoVoterChanges);
+        let hurries = mutant!(shared.rules, TwoVoterChanges);
         if (self.add_voter.is_some() || self.remove_voter.is_some()) && !hurries {
             return Err(timed_out("another change of voters is under way"));
         }
@@ -191,7 +191,7 @@ impl Leader {
         let mut answered = None;
         if let Some(adding) = &mut self.add_voter {
             adding.last_offset = Some(last_offset);
-            let early = shared.rules.has(Mutant::AddedVoterAnsweredEarly);
+            let early = mutant!(shared.rules, AddedVoterAnsweredEarly);
             if !adding.ack_when_committed || early {
                 answered = adding.token.take();
             }
@@ -231,7 +231,7 @@ impl Leader {
             token: asker.token,
             last_offset,
         });
-        if shared.rules.has(Mutant::RemovedVoterAnsweredEarly) {
+        if mutant!(shared.rules, RemovedVoterAnsweredEarly) {
             self.finish_remove_voter(shared, VoterChangeResponse::failed(Errors::NONE));
         }
         Ok(())
@@ -300,13 +300,13 @@ impl Leader {
             self.finish_add_voter(shared, VoterChangeResponse::failed(Errors::NONE));
         }
         if removed.is_some_and(|offset| high_watermark > offset) {
-            let answer = if shared.rules.has(Mutant::RemovalCalledFailed) {
+            let answer = if mutant!(shared.rules, RemovalCalledFailed) {
                 Errors::VOTER_NOT_FOUND
             } else {
                 Errors::NONE
             };
             self.finish_remove_voter(shared, VoterChangeResponse::failed(answer));
-            if !shared.is_voter() && !shared.rules.has(Mutant::RemovedLeaderStays) {
+            if !shared.is_voter() && !mutant!(shared.rules, RemovedLeaderStays) {
                 self.request_resign();
             }
         }

@@ -4,7 +4,7 @@ use determinism::java::{HashTable, sort_as_immutable_set};
 use raft_log::log::LogPosition;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{CheckQuorum, CommitEpoch, LeaderOutsideVoters};
-use releases::{Mutant, Mutants, Rules, Safeguard};
+use releases::{Mutants, Rules, Safeguard, mutant};
 
 use super::epoch_state::{EpochState, LogComparison, VoteKind};
 use super::kraft_version_upgrade::KRaftVersionUpgrade;
@@ -227,7 +227,7 @@ impl Leader {
             return Err(RaftFault::illegal("a fetch from the leader itself"));
         }
         let mutants = self.start.rules.mutants;
-        if self.is_voter(key) || mutants.has(Mutant::CheckQuorumCountsObservers) {
+        if self.is_voter(key) || mutant!(mutants, CheckQuorumCountsObservers) {
             self.fetched_voters.insert(key.id);
         }
         // If the leader is a voter, it counts itself.
@@ -235,7 +235,7 @@ impl Leader {
             || !self.start.rules.needs_more_outside_voters.is_present();
         let own = usize::from(counts_itself);
         let mut needed = majority(self.voters.len());
-        if mutants.has(Mutant::CheckQuorumCountsOne) {
+        if mutant!(mutants, CheckQuorumCountsOne) {
             needed = needed.min(2);
         }
         if self.fetched_voters.len() + own >= needed {
@@ -247,7 +247,7 @@ impl Leader {
 
     pub(crate) fn restart_check_quorum_timer(&mut self, now_ms: i64) {
         let mut timeout_ms = check_quorum_timeout_ms(self.start.fetch_timeout_ms);
-        if self.start.rules.mutants.has(Mutant::CheckQuorumIsSlow) {
+        if mutant!(self.start.rules.mutants, CheckQuorumIsSlow) {
             timeout_ms *= 10;
         }
         self.check_quorum_timer.restart(now_ms, timeout_ms);
@@ -340,12 +340,7 @@ impl Leader {
         if self.start.rules.outside_voters == LeaderOutsideVoters::Counted {
             ends.extend(self.observer(self.local_key()).map(end));
         }
-        if self
-            .start
-            .rules
-            .mutants
-            .has(Mutant::CommittedWithoutMajority)
-        {
+        if mutant!(self.start.rules.mutants, CommittedWithoutMajority) {
             let own = self.voter(self.local_id()).and_then(end);
             ends.extend([own, own]);
         }

@@ -1,0 +1,49 @@
+//! Mutants that need more than a condition. Without the feature `mutants`, nothing here has an effect.
+
+use raft_log::batch::BatchBuilder;
+use raft_log::log::MetadataLog;
+use releases::mutant;
+
+use super::{Cx, Replica};
+use crate::role::{LogComparison, VoteKind};
+use crate::{RaftFault, Role};
+
+/// Whether a mutant grants a vote that the role refuses.
+pub(super) fn grants_vote(replica: &Replica, log: LogComparison, kind: VoteKind) -> bool {
+    let (role, rules) = (&replica.role, &replica.shared.rules);
+    match (kind, role.role(), log) {
+        (VoteKind::PreVote, Role::Follower, LogComparison::UpToDate) => {
+            mutant!(rules, FollowerGrantsPreVote)
+        }
+        (VoteKind::PreVote, Role::Leader, LogComparison::UpToDate) => {
+            mutant!(rules, LeaderGrantsPreVote)
+        }
+        (VoteKind::Vote, Role::Unattached | Role::Prospective, LogComparison::UpToDate) => {
+            mutant!(rules, VoterVotesTwice)
+        }
+        (VoteKind::Vote, Role::Unattached | Role::Prospective, LogComparison::Behind) => {
+            mutant!(rules, ShortLogGetsVotes)
+                && role.voted_key().is_none()
+                && role.leader().is_none()
+        }
+        _ => false,
+    }
+}
+
+/// The last batch gets the current time.
+pub(super) fn write_last_batch_again(
+    log: &mut MetadataLog,
+    cx: &mut Cx<'_>,
+) -> Result<(), RaftFault> {
+    let Some(last) = log.batches().next_back().filter(|last| !last.is_control()) else {
+        return Ok(());
+    };
+    let (offset, epoch) = (last.base_offset(), last.leader_epoch());
+    let mut again = BatchBuilder::data(offset, epoch, cx.now_ms);
+    for record in last.records() {
+        again.append(None, record?.value.as_deref());
+    }
+    log.truncate_to(cx.disk, offset, cx.now_ms)?;
+    log.append_as_leader(cx.disk, &[again.finish()], epoch, cx.now_ms)?;
+    Ok(log.flush(cx.disk)?)
+}
