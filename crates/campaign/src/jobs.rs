@@ -9,7 +9,7 @@ use rayon::prelude::*;
 use terminal::{Diagnosis, Interrupt, until_interrupted};
 
 /// More jobs than any machine has processors for.
-pub const MOST_JOBS: i64 = 1_024;
+pub const MAX_JOBS: i64 = 1_024;
 /// How many candidates each job gets at a time: where an early one is taken, the others were tried in vain.
 const CANDIDATES_A_JOB: usize = 4;
 
@@ -128,6 +128,9 @@ impl Jobs {
         })
     }
 }
+
+#[deprecated = "use `MAX_JOBS`"]
+pub const MOST_JOBS: i64 = MAX_JOBS;
 
 #[cfg(test)]
 mod tests {

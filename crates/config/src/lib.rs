@@ -34,6 +34,9 @@ mod server;
 pub use java_date::java_date;
 pub use java_number::whole_number;
 pub use server::{
-    AutoJoin, ConfigError, HostAndPort, LeaderRebalance, Listener, MOST_ITEMS, MetadataLogSettings,
+    AutoJoin, ConfigError, HostAndPort, LeaderRebalance, Listener, MAX_ITEMS, MetadataLogSettings,
     ProcessRole, QuorumSettings, ServerConfig, TopicSettings, ZookeeperMigration,
 };
+
+#[deprecated = "use `MAX_ITEMS`"]
+pub const MOST_ITEMS: usize = MAX_ITEMS;

@@ -33,7 +33,7 @@ impl Sources for NoSources {
 
 /// Maximum number of bytes that all providers of a configuration can return together: 16 MiB. A file counts once for
 /// each value that refers to it.
-pub const MOST_PROVIDED_BYTES: usize = 16 << 20;
+pub const MAX_PROVIDED_BYTES: usize = 16 << 20;
 
 /// Returns an error if the sources return too many bytes.
 struct Limited<'a> {
@@ -56,12 +56,12 @@ impl Limited<'_> {
 
     fn count(&mut self, bytes: usize) -> Result<(), ConfigError> {
         self.bytes += bytes;
-        if self.bytes <= MOST_PROVIDED_BYTES {
+        if self.bytes <= MAX_PROVIDED_BYTES {
             return Ok(());
         }
         Err(ConfigError::TooMuch {
             what: format!("config providers give {} bytes", self.bytes),
-            most: MOST_PROVIDED_BYTES,
+            most: MAX_PROVIDED_BYTES,
         })
     }
 }
@@ -265,6 +265,9 @@ impl Provider {
             })
     }
 }
+
+#[deprecated = "use `MAX_PROVIDED_BYTES`"]
+pub const MOST_PROVIDED_BYTES: usize = MAX_PROVIDED_BYTES;
 
 #[cfg(test)]
 mod tests {

@@ -22,7 +22,7 @@ pub use parsed::{ServerConfig, ZookeeperMigration};
 pub use quorum::HostAndPort;
 pub use role::ProcessRole;
 pub use settings::{AutoJoin, LeaderRebalance, MetadataLogSettings, QuorumSettings, TopicSettings};
-pub use values::MOST_ITEMS;
+pub use values::MAX_ITEMS;
 
 use listeners::{Ports, list_of_names};
 use values::{Entries, Values};

@@ -241,7 +241,7 @@ pub trait Disk {
     fn remove(&mut self, path: &str) -> Result<()>;
     /// Removes a directory with its whole content.
     fn remove_dir(&mut self, dir: &str) -> Result<()>;
-    /// The whole content of a file. On the real disk, it can have at most [`regular::MOST_FILE_BYTES`].
+    /// The whole content of a file. On the real disk, it can have at most [`regular::MAX_FILE_BYTES`].
     fn read(&mut self, path: &str) -> Result<Bytes>;
     /// Like [`Disk::read`], but the content may come in several parts, so that slices of shared files are not copied.
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {

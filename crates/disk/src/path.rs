@@ -6,9 +6,9 @@
 use std::fmt;
 
 /// Maximum length of a path from outside, in bytes. It is the same as in Linux.
-pub const MOST_PATH_BYTES: usize = 4096;
+pub const MAX_PATH_BYTES: usize = 4096;
 /// Maximum length of a name in a path from outside, in bytes. It is the same as in Linux.
-pub const MOST_NAME_BYTES: usize = 255;
+pub const MAX_NAME_BYTES: usize = 255;
 
 /// Why a name from outside cannot be joined to a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl fmt::Display for Misplaced {
             Misplaced::TooLong => {
                 return write!(
                     f,
-                    "a path of more than {MOST_PATH_BYTES} bytes, or a name of more than {MOST_NAME_BYTES}"
+                    "a path of more than {MAX_PATH_BYTES} bytes, or a name of more than {MAX_NAME_BYTES}"
                 );
             }
         })
@@ -66,8 +66,8 @@ pub fn below(name: &str) -> Result<String, Misplaced> {
     if clean.is_empty() {
         return Err(Misplaced::Empty);
     }
-    let long = |part: &str| part.len() > MOST_NAME_BYTES;
-    if clean.len() > MOST_PATH_BYTES || clean.split('/').any(long) {
+    let long = |part: &str| part.len() > MAX_NAME_BYTES;
+    if clean.len() > MAX_PATH_BYTES || clean.split('/').any(long) {
         return Err(Misplaced::TooLong);
     }
     Ok(clean)
@@ -145,6 +145,11 @@ pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     ends.map(|end| &path[..end])
         .filter(|ancestor| !ancestor.is_empty())
 }
+
+#[deprecated = "use `MAX_PATH_BYTES`"]
+pub const MOST_PATH_BYTES: usize = MAX_PATH_BYTES;
+#[deprecated = "use `MAX_NAME_BYTES`"]
+pub const MOST_NAME_BYTES: usize = MAX_NAME_BYTES;
 
 #[cfg(test)]
 mod tests {

@@ -18,7 +18,7 @@ use bytes::Bytes;
 use crate::Special;
 
 /// Maximum size of a file that is read: 2 GiB, which no segment of Kafka exceeds.
-pub const MOST_FILE_BYTES: u64 = 2 << 30;
+pub const MAX_FILE_BYTES: u64 = 2 << 30;
 
 /// A regular file that is open for reading.
 #[derive(Debug)]
@@ -162,3 +162,6 @@ mod tests {
         );
     }
 }
+
+#[deprecated = "use `MAX_FILE_BYTES`"]
+pub const MOST_FILE_BYTES: u64 = MAX_FILE_BYTES;

@@ -11,7 +11,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 
-use crate::regular::{self, MOST_FILE_BYTES, Regular};
+use crate::regular::{self, MAX_FILE_BYTES, Regular};
 use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Special, Via};
 
 /// The real file system. Paths are absolute, or relative to the working directory.
@@ -203,7 +203,7 @@ impl Disk for StdDisk {
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
         Self::file(Operation::Read, path)?;
-        regular::read(Path::new(path), MOST_FILE_BYTES)
+        regular::read(Path::new(path), MAX_FILE_BYTES)
             .map_err(|error| failure(Operation::Read, path, &error))
     }
 
@@ -213,7 +213,7 @@ impl Disk for StdDisk {
             let Regular { mut file, .. } = regular::open(Path::new(path))?;
             file.seek(SeekFrom::Start(at))?;
             let mut bytes = Vec::new();
-            file.take(length.min(MOST_FILE_BYTES))
+            file.take(length.min(MAX_FILE_BYTES))
                 .read_to_end(&mut bytes)?;
             Ok(Bytes::from(bytes))
         };

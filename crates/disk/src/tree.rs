@@ -8,15 +8,15 @@ use std::fmt;
 
 use bytes::Bytes;
 
-use crate::regular::MOST_FILE_BYTES;
+use crate::regular::MAX_FILE_BYTES;
 use crate::{Disk, DiskError, EntryKind, Result, Via, path};
 
 /// Maximum number of files and directories in one reading.
-pub const MOST_ENTRIES: usize = 1_000_000;
+pub const MAX_ENTRIES: usize = 1_000_000;
 /// Maximum size of all files together in memory: 12 GiB. Five nodes with a full segment and several large checkpoints fit.
-pub const MOST_BYTES: u64 = 12 << 30;
+pub const MAX_BYTES: u64 = 12 << 30;
 /// Maximum number of names in a path below the directory.
-pub const MOST_DEPTH: usize = 32;
+pub const MAX_DEPTH: usize = 32;
 
 /// The remaining limits of one command. Several readings of a command share them.
 #[derive(Clone, Debug)]
@@ -28,8 +28,8 @@ pub struct Budget {
 impl Default for Budget {
     fn default() -> Self {
         Budget {
-            entries: MOST_ENTRIES,
-            bytes: MOST_BYTES,
+            entries: MAX_ENTRIES,
+            bytes: MAX_BYTES,
         }
     }
 }
@@ -43,7 +43,7 @@ impl Budget {
 
     /// Counts a file of `size` bytes before it is read.
     pub fn file(&mut self, size: u64) -> std::result::Result<(), Excess> {
-        if size > MOST_FILE_BYTES {
+        if size > MAX_FILE_BYTES {
             return Err(Excess::File { size });
         }
         self.bytes = self.bytes.checked_sub(size).ok_or(Excess::Bytes { size })?;
@@ -54,19 +54,19 @@ impl Budget {
 /// The limit that was exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Excess {
-    /// [`MOST_ENTRIES`]
+    /// [`MAX_ENTRIES`]
     Entries,
-    /// [`MOST_FILE_BYTES`]
+    /// [`MAX_FILE_BYTES`]
     File {
         /// Size of the file in bytes.
         size: u64,
     },
-    /// [`MOST_BYTES`]
+    /// [`MAX_BYTES`]
     Bytes {
         /// Size of the file in bytes.
         size: u64,
     },
-    /// [`MOST_DEPTH`]
+    /// [`MAX_DEPTH`]
     Depth,
 }
 
@@ -75,21 +75,21 @@ impl fmt::Display for Excess {
         match self {
             Excess::Entries => write!(
                 f,
-                "there are more than {MOST_ENTRIES} files and directories, which is the limit"
+                "there are more than {MAX_ENTRIES} files and directories, which is the limit"
             ),
             Excess::File { size } => {
                 write!(
                     f,
-                    "it has {size} bytes; the limit of one file is {MOST_FILE_BYTES}"
+                    "it has {size} bytes; the limit of one file is {MAX_FILE_BYTES}"
                 )
             }
             Excess::Bytes { size } => write!(
                 f,
-                "with its {size} bytes there would be more than {MOST_BYTES} in memory, which is the limit"
+                "with its {size} bytes there would be more than {MAX_BYTES} in memory, which is the limit"
             ),
             Excess::Depth => write!(
                 f,
-                "it lies more than {MOST_DEPTH} directories deep, which is the limit"
+                "it lies more than {MAX_DEPTH} directories deep, which is the limit"
             ),
         }
     }
@@ -290,7 +290,7 @@ impl Walk<'_> {
                     self.reading
                         .leave_out(path, "a directory, not a regular file");
                 }
-                (Want::Whole, EntryKind::Directory) if depth + 1 > MOST_DEPTH => {
+                (Want::Whole, EntryKind::Directory) if depth + 1 > MAX_DEPTH => {
                     self.reading.leave_out(path, Excess::Depth);
                 }
                 (Want::Whole, EntryKind::Directory) => match self.directory(&path, depth + 1) {
@@ -364,3 +364,10 @@ impl Walk<'_> {
 
 #[cfg(test)]
 mod tests;
+
+#[deprecated = "use `MAX_ENTRIES`"]
+pub const MOST_ENTRIES: usize = MAX_ENTRIES;
+#[deprecated = "use `MAX_BYTES`"]
+pub const MOST_BYTES: u64 = MAX_BYTES;
+#[deprecated = "use `MAX_DEPTH`"]
+pub const MOST_DEPTH: usize = MAX_DEPTH;

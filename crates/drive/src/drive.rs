@@ -7,8 +7,8 @@ use raft::Replica;
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 
+use super::driver_node::{DriverNode, ProcessFate};
 use super::flight::Flight;
-use super::seat::{ProcessFate, Seat};
 use super::{
     AnswerDetail, CommandAnswer, CommandRefusal, DriveCommand, LogBytes, NodeState, Sent, Setup,
     StartKind, Trace, directories,
@@ -26,7 +26,7 @@ pub struct Drive {
     pub(super) world: World,
     pub(super) observer: Observer,
     pub(super) now_ms: i64,
-    pub(super) seats: BTreeMap<NodeId, Seat>,
+    pub(super) seats: BTreeMap<NodeId, DriverNode>,
     pub(super) flights: BTreeMap<u64, Flight>,
     /// Delivered requests, with the number of the message and its version.
     pub(super) delivered: BTreeMap<Connection, (u64, i16)>,
@@ -41,7 +41,7 @@ impl Drive {
     /// Formats and starts all nodes, and returns the answer for this step.
     pub fn new(setup: Setup) -> (Drive, CommandAnswer) {
         let mut drive = Drive {
-            world: World::by_hand(setup.seed.cast_unsigned()),
+            world: World::manual(setup.seed.cast_unsigned()),
             observer: Observer::new(),
             now_ms: setup.clock_ms,
             seats: BTreeMap::new(),
@@ -72,7 +72,7 @@ impl Drive {
                 }
             }
             let draws = self.setup.draws.get(&node).cloned().unwrap_or_default();
-            self.seats.insert(node, Seat::new(draws));
+            self.seats.insert(node, DriverNode::new(draws));
         }
         if self.setup.start == StartKind::AtOnce {
             for node in self.nodes() {
@@ -159,7 +159,7 @@ impl Drive {
         self.operations
     }
 
-    pub(super) fn seat_mut(&mut self, node: NodeId) -> Result<&mut Seat, CommandRefusal> {
+    pub(super) fn seat_mut(&mut self, node: NodeId) -> Result<&mut DriverNode, CommandRefusal> {
         self.seats
             .get_mut(&node)
             .ok_or(CommandRefusal::NoSuchNode(node))
@@ -171,7 +171,7 @@ impl Drive {
     }
 
     /// The seat of a node that can still work.
-    pub(super) fn running(&mut self, node: NodeId) -> Result<&mut Seat, CommandRefusal> {
+    pub(super) fn running(&mut self, node: NodeId) -> Result<&mut DriverNode, CommandRefusal> {
         let is_up = self.process(node).is_some();
         let seat = self.seat_mut(node)?;
         if is_up && seat.fate != ProcessFate::Doomed {

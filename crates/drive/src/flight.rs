@@ -2,12 +2,12 @@ use raft::message::{ApiKey, Request, Response};
 use records::NodeId;
 
 use super::{DropCommand, MessageSide};
-use world::Letter;
+use world::PendingMessage;
 
 /// A message that is not delivered yet.
 #[derive(Clone, Debug)]
 pub(super) struct Flight {
-    pub letter: Letter,
+    pub letter: PendingMessage,
     pub to: NodeId,
     pub version: i16,
     pub correlation: i32,

@@ -6,11 +6,11 @@
 //! come from `java.util.Random` with the driver's seeds. The directory ids are fixed. Each replica has only a
 //! controller, and neither a metadata loader nor a registration.
 //!
-//! The processes, disks and connections belong to a [world by hand](world::World::by_hand) with an
+//! The processes, disks and connections belong to a [world by hand](world::World::manual) with an
 //! [observer](engine::observer::Observer).
 //!
 //! Reading order: [`Setup`] (the nodes), [`DriveCommand`] (the commands), [`CommandAnswer`] (the answers, with
-//! [`NodeState`] and [`Call`]), [`Drive`] (the driver), `seat` (the driver's data about one node), `lives` (starts
+//! [`NodeState`] and [`Call`]), [`Drive`] (the driver), `driver_node` (the driver's data about one node), `lives` (starts
 //! and ends of processes), `turns` (one step of a node), `watching` (the calls between a replica and its controller),
 //! `afterlife` (a controller after the end of its process), `flight` and `network` (undelivered messages), `run` (the
 //! simple scheduler), `directories` (formatting).
@@ -25,6 +25,7 @@ mod directories;
     reason = "the main type's file bears its name"
 )]
 mod drive;
+mod driver_node;
 mod flight;
 mod lives;
 mod network;
@@ -32,7 +33,6 @@ mod refusal;
 mod run;
 #[cfg(feature = "schedule")]
 pub mod schedule;
-mod seat;
 mod setup;
 mod state;
 mod turns;

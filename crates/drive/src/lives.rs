@@ -3,12 +3,12 @@
 use determinism::{Draws, Rng};
 use disk::{DiskError, Operation};
 use image::FaultPolicy;
-use node::{Ended, Node, NodeChance, Parts, StartRefusal};
-use quorum_controller::{BackgroundWork, Chance, Controller, Ids};
+use node::{Ended, Node, NodeRng, Parts, StartRefusal};
+use quorum_controller::{BackgroundWork, Controller, ControllerRng, Ids};
 use raft::RaftFault;
 use records::NodeId;
 
-use super::seat::ProcessFate;
+use super::driver_node::ProcessFate;
 use super::{AnswerDetail, CommandRefusal, Drive, ListenerKind, Remainder, afterlife, directories};
 use world::{Down, Machine};
 
@@ -42,7 +42,7 @@ impl Drive {
         self.seat_mut(node)?.begin_life();
         directories::configuration(&self.setup, node)?;
         let (parts, chance) = (self.parts(), self.chance(node)?);
-        self.world.start_by_hand(node, parts, chance);
+        self.world.start_manually(node, parts, chance);
         self.observe(node);
         let refusal = match self.world.machine(node).and_then(Machine::down) {
             Some(Down::Refused(StartRefusal::Raft(
@@ -82,7 +82,7 @@ impl Drive {
         }
     }
 
-    fn chance(&mut self, node: NodeId) -> Result<NodeChance, CommandRefusal> {
+    fn chance(&mut self, node: NodeId) -> Result<NodeRng, CommandRefusal> {
         let setup_seed = self.setup.seed;
         let seat = self.seat_mut(node)?;
         // Java's integers wrap around.
@@ -95,9 +95,9 @@ impl Drive {
         };
         let mut raft = noted(seed);
         raft.prescribe(std::mem::take(&mut seat.prescribed));
-        Ok(NodeChance {
+        Ok(NodeRng {
             raft,
-            controller: Chance {
+            controller: ControllerRng {
                 placer: noted(seed.wrapping_add(1)),
                 ids: Ids::Counted(0),
             },

@@ -6,12 +6,12 @@ use raft::message::{ApiKey, Errors, Request, Response};
 use records::NodeId;
 
 use super::directories::port;
+use super::driver_node::{Asked, InboxItem};
 use super::flight::{Flight, FlightPayload};
-use super::seat::{Asked, InboxItem};
 use super::{
     AnswerDetail, Ask, CommandRefusal, ControllerOperation, Drive, OperationOutcome, Sent,
 };
-use world::{ADMINISTRATOR, Letter, Question};
+use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 /// Converts a request of the latest version to another version. Fields that exist only in the older version are lost.
 fn rewritten(request: Request, version: i16) -> Result<Request, CommandRefusal> {
@@ -41,7 +41,7 @@ impl Drive {
     /// Collects the new messages of a process, and passes responses to the clients.
     pub(super) fn collect(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
         let mut is_cut_short = false;
-        for mut letter in self.world.take_letters() {
+        for mut letter in self.world.take_pending() {
             match letter.payload.clone() {
                 Sending::ControllerReply { number, outcome } => {
                     let seat = self.seat_mut(node)?;
@@ -102,7 +102,7 @@ impl Drive {
     fn answer(
         &mut self,
         node: NodeId,
-        letter: Letter,
+        letter: PendingMessage,
         correlation: i32,
         response: Response,
     ) -> Result<(), CommandRefusal> {
@@ -190,7 +190,7 @@ impl Drive {
             }
             FlightPayload::Response(_) => {}
         }
-        let waiting = InboxItem::Letter(letter);
+        let waiting = InboxItem::PendingMessage(letter);
         self.seat_mut(to)?.inbox.push_back((id, waiting));
         Ok(AnswerDetail::Done)
     }
@@ -234,13 +234,13 @@ impl Drive {
         let latest = request.api().latest_version(&self.setup.rules.raft);
         let version = version.unwrap_or(latest);
         let operation = self.next_operation();
-        let (number, letters) = self.asked(node, Question::Raft(request));
+        let (number, letters) = self.asked(node, AdminRequest::Raft(request));
         let seat = self.running(node)?;
         let asked = Asked::Replica { operation, version };
         seat.asked.insert(number, asked);
         for mut letter in letters {
             letter.version = Some(version);
-            seat.inbox.push_back((0, InboxItem::Letter(letter)));
+            seat.inbox.push_back((0, InboxItem::PendingMessage(letter)));
         }
         Ok(AnswerDetail::Operation(operation))
     }
@@ -294,11 +294,11 @@ impl Drive {
                 operation: operation_number,
             },
         };
-        let (number, letters) = self.asked(node, Question::Controller(request));
+        let (number, letters) = self.asked(node, AdminRequest::Controller(request));
         for letter in letters {
             self.world.deliver(letter);
         }
-        for letter in self.world.take_letters() {
+        for letter in self.world.take_pending() {
             // The request was not even added to the queue.
             if let Sending::ControllerReply {
                 outcome: Err(error),
@@ -316,8 +316,8 @@ impl Drive {
     }
 
     /// Sends a request as an administrator. Returns its number and its letter.
-    fn asked(&mut self, node: NodeId, question: Question) -> (u32, Vec<Letter>) {
+    fn asked(&mut self, node: NodeId, question: AdminRequest) -> (u32, Vec<PendingMessage>) {
         let number = self.world.ask(node, question);
-        (number, self.world.take_letters())
+        (number, self.world.take_pending())
     }
 }

@@ -1,12 +1,12 @@
 use node::Node;
 use quorum_controller::Controller;
 
+use super::driver_node::ProcessFate;
 use super::flight::Flight;
-use super::seat::ProcessFate;
 use super::{AnswerDetail, CommandRefusal, Drive, RunPlan, Until};
 
 /// Maximum number of steps in one run. A run with more steps does not end.
-const MOST_STEPS: usize = 1_000_000;
+const MAX_STEPS: usize = 1_000_000;
 
 /// The steps of the scheduler so far.
 struct Progress {
@@ -24,9 +24,9 @@ impl Drive {
             )));
         }
         let moves = plan.ms / plan.step_ms.max(1);
-        if moves > MOST_STEPS as i64 {
+        if moves > MAX_STEPS as i64 {
             return Err(CommandRefusal::refused(format!(
-                "run would move the clock {moves} times: at most {MOST_STEPS} are taken"
+                "run would move the clock {moves} times: at most {MAX_STEPS} are taken"
             )));
         }
         let end = self.now_ms.saturating_add(plan.ms);
@@ -57,7 +57,7 @@ impl Drive {
         let mut is_first_round = true;
         loop {
             let before = progress.did.len();
-            if before > MOST_STEPS {
+            if before > MAX_STEPS {
                 return Err(CommandRefusal::endless(format!(
                     "{before} steps of a run, the clock shows {} ms",
                     self.now_ms

@@ -1,10 +1,10 @@
 //! The steps of a node.
 
 use node::{Ended, Node, Thread};
-use quorum_controller::{Chance, Controller, Ids};
+use quorum_controller::{Controller, ControllerRng, Ids};
 use records::NodeId;
 
-use super::seat::{InboxItem, Seat};
+use super::driver_node::{DriverNode, InboxItem};
 use super::watching::Watching;
 use super::{AnswerDetail, CommandRefusal, Drive, Purpose};
 use world::Machine;
@@ -24,7 +24,7 @@ impl Drive {
             }
             Some((id, waiting)) => {
                 match waiting {
-                    InboxItem::Letter(letter) => drop(self.world.deliver(letter)),
+                    InboxItem::PendingMessage(letter) => drop(self.world.deliver(letter)),
                     InboxItem::Failure { letter, error } => drop(self.world.fail(&letter, error)),
                     InboxItem::Delivered | InboxItem::Answered { .. } => {}
                 }
@@ -127,7 +127,7 @@ impl Drive {
     fn with_chance<T>(
         &mut self,
         node: NodeId,
-        act: impl FnOnce(&mut Chance, &mut Seat) -> T,
+        act: impl FnOnce(&mut ControllerRng, &mut DriverNode) -> T,
     ) -> Option<T> {
         let seat = self.seats.get_mut(&node)?;
         let answer = self.world.with_node(node, |process, _, _| {

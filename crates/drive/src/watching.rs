@@ -1,5 +1,5 @@
 use listener::Event;
-use node::{Hearer, RaftCall, SeamWatcher};
+use node::{Listener, RaftCall, SeamWatcher};
 use quorum_controller::EventKind;
 use releases::bootstrap::ZeroCheckpointUse;
 
@@ -40,17 +40,17 @@ impl Watching {
 }
 
 impl SeamWatcher for Watching {
-    fn told(&mut self, listener: Hearer, event: &Event) {
+    fn told(&mut self, listener: Listener, event: &Event) {
         let (call, read) = Call::of(event);
         let told = match (listener, event) {
-            (Hearer::Recorder | Hearer::Loader, _) => Told::Handled(read),
-            (Hearer::Controller, Event::BeginShutdown) => Told::Discarded,
-            (Hearer::Controller, Event::LoadBootstrap(_))
+            (Listener::Recorder | Listener::Loader, _) => Told::Handled(read),
+            (Listener::Controller, Event::BeginShutdown) => Told::Discarded,
+            (Listener::Controller, Event::LoadBootstrap(_))
                 if self.zero_checkpoint == ZeroCheckpointUse::Discarded =>
             {
                 Told::Discarded
             }
-            (Hearer::Controller, _) => Told::Queued(read),
+            (Listener::Controller, _) => Told::Queued(read),
         };
         self.told.push((call, told));
     }

@@ -24,7 +24,7 @@ use lzma_rust2::XzReader;
 use self::members::{Pass, pass};
 use self::unpacked::Input;
 use crate::limits::{
-    GROWTH_ALLOWED_BYTES, GROWTH_ALLOWED_TIMES, MOST_UNPACKED_BYTES, MOST_XZ_MEMORY_KIB,
+    GROWTH_ALLOWED_BYTES, GROWTH_ALLOWED_TIMES, MAX_UNPACKED_BYTES, MAX_XZ_MEMORY_KIB,
 };
 
 const TAR_MAGIC_AT: usize = 257;
@@ -168,7 +168,7 @@ fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {
         Packing::Xz => Box::new(XzReader::new_mem_limit(
             BufReader::new(packed),
             true,
-            MOST_XZ_MEMORY_KIB,
+            MAX_XZ_MEMORY_KIB,
         )),
     })
 }
@@ -176,7 +176,7 @@ fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {
 /// How many bytes an archive of this size may hold outside the folders of partitions.
 fn limit(size: u64) -> u64 {
     size.saturating_mul(GROWTH_ALLOWED_TIMES)
-        .clamp(GROWTH_ALLOWED_BYTES, MOST_UNPACKED_BYTES)
+        .clamp(GROWTH_ALLOWED_BYTES, MAX_UNPACKED_BYTES)
 }
 
 fn without_deferred(mut pass: Pass, why: &str) -> Reading {

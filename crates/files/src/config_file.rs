@@ -10,14 +10,14 @@ use disk::regular;
 
 use releases::Rules;
 
-use crate::limits::MOST_CONFIG_BYTES;
+use crate::limits::MAX_CONFIG_BYTES;
 use crate::text_file;
 use terminal::Diagnosis;
 
 /// The lines of a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
     let shown = path.display().to_string();
-    let bytes = regular::read(path, MOST_CONFIG_BYTES).map_err(|error| {
+    let bytes = regular::read(path, MAX_CONFIG_BYTES).map_err(|error| {
         Diagnosis::new(format!("cannot read the configuration: {error}")).at(shown.clone())
     })?;
     if text_file::is_utf_16(&bytes) {
@@ -99,7 +99,7 @@ pub(crate) fn parse_for_any(
 /// The content of a regular file that a configuration or an argument names. `None` if it is not a regular file, is
 /// too large, or cannot be read.
 pub fn read_named(path: &str) -> Option<Vec<u8>> {
-    let content = regular::read(Path::new(path), MOST_CONFIG_BYTES).ok()?;
+    let content = regular::read(Path::new(path), MAX_CONFIG_BYTES).ok()?;
     Some(content.into())
 }
 

@@ -4,15 +4,15 @@
 //! [`disk::regular`] and [`disk::path`]. Those for scenarios are in [`scenario::limits`].
 
 /// Maximum number of uncompressed bytes in an archive, outside the folders of partitions: 4 GiB.
-pub const MOST_UNPACKED_BYTES: u64 = 4 << 30;
+pub const MAX_UNPACKED_BYTES: u64 = 4 << 30;
 /// Maximum uncompressed size of a compressed archive: 256 MiB …
 pub const GROWTH_ALLOWED_BYTES: u64 = 256 << 20;
 /// … or this many times its compressed size, whichever is more.
 pub const GROWTH_ALLOWED_TIMES: u64 = 32;
 /// Maximum memory for unpacking an `.xz`, in KiB: 128 MiB.
-pub const MOST_XZ_MEMORY_KIB: u32 = 128 * 1024;
+pub const MAX_XZ_MEMORY_KIB: u32 = 128 * 1024;
 /// Maximum size of a `server.properties`: 1 MiB.
-pub const MOST_CONFIG_BYTES: u64 = 1 << 20;
+pub const MAX_CONFIG_BYTES: u64 = 1 << 20;
 /// Maximum nesting of YAML collections, of `extends` and of references to variables.
 pub const MAX_CONFIG_DEPTH: usize = 32;
 /// Maximum number of services in a Compose file.
@@ -20,15 +20,36 @@ pub const MAX_SERVICES: usize = 256;
 /// Maximum number of files and directories that `inspect` looks at, besides those of topics.
 pub const MAX_INSPECTED_ENTRIES: usize = 100_000;
 /// Maximum size of a scenario file: 1 MiB.
-pub const MOST_SCENARIO_BYTES: u64 = 1 << 20;
+pub const MAX_SCENARIO_BYTES: u64 = 1 << 20;
 /// Maximum size of a `result.json` for `write`: 16 MiB.
-pub const MOST_RECORDING_BYTES: u64 = 16 << 20;
+pub const MAX_RECORDING_BYTES: u64 = 16 << 20;
 /// Maximum size of a recorded run for `replay`: 256 MiB.
-pub const MOST_RECORDED_RUN_BYTES: u64 = 256 << 20;
+pub const MAX_RECORDED_RUN_BYTES: u64 = 256 << 20;
 /// Maximum size of the files in which `explore` counts over several runs: 16 MiB.
-pub const MOST_COVERAGE_BYTES: u64 = 16 << 20;
-pub use terminal::diagnosis::MOST_LISTED;
+pub const MAX_COVERAGE_BYTES: u64 = 16 << 20;
+pub use terminal::diagnosis::MAX_LISTED;
 /// Maximum number of differences that `inspect --diff` keeps for one file. The rest is counted.
-pub const MOST_DIFFERENCES: usize = 10_000;
+pub const MAX_DIFFERENCES: usize = 10_000;
 /// Maximum number of failing seeds for which `explore` keeps the details. The rest is counted.
-pub const MOST_FAILURES_KEPT: usize = 1000;
+pub const MAX_FAILURES_KEPT: usize = 1000;
+
+#[deprecated = "use `MAX_LISTED`"]
+pub const MOST_LISTED: usize = MAX_LISTED;
+#[deprecated = "use `MAX_UNPACKED_BYTES`"]
+pub const MOST_UNPACKED_BYTES: u64 = MAX_UNPACKED_BYTES;
+#[deprecated = "use `MAX_XZ_MEMORY_KIB`"]
+pub const MOST_XZ_MEMORY_KIB: u32 = MAX_XZ_MEMORY_KIB;
+#[deprecated = "use `MAX_CONFIG_BYTES`"]
+pub const MOST_CONFIG_BYTES: u64 = MAX_CONFIG_BYTES;
+#[deprecated = "use `MAX_SCENARIO_BYTES`"]
+pub const MOST_SCENARIO_BYTES: u64 = MAX_SCENARIO_BYTES;
+#[deprecated = "use `MAX_RECORDING_BYTES`"]
+pub const MOST_RECORDING_BYTES: u64 = MAX_RECORDING_BYTES;
+#[deprecated = "use `MAX_RECORDED_RUN_BYTES`"]
+pub const MOST_RECORDED_RUN_BYTES: u64 = MAX_RECORDED_RUN_BYTES;
+#[deprecated = "use `MAX_COVERAGE_BYTES`"]
+pub const MOST_COVERAGE_BYTES: u64 = MAX_COVERAGE_BYTES;
+#[deprecated = "use `MAX_DIFFERENCES`"]
+pub const MOST_DIFFERENCES: usize = MAX_DIFFERENCES;
+#[deprecated = "use `MAX_FAILURES_KEPT`"]
+pub const MOST_FAILURES_KEPT: usize = MAX_FAILURES_KEPT;

@@ -14,7 +14,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use super::scenarios::folder_of;
 use crate::archive;
-use crate::limits::MOST_RECORDING_BYTES;
+use crate::limits::MAX_RECORDING_BYTES;
 use crate::recorded;
 use terminal::diagnosis::listed;
 
@@ -79,7 +79,7 @@ impl Loader {
         let (file, within) = archive::split(&path)?;
         if file.extension().is_some_and(|ending| ending == "json") {
             let bytes =
-                regular::read(&file, MOST_RECORDING_BYTES).map_err(|error| said(&file, &error))?;
+                regular::read(&file, MAX_RECORDING_BYTES).map_err(|error| said(&file, &error))?;
             let document = serde_json::from_slice(&bytes)
                 .map_err(|error| format!("{}: {error}", file.display()))?;
             return recorded::batches(&document, &within)

@@ -9,7 +9,7 @@ use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via};
 
 use scenario::{parse, without_secrets};
 
-use crate::limits::MOST_SCENARIO_BYTES;
+use crate::limits::MAX_SCENARIO_BYTES;
 use crate::new_folder::{Access, not_completed};
 use terminal::Diagnosis;
 
@@ -129,7 +129,7 @@ fn way(to: &Path, from: &Path) -> Result<String, Diagnosis> {
 }
 
 fn text(path: &Path) -> Result<String, String> {
-    crate::text_file::read(path, MOST_SCENARIO_BYTES)
+    crate::text_file::read(path, MAX_SCENARIO_BYTES)
 }
 
 fn below(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {

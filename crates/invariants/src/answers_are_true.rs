@@ -10,7 +10,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 
 use super::content::CommittedBatch;
 use super::logs::Logs;
-use super::observation::{Answer, Wish};
+use super::observation::{AdminChange, Answer};
 use super::{Breach, Checker, Observation, Observed};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
@@ -22,11 +22,11 @@ pub struct AnswersAreTrue {
     /// Requests without an answer, with the number of committed changes at that time.
     open: BTreeMap<u32, Open>,
     /// Changes that were confirmed, or whose answer said nothing.
-    possible: BTreeSet<Wish>,
+    possible: BTreeSet<AdminChange>,
     /// Changes that were refused or only checked, with the number of committed changes at the time of the request.
-    refused: Vec<(Wish, usize)>,
+    refused: Vec<(AdminChange, usize)>,
     /// The committed changes in order.
-    changes: Vec<Wish>,
+    changes: Vec<AdminChange>,
     /// The committed voters; `None` until the log contains some.
     voters: Option<BTreeSet<ReplicaKey>>,
     features: BTreeMap<String, i16>,
@@ -41,7 +41,7 @@ pub struct AnswersAreTrue {
 /// A request without an answer.
 #[derive(Clone, Debug)]
 struct Open {
-    wish: Wish,
+    wish: AdminChange,
     /// Number of committed changes at the time of the request.
     since: usize,
     /// Whether the committed state was already as requested.
@@ -113,15 +113,15 @@ impl AnswersAreTrue {
     }
 
     /// Whether the committed state is already as requested. Without committed voters, this is unknown and counts as true.
-    fn holds(&self, wish: &Wish) -> bool {
+    fn holds(&self, wish: &AdminChange) -> bool {
         let voters = self.voters.as_ref();
         match wish {
-            Wish::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
-            Wish::RemoveVoter(key) => voters.is_none_or(|voters| !voters.contains(key)),
-            Wish::SetFeature(name, level) => self.features.get(name).unwrap_or(&0) == level,
+            AdminChange::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
+            AdminChange::RemoveVoter(key) => voters.is_none_or(|voters| !voters.contains(key)),
+            AdminChange::SetFeature(name, level) => self.features.get(name).unwrap_or(&0) == level,
             // A topic that exists cannot be created, and an unknown one cannot be deleted.
-            Wish::CreateTopic(_) | Wish::DeleteTopic(_) => false,
-            Wish::SetTopicConfig(topic, key, value) => {
+            AdminChange::CreateTopic(_) | AdminChange::DeleteTopic(_) => false,
+            AdminChange::SetTopicConfig(topic, key, value) => {
                 let known = self.configs.get(topic).and_then(|configs| configs.get(key));
                 known == Some(value)
             }
@@ -154,18 +154,18 @@ impl AnswersAreTrue {
                     if self.in_transaction || [KRAFT_VERSION, METADATA_VERSION].contains(&&*name) {
                         return Ok(());
                     }
-                    self.changed(&Wish::SetFeature(name, level))
+                    self.changed(&AdminChange::SetFeature(name, level))
                 }
                 MetadataRecord::Topic(record) => {
                     self.topics.insert(record.topic_id, record.name.clone());
-                    self.changed(&Wish::CreateTopic(record.name.clone()))
+                    self.changed(&AdminChange::CreateTopic(record.name.clone()))
                 }
                 MetadataRecord::RemoveTopic(record) => {
                     let Some(name) = self.topics.remove(&record.topic_id) else {
                         return Ok(());
                     };
                     self.configs.remove(&name);
-                    self.changed(&Wish::DeleteTopic(name))
+                    self.changed(&AdminChange::DeleteTopic(name))
                 }
                 MetadataRecord::Config(record) if record.resource_type == TOPIC => {
                     let at = (record.resource_name.clone(), record.name.clone());
@@ -175,7 +175,7 @@ impl AnswersAreTrue {
                         return Ok(());
                     };
                     configs.insert(at.1.clone(), value.clone());
-                    self.changed(&Wish::SetTopicConfig(at.0, at.1, value))
+                    self.changed(&AdminChange::SetTopicConfig(at.0, at.1, value))
                 }
                 _ => Ok(()),
             })
@@ -189,19 +189,23 @@ impl AnswersAreTrue {
         let Some(before) = self.voters.replace(now.clone()) else {
             return Ok(());
         };
-        let added = now.difference(&before).map(|key| Wish::AddVoter(*key));
-        let removed = before.difference(&now).map(|key| Wish::RemoveVoter(*key));
-        let changes: Vec<Wish> = added.chain(removed).collect();
+        let added = now
+            .difference(&before)
+            .map(|key| AdminChange::AddVoter(*key));
+        let removed = before
+            .difference(&now)
+            .map(|key| AdminChange::RemoveVoter(*key));
+        let changes: Vec<AdminChange> = added.chain(removed).collect();
         changes.iter().try_for_each(|change| self.changed(change))
     }
 
-    fn changed(&mut self, change: &Wish) -> Result<(), Breach> {
+    fn changed(&mut self, change: &AdminChange) -> Result<(), Breach> {
         self.changes.push(change.clone());
         self.judge(change)
     }
 
     /// Checks whether the last such change can have another cause than a refused request.
-    fn judge(&self, change: &Wish) -> Result<(), Breach> {
+    fn judge(&self, change: &AdminChange) -> Result<(), Breach> {
         let at = self.changes.iter().rposition(|one| one == change);
         let mut refused = self.refused.iter();
         let was_refused = refused.any(|(wish, since)| wish == change && Some(*since) <= at);
@@ -220,7 +224,7 @@ mod tests {
     use records::{NodeId, ReplicaKey, Uuid};
 
     use super::super::testing::{Bench, voters};
-    use super::{Answer, AnswersAreTrue, Observed, Wish};
+    use super::{AdminChange, Answer, AnswersAreTrue, Observed};
 
     fn key(id: i32) -> ReplicaKey {
         ReplicaKey::new(NodeId(id), Uuid::ZERO)
@@ -231,7 +235,7 @@ mod tests {
         let mut bench = Bench::<AnswersAreTrue>::new();
         bench.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
         bench.see(1, Observed::HighWatermark(1))?;
-        let wish = &Wish::AddVoter(key(3));
+        let wish = &AdminChange::AddVoter(key(3));
         bench.see(1, Observed::Asked { number: 7, wish })?;
         bench.see(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
         if committed_before {
@@ -259,7 +263,7 @@ mod tests {
             assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
         }
         assert_eq!(bench.see(1, Observed::HighWatermark(2)), Ok(()));
-        let wish = &Wish::RemoveVoter(key(2));
+        let wish = &AdminChange::RemoveVoter(key(2));
         let number = 1;
         assert_eq!(bench.see(1, Observed::Asked { number, wish }), Ok(()));
         let answer = Answer::Refused;

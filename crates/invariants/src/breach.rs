@@ -9,7 +9,7 @@ use raft::message::ApiKey;
 use records::NodeId;
 use releases::Release;
 
-use super::observation::Wish;
+use super::observation::AdminChange;
 use super::source_kind::SourceKind;
 
 macro_rules! breaches {
@@ -106,8 +106,8 @@ breaches! {
         "it still leads epoch {epoch}, and it was removed from the voters");
     UnheardLeaderStays "unheard-leader-stays" { epoch: i32, millis: u64 } => (
         "it still leads epoch {epoch}, and no majority has fetched from it for {millis} ms");
-    ConfirmedNotCommitted "confirmed-not-committed" { change: Wish } => ("{change}: confirmed, but not committed");
-    RefusedButCommitted "refused-but-committed" { change: Wish } => (
+    ConfirmedNotCommitted "confirmed-not-committed" { change: AdminChange } => ("{change}: confirmed, but not committed");
+    RefusedButCommitted "refused-but-committed" { change: AdminChange } => (
         "{change}: refused, or only checked, and committed all the same");
     CommittedTruncated "committed-truncated" { end: i64, high_watermark: i64 } => (
         "the log was truncated to {end}, below the high watermark {high_watermark}");

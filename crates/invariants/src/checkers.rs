@@ -7,7 +7,7 @@ use records::NodeId;
 
 use super::breach::Breach;
 use super::invariant::{Invariant, OwnInvariant};
-use super::judged::JUDGED;
+use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
 use super::shared_batches::SharedBatches;
@@ -196,7 +196,7 @@ impl Invariants {
     }
 
     pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
-        let judged = JUDGED.iter().find(|judged| judged.id == id);
+        let judged = LIVENESS_PROPERTIES.iter().find(|judged| judged.id == id);
         let judged = judged.expect("only invariants that waiting judges are named so");
         let is_new = self.violations.iter().all(|known| known.id != judged.id);
         if is_new {
@@ -241,7 +241,7 @@ impl Invariants {
         let checkers = Checkers::default();
         let watching = checkers.all().into_iter();
         let watching = watching.map(|one| (one.id(), one.sentence(), one.source()));
-        let judged = JUDGED.map(|one| (one.id, one.sentence, one.source));
+        let judged = LIVENESS_PROPERTIES.map(|one| (one.id, one.sentence, one.source));
         let mut all: Vec<_> = watching.chain(judged).collect();
         all.sort_unstable();
         all

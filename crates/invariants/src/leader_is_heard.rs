@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use records::NodeId;
 
 use super::logs::Logs;
-use super::observation::{Answer, Leadership, Wish};
+use super::observation::{AdminChange, Answer, Leadership};
 use super::{Breach, Checker, Observation, Observed};
 
 /// A leader must resign if no majority of the voters fetches from it any more, and if an administrator removed it from the
@@ -48,7 +48,7 @@ impl Checker for LeaderIsHeard {
         let leadership = match seen.what {
             Observed::Leading(leadership) => leadership,
             Observed::Asked { number, wish } => {
-                if let Wish::RemoveVoter(key) = wish {
+                if let AdminChange::RemoveVoter(key) = wish {
                     self.removals.insert(number, key.id);
                 }
                 return Ok(());
@@ -98,7 +98,7 @@ mod tests {
     use records::ReplicaKey;
 
     use super::super::testing::Bench;
-    use super::{Answer, LeaderIsHeard, Leadership, NodeId, Observed, PATIENCE, Wish};
+    use super::{AdminChange, Answer, LeaderIsHeard, Leadership, NodeId, Observed, PATIENCE};
 
     #[test]
     fn a_leader_that_stays_alone() {
@@ -137,7 +137,7 @@ mod tests {
                 is_voter,
             })
         };
-        let wish = &Wish::RemoveVoter(ReplicaKey::of_node(NodeId(1)));
+        let wish = &AdminChange::RemoveVoter(ReplicaKey::of_node(NodeId(1)));
         let number = 5;
         for _ in 0..PATIENCE {
             assert_eq!(bench.see(1, leading(false)), Ok(()), "nobody confirmed it");

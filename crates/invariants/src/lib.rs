@@ -28,7 +28,7 @@
 //! | TOOL-1 | [`formatted_as_asked`] | |
 //! | TXN-1 | [`image_ladder`] | |
 //!
-//! No single event can violate LDR-3 and LIVE-1. An agent that waits for something checks them ([`JUDGED`]).
+//! No single event can violate LDR-3 and LIVE-1. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
 //!
 //! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous
 //! process may have died between the write and the sync of a batch. The recovery reads the batch without syncing it
@@ -52,9 +52,9 @@ mod content;
 pub mod formatted_as_asked;
 pub mod image_ladder;
 mod invariant;
-mod judged;
 mod ladders;
 pub mod leader_is_heard;
+mod liveness_property;
 pub mod log_matching;
 pub mod logs;
 pub mod majority_holds;
@@ -80,7 +80,7 @@ pub use content::CommittedBatch;
 pub use content::{is_no_op, records, sets_metadata_version};
 use invariant::Checker;
 pub use invariant::{Invariant, OwnInvariant};
-pub use judged::{JUDGED, Judged};
+pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use shared_batches::SharedBatches;
 pub use source_kind::SourceKind;

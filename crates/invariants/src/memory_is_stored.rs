@@ -1,7 +1,7 @@
 //! DUR-2.
 
 use super::logs::Logs;
-use super::observation::Beliefs;
+use super::observation::ElectionState;
 use super::{Breach, Checker, Observation, Observed};
 
 /// After every event, the durable files of a process must say what the process believes: its epoch, the leader, its
@@ -32,7 +32,7 @@ impl Checker for MemoryIsStored {
     }
 }
 
-fn difference(memory: &Beliefs, files: &Beliefs) -> Option<Breach> {
+fn difference(memory: &ElectionState, files: &ElectionState) -> Option<Breach> {
     if memory.epoch != files.epoch {
         let (epoch, stored) = (memory.epoch, files.epoch);
         return Some(Breach::EpochNotStored { epoch, stored });
@@ -46,9 +46,9 @@ fn difference(memory: &Beliefs, files: &Beliefs) -> Option<Breach> {
             stored,
         });
     }
-    let voted = |beliefs: &Beliefs| beliefs.voted.map(|key| key.id);
+    let voted = |beliefs: &ElectionState| beliefs.voted.map(|key| key.id);
     // quorum-state contains no directory id while kraft.version is 0.
-    let directory = |beliefs: &Beliefs| beliefs.voted.and_then(|key| key.directory_id);
+    let directory = |beliefs: &ElectionState| beliefs.voted.and_then(|key| key.directory_id);
     let other_directory = directory(files).is_some() && directory(files) != directory(memory);
     if voted(memory) != voted(files) || other_directory {
         let (vote, stored) = (voted(memory), voted(files));
@@ -69,12 +69,12 @@ mod tests {
     use records::{NodeId, ReplicaKey, Uuid};
 
     use super::super::testing::Bench;
-    use super::{Beliefs, MemoryIsStored, Observed};
+    use super::{ElectionState, MemoryIsStored, Observed};
 
     #[test]
     fn each_difference_is_found() {
         let directory = Uuid::from_bytes([3; 16]);
-        let memory = Beliefs {
+        let memory = ElectionState {
             epoch: 4,
             leader: None,
             voted: Some(ReplicaKey::new(NodeId(2), directory)),
@@ -86,18 +86,18 @@ mod tests {
         };
         assert_eq!(see(memory), Ok(()));
         let without_directory = Some(ReplicaKey::of_node(NodeId(2)));
-        let voted = |voted| Beliefs { voted, ..memory };
+        let voted = |voted| ElectionState { voted, ..memory };
         assert_eq!(see(voted(without_directory)), Ok(()));
         let other = ReplicaKey::new(NodeId(2), Uuid::from_bytes([4; 16]));
         for files in [
-            Beliefs { epoch: 3, ..memory },
-            Beliefs {
+            ElectionState { epoch: 3, ..memory },
+            ElectionState {
                 leader: Some(NodeId(1)),
                 ..memory
             },
             voted(None),
             voted(Some(other)),
-            Beliefs {
+            ElectionState {
                 log_end: 8,
                 ..memory
             },

@@ -68,9 +68,9 @@ pub enum Observed<'a> {
     /// What a process believes, or what its durable files say, has changed.
     Beliefs {
         /// According to the memory of the process.
-        memory: Beliefs,
+        memory: ElectionState,
         /// According to `quorum-state` and the log on disk.
-        files: Beliefs,
+        files: ElectionState,
     },
     /// A replica leads. This is reported from time to time.
     Leading(Leadership),
@@ -85,7 +85,7 @@ pub enum Observed<'a> {
     Asked {
         /// The number of the request.
         number: u32,
-        wish: &'a Wish,
+        wish: &'a AdminChange,
     },
     /// An administrator received the answer to this request.
     Answered {
@@ -132,7 +132,7 @@ pub enum Observed<'a> {
 
 /// The election state of a replica, and the end of its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Beliefs {
+pub struct ElectionState {
     pub epoch: i32,
     pub leader: Option<NodeId>,
     /// The replica that received the vote of this epoch.
@@ -169,7 +169,7 @@ pub struct FormattedDisk<'a> {
 
 /// A change for which an administrator asks.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Wish {
+pub enum AdminChange {
     AddVoter(ReplicaKey),
     RemoveVoter(ReplicaKey),
     /// The name of the feature, and its new level.
@@ -180,15 +180,17 @@ pub enum Wish {
     SetTopicConfig(String, String, String),
 }
 
-impl fmt::Display for Wish {
+impl fmt::Display for AdminChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Wish::AddVoter(key) => write!(f, "add voter {key}"),
-            Wish::RemoveVoter(key) => write!(f, "remove voter {key}"),
-            Wish::SetFeature(name, level) => write!(f, "{name} {level}"),
-            Wish::CreateTopic(name) => write!(f, "create topic {name}"),
-            Wish::DeleteTopic(name) => write!(f, "delete topic {name}"),
-            Wish::SetTopicConfig(name, key, value) => write!(f, "{key}={value} of topic {name}"),
+            AdminChange::AddVoter(key) => write!(f, "add voter {key}"),
+            AdminChange::RemoveVoter(key) => write!(f, "remove voter {key}"),
+            AdminChange::SetFeature(name, level) => write!(f, "{name} {level}"),
+            AdminChange::CreateTopic(name) => write!(f, "create topic {name}"),
+            AdminChange::DeleteTopic(name) => write!(f, "delete topic {name}"),
+            AdminChange::SetTopicConfig(name, key, value) => {
+                write!(f, "{key}={value} of topic {name}")
+            }
         }
     }
 }

@@ -36,7 +36,7 @@ fn violations(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> 
         cluster.propose(change);
     }
     for command in STORY.lines().filter(|line| !line.is_empty()) {
-        cluster.say(command)?;
+        cluster.execute(command)?;
     }
     Ok(cluster
         .violations()

@@ -18,7 +18,7 @@ pub fn main() -> Result<(), Error> {
     for point in POINTS {
         let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic)?;
         cluster.apply(Action::Format(Target::All, Release::V4_4_0))?;
-        cluster.say(&format!("crash 1 at {point}"))?;
+        cluster.execute(&format!("crash 1 at {point}"))?;
         cluster.apply(Action::Start(Target::All, Release::V4_4_0))?;
         cluster.wait_until(State::Down(first), limit)?;
         cluster.apply(Action::Start(first, Release::V4_4_0))?;

@@ -7,7 +7,7 @@ use records::NodeId;
 use releases::{Release, Rules};
 use simulator::Down;
 use simulator::invariants::{OwnInvariant, Violation};
-use simulator::observer::{EventData, Happening, JournalEntry, ResponseCode};
+use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
 use simulator::run::action::QuorumKind;
 use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
@@ -80,7 +80,7 @@ impl Cluster {
                 other.command.span.clone(),
                 "this command does not describe the cluster",
             );
-            return Err(located(problem.suggesting("give it to `Cluster::say`")));
+            return Err(located(problem.suggesting("give it to `Cluster::execute`")));
         }
         let version = simulator::run::action::Declaration::Version(VERSION);
         let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
@@ -102,8 +102,8 @@ impl Cluster {
     ///
     /// Where a command is not understood or impossible, an expectation fails, a wait times out, or the condition of an earlier
     /// `never` holds. The error has the number of the line in `commands`.
-    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
-        let said = self.judged(|session| session.say(commands));
+    pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+        let said = self.judged(|session| session.execute(commands));
         said.and_then(|printed| printed)
             .map_err(|problem| problem.located(commands))
     }
@@ -133,7 +133,7 @@ impl Cluster {
             QuorumKind::Static => "",
             QuorumKind::Dynamic => " initial-controllers",
         };
-        self.say(&format!("format {nodes} with {tool}{voters}"))
+        self.execute(&format!("format {nodes} with {tool}{voters}"))
     }
 
     /// Starts processes.
@@ -142,7 +142,7 @@ impl Cluster {
     ///
     /// Where there are no such nodes.
     pub fn start(&mut self, nodes: &str, release: Release) -> Result<Vec<String>, Problem> {
-        self.say(&format!("start {nodes} on {release}"))
+        self.execute(&format!("start {nodes} on {release}"))
     }
 
     /// Stops processes cleanly, and waits until they are gone.
@@ -151,7 +151,7 @@ impl Cluster {
     ///
     /// Where there are no such nodes.
     pub fn stop(&mut self, nodes: &str) -> Result<Vec<String>, Problem> {
-        self.say(&format!("stop {nodes}"))
+        self.execute(&format!("stop {nodes}"))
     }
 
     /// Kills processes, as kill -9 does.
@@ -160,7 +160,7 @@ impl Cluster {
     ///
     /// Where there are no such nodes.
     pub fn crash(&mut self, nodes: &str) -> Result<Vec<String>, Problem> {
-        self.say(&format!("crash {nodes}"))
+        self.execute(&format!("crash {nodes}"))
     }
 
     /// Restarts one node after the other on a release, the leader last. After each, it waits until that node has registered and all
@@ -173,7 +173,7 @@ impl Cluster {
         let (leader, mut ids) = (self.leader(), self.nodes());
         ids.sort_by_key(|id| (Some(*id) == leader, *id));
         for id in ids {
-            self.say(&format!("upgrade {id} to {release}"))?;
+            self.execute(&format!("upgrade {id} to {release}"))?;
             self.run_until(&format!("running {id} and working and quiet"), STEP_LIMIT)?;
         }
         Ok(true)
@@ -191,11 +191,11 @@ impl Cluster {
 
     fn response_to(&mut self, request: &str) -> Result<Response, Problem> {
         let asked_at = self.journal().len();
-        let printed = self.say(request)?;
+        let printed = self.execute(request)?;
         self.run_until("answered", STEP_LIMIT)?;
         let mut happened = self.journal()[asked_at..].iter().rev();
         let response = happened.find_map(|entry| match (&entry.what, &entry.data) {
-            (Happening::Answered { outcome, .. }, EventData::Response(_, code))
+            (JournalEvent::Answered { outcome, .. }, EventData::Response(_, code))
                 if *code != ResponseCode::DISCONNECTED =>
             {
                 Some(Response {
@@ -219,7 +219,8 @@ impl Cluster {
     ///
     /// Where it is longer than a scenario may take.
     pub fn run_for(&mut self, length: Duration) -> Result<(), Problem> {
-        self.say(&format!("run {}us", length.as_micros())).map(drop)
+        self.execute(&format!("run {}us", length.as_micros()))
+            .map(drop)
     }
 
     /// Lets simulated time pass until a condition of the scenario language holds: `working`, `active 2`, `in-step`.
@@ -254,7 +255,7 @@ impl Cluster {
             return Ok(false);
         }
         // The scenario must fail here, too.
-        self.say(&format!("expect {parsed}"))
+        self.execute(&format!("expect {parsed}"))
             .map(|_| true)
             .map_err(|unmet| {
                 Problem::new(
@@ -333,5 +334,13 @@ fn condition_of(text: &str) -> Result<Condition, Problem> {
             0..text.len(),
             format!("`{text}` is not a condition"),
         )),
+    }
+}
+
+impl Cluster {
+    /// Use [`Self::execute`].
+    #[deprecated = "use `execute`"]
+    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+        self.execute(commands)
     }
 }

@@ -1,6 +1,6 @@
 //! Upgrade paths as properties: `paths` and `any_paths` (feature `proptest`) draw them, [`run`] tries one under a seed.
 //!
-//! A path that fails is shrunk to few nodes and few steps, and [`kept`] writes its run as a scenario file.
+//! A path that fails is shrunk to few nodes and few steps, and [`write_scenario`] writes its run as a scenario file.
 //!
 //! ```
 //! use kraftsim::upgrade::{paths, run};
@@ -31,7 +31,7 @@ pub use simulator::upgrade::{
 /// that fails replaces the one before it.
 ///
 /// `kraftsim run` repeats the file, and fails only if the run has a violation.
-pub fn kept(outcome: &Outcome, file: &str) -> String {
+pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     let text = outcome.scenario().to_string();
     let blessed = crate::play(&text)
         .and_then(|run| Ok(simulator::scenario::parse(&text)?.bless(&text, &run.printed)));
@@ -45,4 +45,10 @@ pub fn kept(outcome: &Outcome, file: &str) -> String {
         ),
         Err(error) => format!("{outcome}{file} cannot be written: {error}"),
     }
+}
+
+/// Use [`write_scenario`].
+#[deprecated = "use `write_scenario`"]
+pub fn kept(outcome: &Outcome, file: &str) -> String {
+    write_scenario(outcome, file)
 }

@@ -4,7 +4,7 @@
 //! This crate does not know other nodes, the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!
-//! Reading order: [`Process`] (the interface for drivers), [`NodeConfig`] (the configuration), [`Parts`] and [`NodeChance`] (other inputs of a start), `start`
+//! Reading order: [`Process`] (the interface for drivers), [`NodeConfig`] (the configuration), [`Parts`] and [`NodeRng`] (other inputs of a start), `start`
 //! (the conditions for a start: [`StartRefusal`]), `directories` (the checks of `meta.properties`), [`Node`] (the
 //! running process with its [`Thread`]s; `view` contains its getters), [`SeamWatcher`] (observes the calls between
 //! raft and its listeners), [`Payload`] (the messages; `asker` stores the senders that wait for a response),
@@ -19,7 +19,7 @@
 //! use bytes::Bytes;
 //! use determinism::{Rng, Time};
 //! use disk::{Disk, MemDisk};
-//! use node::{Node, NodeChance, NodeConfig, NodeStart, Parts, RaftEvent, Thread};
+//! use node::{Node, NodeRng, NodeConfig, NodeStart, Parts, RaftEvent, Thread};
 //! use raft::WallClock;
 //! use config::ServerConfig;
 //! use records::NodeId;
@@ -57,7 +57,7 @@
 //! ```
 
 mod asker;
-mod chance;
+mod callback;
 mod config;
 mod controller_channel;
 mod directories;
@@ -65,25 +65,24 @@ mod directories;
 mod directories_tests;
 mod ended;
 mod exit_reason;
-mod heard;
 mod inputs;
 mod metadata;
 mod node;
 mod parts;
 mod process;
 mod registrar;
+mod rng;
 mod seam;
 mod snapshots;
 mod start;
 mod thread;
 mod view;
 
-pub use chance::NodeChance;
+pub use callback::{Callback, Listener};
 pub use config::{Advertised, NodeConfig, Reach};
 pub use directories::DirectoryRefusal;
 pub use ended::Ended;
 pub use exit_reason::ExitReason;
-pub use heard::{Heard, Hearer};
 pub use node::{Lifecycle, Node, RaftEvent};
 pub use parts::Parts;
 pub use process::Process;
@@ -91,8 +90,14 @@ pub use protocol::payload::{
     Connection, Destination, Payload, RequestId, Sender, ToldFeatures, Versions, error_code,
 };
 pub use registrar::RegistrationState;
+pub use rng::NodeRng;
 pub use seam::{RaftCall, SeamWatcher};
 pub use start::{
     NodeStart, StartError, StartRefusal, bootstrap_metadata, controller_config, raft_config,
 };
 pub use thread::Thread;
+
+#[doc(hidden)]
+pub use callback::{Callback as Heard, Listener as Hearer};
+#[deprecated = "use `NodeRng`"]
+pub type NodeChance = NodeRng;

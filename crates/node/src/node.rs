@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::Disk;
-use quorum_controller::{Chance, Controller};
+use quorum_controller::{Controller, ControllerRng};
 use raft::message::{ApiKey, Inbound, Outbound};
 use raft::wire::as_sent;
 use raft::{MessageQueue, Replica, Role};
@@ -15,8 +15,8 @@ use crate::asker::{Asker, ControllerAsker};
 use crate::metadata::Metadata;
 use crate::parts::{Listeners, Parts};
 use crate::seam::{SeamWatcher, Watched};
+use crate::{Callback, Ended, Listener, NodeConfig, Thread};
 use crate::{Destination, Payload};
-use crate::{Ended, Heard, Hearer, NodeConfig, Thread};
 
 /// How long a stopping leader waits until another leader is known (`4.4:raft/…/KafkaRaftClientDriver.java`).
 const SHUTDOWN_TIMEOUT_MS: i64 = 5_000;
@@ -57,7 +57,7 @@ pub struct Node {
     /// Received requests that wait for a reply of the controller.
     pub(crate) asking: BTreeMap<quorum_controller::RequestId, ControllerAsker>,
     /// The listener events of the last run, for an observer.
-    pub(crate) heard: Vec<(Hearer, Heard)>,
+    pub(crate) heard: Vec<(Listener, Callback)>,
     /// See [`Self::request_versions`].
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
@@ -199,7 +199,7 @@ impl Node {
     }
 
     /// The random numbers of the controller, so that the caller can set or read them.
-    pub fn controller_chance_mut(&mut self) -> Option<&mut Chance> {
+    pub fn controller_chance_mut(&mut self) -> Option<&mut ControllerRng> {
         let controller = self.listeners.controller.as_mut();
         controller.map(Controller::chance_mut)
     }
@@ -209,7 +209,7 @@ impl Node {
         let leads = (self.replica.role() == Role::Leader).then(|| self.replica.epoch());
         let mut hearers = self.listeners.hearers();
         if let Some(controller) = &self.listeners.controller
-            && let Some((_, id)) = hearers.find(|(hearer, _)| *hearer == Hearer::Controller)
+            && let Some((_, id)) = hearers.find(|(hearer, _)| *hearer == Listener::Controller)
             && let Some(contract) = self.replica.contract_mut(id)
         {
             contract.observe_sides(now, leads, controller.claim_epoch());
@@ -222,7 +222,7 @@ impl Node {
     fn tell_listeners(&mut self, now: Time, watcher: &mut impl SeamWatcher) {
         for (hearer, id) in self.listeners.hearers() {
             while let Some(event) = self.replica.poll_listener(id) {
-                let heard = Heard::of(&event);
+                let heard = Callback::of(&event);
                 tracing::debug!(listener = hearer.name(), "{heard}");
                 self.heard.push((hearer, heard));
                 watcher.told(hearer, &event);
@@ -231,8 +231,10 @@ impl Node {
                     controller,
                 } = &mut self.listeners;
                 match (hearer, metadata, controller) {
-                    (Hearer::Loader, Some(metadata), _) => metadata.loader.handle_event(now, event),
-                    (Hearer::Controller, _, Some(controller)) => {
+                    (Listener::Loader, Some(metadata), _) => {
+                        metadata.loader.handle_event(now, event)
+                    }
+                    (Listener::Controller, _, Some(controller)) => {
                         controller.handle_listener_event(now, event);
                     }
                     _ => {}

@@ -2,7 +2,7 @@ use image::FaultPolicy;
 use listener::ListenerId;
 use quorum_controller::{BackgroundWork, Controller};
 
-use crate::Hearer;
+use crate::Listener;
 use crate::metadata::Metadata;
 
 /// The parts of a controller server that surround raft.
@@ -50,11 +50,11 @@ pub(crate) struct Listeners {
 
 impl Listeners {
     /// Each listener with its id in raft.
-    pub(crate) fn hearers(&self) -> impl Iterator<Item = (Hearer, ListenerId)> + use<> {
-        let loader = self.metadata.is_some().then_some(Hearer::Loader);
+    pub(crate) fn hearers(&self) -> impl Iterator<Item = (Listener, ListenerId)> + use<> {
+        let loader = self.metadata.is_some().then_some(Listener::Loader);
         let second = match (&self.metadata, &self.controller) {
-            (_, Some(_)) => Some(Hearer::Controller),
-            (None, None) => Some(Hearer::Recorder),
+            (_, Some(_)) => Some(Listener::Controller),
+            (None, None) => Some(Listener::Recorder),
             (Some(_), None) => None,
         };
         let hearers = loader.into_iter().chain(second);

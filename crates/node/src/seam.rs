@@ -10,12 +10,12 @@ use raft::Replica;
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 
-use crate::Hearer;
+use crate::Listener;
 
 /// Observes the calls between raft and its listeners while a thread runs. `()` ignores all of them.
 pub trait SeamWatcher {
     /// A listener receives an event. Its own thread handles the event later.
-    fn told(&mut self, _listener: Hearer, _event: &Event) {}
+    fn told(&mut self, _listener: Listener, _event: &Event) {}
 
     /// The controller made a call to raft.
     fn asked(&mut self, _call: RaftCall<'_>) {}

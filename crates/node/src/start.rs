@@ -24,7 +24,7 @@ use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
-use crate::{ExitReason, Node, NodeChance, NodeConfig};
+use crate::{ExitReason, Node, NodeConfig, NodeRng};
 
 /// The input for starting a process.
 #[derive(Clone, Debug)]
@@ -33,7 +33,7 @@ pub struct NodeStart {
     /// The rules of the process's release.
     pub rules: Arc<Rules>,
     pub parts: Parts,
-    pub chance: NodeChance,
+    pub chance: NodeRng,
     /// The time of the wall clock at the beginning of the run.
     pub wall_clock: raft::WallClock,
 }

@@ -11,7 +11,7 @@ use records::NodeId;
 use releases::{Rules, mutant};
 
 use crate::ToldFeatures;
-use crate::{Heard, Hearer, Lifecycle, Node, NodeConfig, RegistrationState};
+use crate::{Callback, Lifecycle, Listener, Node, NodeConfig, RegistrationState};
 
 static NOTHING_KNOWN: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
 
@@ -92,7 +92,7 @@ impl Node {
     }
 
     /// The listener events of the last run, in order.
-    pub fn heard(&self) -> &[(Hearer, Heard)] {
+    pub fn heard(&self) -> &[(Listener, Callback)] {
         &self.heard
     }
 

@@ -5,7 +5,7 @@ use records::Uuid;
 
 /// The random numbers of one controller, for the placement of replicas and for new ids.
 #[derive(Clone, Debug)]
-pub struct Chance {
+pub struct ControllerRng {
     /// Random numbers for the placement of replicas.
     pub placer: Draws,
     /// Ids of new topics.
@@ -21,10 +21,10 @@ pub enum Ids {
     Counted(u64),
 }
 
-impl Chance {
+impl ControllerRng {
     /// Takes random numbers from a named stream of a run.
     pub fn from_rng(rng: &Rng) -> Self {
-        Chance {
+        ControllerRng {
             placer: Draws::from_rng(rng.fork("placer")),
             ids: Ids::Drawn(rng.fork("ids")),
         }
@@ -49,6 +49,9 @@ impl Ids {
         }
     }
 }
+
+#[deprecated = "use `ControllerRng`"]
+pub type Chance = ControllerRng;
 
 #[cfg(test)]
 mod tests {

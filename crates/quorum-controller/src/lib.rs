@@ -74,7 +74,7 @@ mod zk_migration;
 pub use activation::{Activation, ActivationRefusal, LogContent};
 pub use api_error::{ApiError, ErrorCode};
 pub use bootstrap::{BootstrapMetadata, BootstrapRefusal, BootstrapSource, LegacyBootstrap};
-pub use chance::{Chance, Ids};
+pub use chance::{ControllerRng, Ids};
 pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
 pub use control_state::ControlState;
 pub use controller::{Controller, EventKind};
@@ -89,3 +89,6 @@ pub use request::{
     SetConfigs, UpdateFeatures,
 };
 pub use result::Shape;
+
+#[deprecated = "use `ControllerRng`"]
+pub type Chance = ControllerRng;

@@ -14,7 +14,7 @@ pub(crate) type TimelineSet<K> = TimelineTable<K, ()>;
 /// The highest bits of the hash multiplied by this number choose the slot (Fibonacci hashing).
 const FIBONACCI: i64 = -7_046_029_254_386_353_131;
 /// A table never has more than 2^30 slots.
-const MOST_SLOT_BITS: u32 = 30;
+const MAX_SLOT_BITS: u32 = 30;
 
 /// Entries by slot; the newest entry of a slot comes first. A table begins with two slots. It doubles them when it
 /// has four entries for every three slots, and never reduces them.
@@ -65,7 +65,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
 
     fn insert_since(&mut self, key: K, value: V, since: u64) {
         let slots = 1_usize << self.slot_bits;
-        if (self.entries.len() + 1) * 3 > slots * 4 && self.slot_bits < MOST_SLOT_BITS {
+        if (self.entries.len() + 1) * 3 > slots * 4 && self.slot_bits < MAX_SLOT_BITS {
             self.slot_bits += 1;
         }
         let place = self.place(key);

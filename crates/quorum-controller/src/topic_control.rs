@@ -10,7 +10,7 @@ use releases::mutant;
 use releases::topic_configs::{TopicConfig, Visibility};
 
 use crate::api_error::{ApiError, ErrorCode};
-use crate::chance::Chance;
+use crate::chance::ControllerRng;
 use crate::control_state::{ControlState, unified_name};
 use crate::heartbeats::Heartbeats;
 use crate::replica_placer::{Availability, UsableBroker, place};
@@ -44,7 +44,7 @@ pub(crate) fn check_topic_name(name: &str) -> Result<(), ApiError> {
 pub(crate) fn create_topics(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut Chance,
+    chance: &mut ControllerRng,
     topics: &[NewTopic],
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     check_partition_count(view, topics)?;
@@ -169,7 +169,7 @@ fn usable_brokers(view: View<'_>, heartbeats: &Heartbeats) -> Vec<UsableBroker> 
 fn create_topic(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut Chance,
+    chance: &mut ControllerRng,
     topic: &NewTopic,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<Result<TopicProperties, ApiError>, WriteFailure> {

@@ -2,13 +2,13 @@
 
 use super::journey::Journey;
 use super::plan::{CrashPoint, Plan, Step};
-use engine::observer::Happening;
-use world::{Detail, Machine, Sight};
+use engine::observer::JournalEvent;
+use world::{Detail, Machine, TraceEvent};
 
 /// Every disk operation of a plan's way, and every moment at which messages arrive, as far as the cluster is not quiet.
 pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
     let mut journey = Journey::new(plan);
-    journey.cluster.run.keep_sights(Detail {
+    journey.cluster.run.record_trace(Detail {
         messages: true,
         ..Detail::default()
     });
@@ -28,7 +28,7 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
     let mut points: Vec<CrashPoint> = disk.collect();
     let journal = run.observer().journal().iter();
     let mut arrivals: Vec<CrashPoint> = journal
-        .filter(|entry| matches!(entry.what, Happening::Saw(Sight::Arrived { .. })))
+        .filter(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })))
         .filter(|entry| busy.iter().any(|span| span.contains(&entry.at)))
         .filter_map(|entry| {
             let (node, at) = (entry.node?, entry.at);

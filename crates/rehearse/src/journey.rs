@@ -13,7 +13,9 @@ use releases::Release;
 
 use super::facts::needs;
 use super::loss::LogsHeld;
-use super::plan::{Beat, CrashPoint, Edit, Exchange, Plan, RollOrder, StartOrder, Step, Trouble};
+use super::plan::{
+    Beat, CrashPoint, Edit, Exchange, PhaseFault, Plan, RollOrder, StartOrder, Step,
+};
 use super::preamble;
 use super::quiet::Quiet;
 use engine::observer::log_reader;
@@ -378,13 +380,13 @@ impl<'a> Journey<'a> {
     // ── Trouble ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Lets something go wrong from now on.
-    pub(super) fn begin(&mut self, trouble: &Trouble) {
+    pub(super) fn begin(&mut self, trouble: &PhaseFault) {
         match trouble {
-            Trouble::Crash(node, point) => {
+            PhaseFault::Crash(node, point) => {
                 let crash = ProcessAction::CrashAt(Nodes::one(*node), point.clone());
                 self.cluster.act(crash);
             }
-            Trouble::LeadersCutOff => {
+            PhaseFault::LeadersCutOff => {
                 let rng = self.run().world().stream("leaders cut off");
                 self.cluster.director.begin_strikes(Faults::of_leaders(rng));
             }
@@ -392,14 +394,14 @@ impl<'a> Journey<'a> {
     }
 
     /// Ends it; whether it came.
-    pub(super) fn end(&mut self, trouble: &Trouble, faults_before: u64) -> bool {
+    pub(super) fn end(&mut self, trouble: &PhaseFault, faults_before: u64) -> bool {
         match trouble {
-            Trouble::Crash(node, _) => {
+            PhaseFault::Crash(node, _) => {
                 let came = self.run().in_vain().is_empty();
                 self.cluster.act(ProcessAction::Disarm(Nodes::one(*node)));
                 came
             }
-            Trouble::LeadersCutOff => {
+            PhaseFault::LeadersCutOff => {
                 self.cluster.director.end_faults(&self.cluster.run);
                 self.cluster.director.faults_done() > faults_before
             }

@@ -16,11 +16,11 @@ mod outcome;
 mod plan;
 mod preamble;
 mod quiet;
+mod rollback;
 mod run;
 mod timings;
 mod tools;
 pub mod upgrade;
-mod way_back;
 mod words;
 
 pub use apart::differences;
@@ -32,11 +32,11 @@ pub use inventory::{
 pub use load::{FoundDirectory, LoadedNode, WantIn, load};
 pub use loss::{Loss, LossCause};
 pub use outcome::{
-    ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, WayBack,
+    ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
 };
 pub use plan::{
-    Beat, CrashPoint, Edit, Exchange, LookBack, Plan, PlannedNode, RollOrder, StartOrder, Step,
-    Trouble,
+    Beat, CrashPoint, Edit, Exchange, LookBack, PhaseFault, Plan, PlannedNode, RollOrder,
+    StartOrder, Step,
 };
 pub(crate) use run::rehearse_in;
 pub use run::{first_leader, rehearse, rehearse_against};

@@ -11,7 +11,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use world::SimDisk;
 
 /// A file that is none of a controller's is copied up to this size, in bytes.
-const MOST_BYTES_OF_OTHERS: u64 = 1 << 20;
+const MAX_BYTES_OF_OTHERS: u64 = 1 << 20;
 
 /// A node as it stands on somebody's disk: configuration, and a copy of what a controller reads.
 #[derive(Clone, Debug)]
@@ -165,7 +165,7 @@ fn want_of_other_folder(found: &Candidate) -> Want {
     match (found.path.split_once('/'), found.kind) {
         (None, _) => Want::Whole,
         (Some((_, "partition.metadata")), EntryKind::File { size })
-            if size <= MOST_BYTES_OF_OTHERS =>
+            if size <= MAX_BYTES_OF_OTHERS =>
         {
             Want::File
         }
@@ -201,9 +201,7 @@ fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
         // A server looks at every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
         (FileKind::Unknown, EntryKind::File { .. }) if in_partition => Want::File,
-        (FileKind::Unknown, EntryKind::File { size }) if size <= MOST_BYTES_OF_OTHERS => {
-            Want::Whole
-        }
+        (FileKind::Unknown, EntryKind::File { size }) if size <= MAX_BYTES_OF_OTHERS => Want::Whole,
         (FileKind::Unknown, EntryKind::File { .. }) => {
             left_out("left out, since no controller reads it".to_owned())
         }

@@ -65,7 +65,7 @@ pub struct PhaseOutcome {
     /// The node after which a roll ended before its end, since no controller was active.
     pub stopped_after: Option<NodeId>,
     /// Whether the cluster could go back to each release that ran before, the newest first; empty where it was not tried.
-    pub way_back: Vec<WayBack>,
+    pub way_back: Vec<Rollback>,
     /// What Kafka's tools would print; empty where it was not tried, and where nobody leads.
     pub tools: Vec<ToolOutput>,
     /// Whether the trouble that the plan has for this phase came: a crash at an operation that nobody makes does not.
@@ -128,7 +128,7 @@ pub struct NodeOutcome {
 
 /// Whether a cluster can go back to a release.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct WayBack {
+pub struct Rollback {
     pub release: Release,
     /// Why it cannot: a finalized level that the release does not know, or what its processes say. `None` where a start of
     /// all nodes on that release ends with an active controller, and nothing is lost.

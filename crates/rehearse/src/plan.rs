@@ -36,7 +36,7 @@ pub struct Plan {
     /// How often an administrator asks for a feature level until it is granted.
     pub attempts: u32,
     /// What goes wrong in a phase, by its number; the first start is phase 0.
-    pub troubles: BTreeMap<usize, Trouble>,
+    pub troubles: BTreeMap<usize, PhaseFault>,
 }
 
 /// A moment at which a process is killed; a supervisor starts it again a second later.
@@ -127,7 +127,7 @@ pub enum Edit {
 
 /// Something that goes wrong while a phase goes on.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trouble {
+pub enum PhaseFault {
     /// The process dies at a disk operation, counted from the beginning of the phase, and is started again after a second.
     Crash(NodeId, DiskPoint),
     /// Nodes that have just become leader or active are cut off from all others, half of them, for up to six seconds each.

@@ -13,10 +13,10 @@ use super::outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,
 };
 use super::plan::{LookBack, Plan};
+use super::rollback::{Went, ways_back};
 use super::tools;
-use super::way_back::{Went, ways_back};
 use engine::observer;
-use engine::observer::{EventData, Happening};
+use engine::observer::{EventData, JournalEvent};
 use search::cluster::Cluster;
 use world::SimDisk;
 use world::{Down, Machine, World};
@@ -139,7 +139,7 @@ fn looked_at(journey: &Journey<'_>, before: &Before, quiet: bool) -> PhaseOutcom
     let any_lives = world.machines().any(lives);
     let answers = run.observer().journal()[before.journal..].iter();
     let answers = answers.filter_map(|entry| match (&entry.what, &entry.data) {
-        (Happening::Answered { command, outcome }, EventData::Response(_, code)) => {
+        (JournalEvent::Answered { command, outcome }, EventData::Response(_, code)) => {
             Some(((command.clone(), without_directory_ids(outcome)), *code))
         }
         _ => None,

@@ -10,7 +10,7 @@ use super::journey::Journey;
 use engine::describe::visible;
 use engine::run::Run;
 use scenario::action::ClientAction;
-use world::AdministratorAnswer;
+use world::AdminResponse;
 
 /// What a tool prints when it asks the controllers.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,9 +26,7 @@ pub(super) fn outputs(journey: &Journey<'_>) -> Vec<ToolOutput> {
     asked.ask(ClientAction::DescribeQuorum);
     let run = asked.run();
     let mut outputs = Vec::new();
-    if let Some((_, AdministratorAnswer::Raft(Response::DescribeQuorum(quorum)))) =
-        run.answers().last()
-    {
+    if let Some((_, AdminResponse::Raft(Response::DescribeQuorum(quorum)))) = run.answers().last() {
         let printed =
             |command, lines: Option<Vec<String>>| lines.map(|lines| ToolOutput { command, lines });
         outputs.extend(printed(

@@ -7,7 +7,7 @@ use records::NodeId;
 use releases::Release;
 
 use super::facts::level_name;
-use super::plan::{Exchange, RollOrder, Step, Trouble};
+use super::plan::{Exchange, PhaseFault, RollOrder, Step};
 use engine::describe::nodes;
 use scenario::action::Change;
 
@@ -42,11 +42,11 @@ impl fmt::Display for Step {
     }
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for PhaseFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Trouble::Crash(node, point) => write!(f, "node {node} crashes at {point}"),
-            Trouble::LeadersCutOff => f.write_str("new leaders are cut off"),
+            PhaseFault::Crash(node, point) => write!(f, "node {node} crashes at {point}"),
+            PhaseFault::LeadersCutOff => f.write_str("new leaders are cut off"),
         }
     }
 }

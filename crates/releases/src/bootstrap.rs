@@ -1,6 +1,6 @@
 //! The source of a node's bootstrap records.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// The bootstrap records of a node without a bootstrap file.
@@ -39,7 +39,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules for the source of the bootstrap records.
     BootstrapRules, "bootstrap" {
         /// Which bootstrap records does a node have without a bootstrap file?

@@ -1,6 +1,6 @@
 //! How a release reads `server.properties`.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// The address of a controller that listens on all addresses and advertises none.
@@ -55,7 +55,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules of the configuration.
     ConfigRules, "config" {
         /// What is the address of a controller that listens on all addresses and advertises none?

@@ -1,6 +1,6 @@
 //! The writes and refusals of the quorum controller.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// How a new active controller decides whether the log is empty. If it is, the bootstrap records must be written.
@@ -98,7 +98,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules of the quorum controller.
     ControllerRules, "controller" {
         /// How does an activation decide whether the log is empty?

@@ -1,6 +1,6 @@
 //! Rules for the callbacks of listeners.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// The callback with which a listener receives the zero checkpoint.
@@ -19,7 +19,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules of the listener callbacks.
     ListenerRules, "listener" {
         /// With which callback does a listener receive the zero checkpoint?

@@ -1,6 +1,6 @@
 //! Rules for loading metadata in brokers and controllers.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// How the metadata loader handles the zero checkpoint.
@@ -68,7 +68,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules of the metadata loader and the snapshot generator.
     LoaderRules, "loader" {
         /// How does the loader handle the zero checkpoint?

@@ -1,6 +1,6 @@
 //! Rules for elections and replication.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// Whether a replica asks for pre-votes before it becomes a candidate.
@@ -221,7 +221,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules of raft.
     RaftRules, "raft" {
         /// Does a replica ask for pre-votes?

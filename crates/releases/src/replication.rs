@@ -1,6 +1,6 @@
 //! Rules for the active controller's work on brokers, topics and partitions.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// How the active controller finds expired sessions of brokers.
@@ -111,7 +111,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules of brokers, topics and partitions.
     ReplicationRules, "replication" {
         /// How does the controller find expired sessions?

@@ -80,7 +80,7 @@ macro_rules! behaviours {
 /// Declares the rules of one component. Each field has its question, its enum, the behaviour of the oldest rule set,
 /// the later rule sets with another behaviour (in the order of [`RuleSet::ALL`](crate::RuleSet::ALL)), and the
 /// source.
-macro_rules! room {
+macro_rules! rules {
     (
         $(#[doc = $about:literal])+
         $name:ident, $room:literal {
@@ -133,7 +133,7 @@ macro_rules! room {
     };
 }
 
-pub(crate) use {behaviours, room};
+pub(crate) use {behaviours, rules};
 
 #[cfg(test)]
 mod tests {

@@ -1,6 +1,6 @@
 //! Steps and checks that Kafka once lacked, or still lacks.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// Whether a release does one of these steps.
@@ -12,7 +12,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Steps and checks that prevent a bug. The bug consists in leaving out the step.
     SafeguardRules, "safeguards" {
         /// Does a flush sync the directory after a new segment was created?

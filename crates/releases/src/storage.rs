@@ -1,6 +1,6 @@
 //! Rules for the storage tool.
 
-use crate::rule::{behaviours, room};
+use crate::rule::{behaviours, rules};
 
 behaviours! {
     /// The file to which the storage tool writes the bootstrap records.
@@ -63,7 +63,7 @@ behaviours! {
     }
 }
 
-room! {
+rules! {
     /// Rules of the storage tool.
     StorageRules, "storage" {
         /// To which file does the storage tool write the bootstrap records?

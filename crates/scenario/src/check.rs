@@ -10,7 +10,7 @@ use releases::Rules;
 use super::command::Command;
 use super::document::{Scenario, Statement, statements};
 use super::known;
-use super::limits::{MOST_COMMANDS, MOST_NODES};
+use super::limits::{MAX_COMMANDS, MAX_NODES};
 use super::verbs::judging::Judging;
 use super::verbs::looking::Looking;
 use super::verbs::time::{Else, Timing};
@@ -22,10 +22,10 @@ use crate::condition::{Condition, Fact};
 use crate::duration;
 use crate::nearest;
 use crate::{Problem, Span, Spanned, feature_level};
-use invariants::JUDGED;
+use invariants::LIVENESS_PROPERTIES;
 
 /// How much a wall clock gains or loses in a second at most.
-const MOST_CLOCK_GAIN: Time = Time::from_millis(500);
+const MAX_CLOCK_GAIN: Time = Time::from_millis(500);
 
 /// Checks that the scenario has controllers and uses only declared nodes and existing quirks. Commands that describe
 /// the world must come before all others. Only commands that take no time can follow `at` and `when`.
@@ -44,8 +44,8 @@ fn commands_within_limit(scenario: &Scenario) -> Checked {
     let mut count = 0_u64;
     for statement in scenario.statements() {
         count = count.saturating_add(commands(statement));
-        if count > MOST_COMMANDS {
-            let what = format!("a scenario carries out at most {MOST_COMMANDS} commands");
+        if count > MAX_COMMANDS {
+            let what = format!("a scenario carries out at most {MAX_COMMANDS} commands");
             let span = statement.command.span.clone();
             return Err(Problem::new(span, what).suggesting("repeat less, or make two scenarios"));
         }
@@ -148,9 +148,9 @@ impl Checker {
             Action::Machine(machine) => {
                 if let MachineAction::Clock(_, ClockChange::Gains(by) | ClockChange::Loses(by)) =
                     machine
-                    && *by > MOST_CLOCK_GAIN
+                    && *by > MAX_CLOCK_GAIN
                 {
-                    let most = duration::print(MOST_CLOCK_GAIN);
+                    let most = duration::print(MAX_CLOCK_GAIN);
                     let problem = format!("a clock gains or loses at most {most} in a second");
                     return Err(Problem::new(span.clone(), problem));
                 }
@@ -230,10 +230,10 @@ impl Checker {
 
     fn join(&mut self, nodes: &[Spanned<NodeId>]) -> Checked {
         let count = self.members.len() + nodes.len();
-        if count > MOST_NODES
+        if count > MAX_NODES
             && let Some(node) = nodes.first()
         {
-            let what = format!("the scenario has {count} nodes, and the limit is {MOST_NODES}");
+            let what = format!("the scenario has {count} nodes, and the limit is {MAX_NODES}");
             return Err(Problem::new(node.span.clone(), what));
         }
         for node in nodes {
@@ -453,7 +453,7 @@ fn is_kept(name: &Spanned<String>, kept: &[String], keeps: &str) -> Checked {
 /// Only invariants that are checked by waiting can follow `else`.
 fn judged(broken: &Else) -> Checked {
     let Some(id) = broken else { return Ok(()) };
-    let known = || JUDGED.iter().map(|judged| judged.id);
+    let known = || LIVENESS_PROPERTIES.iter().map(|judged| judged.id);
     if known().any(|known| known == id.value) {
         return Ok(());
     }

@@ -16,7 +16,7 @@ use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
 
 use super::known;
-use super::limits::MOST_DEPTH;
+use super::limits::MAX_DEPTH;
 use super::token::{Token, TokenKind};
 use crate::Problem;
 use crate::duration;
@@ -143,7 +143,7 @@ pub(crate) fn deeper<'t, T>(
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
         let span = match input.peek_token() {
-            Some(token) if input.state.depth >= MOST_DEPTH => token.span.clone(),
+            Some(token) if input.state.depth >= MAX_DEPTH => token.span.clone(),
             _ => {
                 input.state.depth += 1;
                 let parsed = parser.parse_next(input);
@@ -157,7 +157,7 @@ pub(crate) fn deeper<'t, T>(
 
 /// The error for commands that are nested too deeply.
 pub(crate) fn too_deep(span: Span) -> Problem {
-    let what = format!("commands are nested more than {MOST_DEPTH} levels deep");
+    let what = format!("commands are nested more than {MAX_DEPTH} levels deep");
     Problem::new(span, what).suggesting("docs/limits.md lists the limits")
 }
 

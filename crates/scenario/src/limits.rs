@@ -3,23 +3,42 @@
 use determinism::Time;
 
 /// Controllers and observers of one world.
-pub const MOST_NODES: usize = 64;
+pub const MAX_NODES: usize = 64;
 /// Maximum length of a line in bytes.
-pub const MOST_LINE_BYTES: usize = 64 << 10;
+pub const MAX_LINE_BYTES: usize = 64 << 10;
 /// Maximum depth of nested commands: `repeat` in `repeat`, and a command after `at` or `when`.
-pub const MOST_DEPTH: usize = 16;
+pub const MAX_DEPTH: usize = 16;
 /// Maximum number of executed commands. The commands in a `repeat` count once for each repetition.
-pub const MOST_COMMANDS: u64 = 100_000;
+pub const MAX_COMMANDS: u64 = 100_000;
 /// Maximum number of `at`, `when` and `never` lines that wait at the same time.
-pub const MOST_WAITING: usize = 10_000;
+pub const MAX_WAITING: usize = 10_000;
 /// Maximum simulated time: 14 days, twice the time for which Kafka keeps the metadata log.
-pub const MOST_TIME: Time = Time::from_secs(14 * 24 * 3600);
+pub const MAX_TIME: Time = Time::from_secs(14 * 24 * 3600);
 /// Maximum number of events in one scenario. Three controllers at rest have about 50 million in 14 days.
-pub const MOST_EVENTS: u64 = 60_000_000;
+pub const MAX_EVENTS: u64 = 60_000_000;
 /// Maximum number of messages and disk operations in a trace.
-pub const MOST_SIGHTS: u64 = 2_000_000;
+pub const MAX_TRACE_EVENTS: u64 = 2_000_000;
 /// Maximum output of all commands together, in bytes: 64 MiB.
-pub const MOST_PRINTED_BYTES: usize = 64 << 20;
+pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
 /// The version that this build writes. A file without a `version` line has this version, too.
 pub const VERSION: u32 = 1;
+
+#[deprecated = "use `MAX_NODES`"]
+pub const MOST_NODES: usize = MAX_NODES;
+#[deprecated = "use `MAX_LINE_BYTES`"]
+pub const MOST_LINE_BYTES: usize = MAX_LINE_BYTES;
+#[deprecated = "use `MAX_DEPTH`"]
+pub const MOST_DEPTH: usize = MAX_DEPTH;
+#[deprecated = "use `MAX_COMMANDS`"]
+pub const MOST_COMMANDS: u64 = MAX_COMMANDS;
+#[deprecated = "use `MAX_WAITING`"]
+pub const MOST_WAITING: usize = MAX_WAITING;
+#[deprecated = "use `MAX_TIME`"]
+pub const MOST_TIME: Time = MAX_TIME;
+#[deprecated = "use `MAX_EVENTS`"]
+pub const MOST_EVENTS: u64 = MAX_EVENTS;
+#[deprecated = "use `MAX_TRACE_EVENTS`"]
+pub const MOST_SIGHTS: u64 = MAX_TRACE_EVENTS;
+#[deprecated = "use `MAX_PRINTED_BYTES`"]
+pub const MOST_PRINTED_BYTES: usize = MAX_PRINTED_BYTES;

@@ -10,7 +10,7 @@ use winnow::stream::{Stateful, TokenSlice};
 use super::command::{Command, command};
 use super::document::{Scenario, ScenarioLine, Statement};
 use super::grammar::{Furthest, end_of_line, too_deep};
-use super::limits::{MOST_DEPTH, MOST_LINE_BYTES, VERSION};
+use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::token::tokenize;
 use super::verbs::time::{Timing, end};
 use crate::Problem;
@@ -123,7 +123,7 @@ fn complete(
     let mut end = line.end;
     if let Command::Timing(Timing::Repeat(_, inner)) = &mut statement.command.value {
         let span = statement.command.span.clone();
-        if repeats.len() >= MOST_DEPTH {
+        if repeats.len() >= MAX_DEPTH {
             return Err(too_deep(span));
         }
         let body = body(lines, &[repeats, &[span]].concat())?;
@@ -164,9 +164,9 @@ fn statement(line: &SourceLine<'_>) -> Result<Read, Problem> {
         let output = output.strip_prefix(' ').unwrap_or(output).trim_end();
         return Ok(Read::Output(output.to_owned()));
     }
-    if line.text.len() > MOST_LINE_BYTES {
+    if line.text.len() > MAX_LINE_BYTES {
         let found = line.text.len();
-        let what = format!("this line has {found} bytes, and at most {MOST_LINE_BYTES} are read");
+        let what = format!("this line has {found} bytes, and at most {MAX_LINE_BYTES} are read");
         return Err(Problem::new(line.start..line.start, what));
     }
     let cut = tokenize(line.text, line.start)?;

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, VecDeque};
 use determinism::Time;
 use records::NodeId;
 
-use engine::observer::{Happening, JournalEntry, Weight};
-use world::Sight;
+use engine::observer::{JournalEntry, JournalEvent, Weight};
+use world::TraceEvent;
 
 /// For each node, the position of its last change in the journal.
 type Known = BTreeMap<NodeId, usize>;
@@ -25,7 +25,7 @@ struct Message {
 /// message that it received, and the last change of its role and of that message's sender. The journal must contain messages
 /// ([`Detail`](world::Detail)); otherwise only events of the node that violated the invariant are found.
 pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
-    let is_violation = |entry: &JournalEntry| matches!(entry.what, Happening::Violation(_));
+    let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
     let Some(violation) = journal.iter().position(is_violation) else {
         return Vec::new();
     };
@@ -46,7 +46,7 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
         if until.get(&node).is_none_or(|until| at > *until) {
             continue;
         }
-        if let (Happening::Saw(Sight::Arrived { from, .. }), Some(sent)) =
+        if let (JournalEvent::Saw(TraceEvent::Arrived { from, .. }), Some(sent)) =
             (&entry.what, news.get(&at))
         {
             let until = until.entry(*from).or_default();
@@ -67,17 +67,18 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
     let Some((last, before)) = journal.split_last() else {
         return Vec::new();
     };
-    let latest = |node: Option<NodeId>, is: fn(&Happening) -> bool| {
+    let latest = |node: Option<NodeId>, is: fn(&JournalEvent) -> bool| {
         before
             .iter()
             .rposition(|one| one.node == node && is(&one.what))
     };
-    let is_role = |what: &Happening| matches!(what, Happening::Role(..) | Happening::Leads(_));
+    let is_role =
+        |what: &JournalEvent| matches!(what, JournalEvent::Role(..) | JournalEvent::Leads(_));
     let arrival = latest(last.node, |what| {
-        matches!(what, Happening::Saw(Sight::Arrived { .. }))
+        matches!(what, JournalEvent::Saw(TraceEvent::Arrived { .. }))
     });
     let sender = arrival.and_then(|at| match before[at].what {
-        Happening::Saw(Sight::Arrived { from, .. }) => latest(Some(from), is_role),
+        JournalEvent::Saw(TraceEvent::Arrived { from, .. }) => latest(Some(from), is_role),
         _ => None,
     });
     let moment = before
@@ -88,7 +89,7 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
     let own = moment.filter(|(_, one)| {
         let is_input = matches!(
             one.what,
-            Happening::Saw(Sight::Arrived { .. }) | Happening::Claimed(_)
+            JournalEvent::Saw(TraceEvent::Arrived { .. }) | JournalEvent::Claimed(_)
         );
         one.node == last.node && (is_input || is_role(&one.what))
     });
@@ -106,7 +107,7 @@ fn news(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
     for (at, entry) in journal.iter().enumerate() {
         let Some(node) = entry.node else { continue };
         match &entry.what {
-            Happening::Saw(Sight::Sent { to, kind, arrives }) => {
+            JournalEvent::Saw(TraceEvent::Sent { to, kind, arrives }) => {
                 let message = Message {
                     arrives: *arrives,
                     sent: at,
@@ -117,7 +118,7 @@ fn news(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
                     .or_default()
                     .push_back(message);
             }
-            Happening::Saw(Sight::Arrived { from, kind }) => {
+            JournalEvent::Saw(TraceEvent::Arrived { from, kind }) => {
                 let messages = on_their_way.entry((*from, node, kind)).or_default();
                 // A paused process receives its messages later.
                 let exact = messages.iter().position(|one| one.arrives == entry.at);
@@ -141,7 +142,10 @@ fn news(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
 
 /// Roles other than the leader's change in every election, and rarely say more than the votes do.
 fn is_change(entry: &JournalEntry) -> bool {
-    let is_start = matches!(entry.what, Happening::Started(_) | Happening::DiskChanged);
+    let is_start = matches!(
+        entry.what,
+        JournalEvent::Started(_) | JournalEvent::DiskChanged
+    );
     is_start || entry.what.weight() == Weight::Headline
 }
 
@@ -149,7 +153,7 @@ fn is_change(entry: &JournalEntry) -> bool {
 mod tests {
     use super::*;
 
-    fn entry(millis: u64, node: i32, what: Happening) -> JournalEntry {
+    fn entry(millis: u64, node: i32, what: JournalEvent) -> JournalEntry {
         JournalEntry {
             at: Time::from_millis(millis),
             node: Some(NodeId(node)),
@@ -163,31 +167,35 @@ mod tests {
         entry(
             millis,
             from,
-            Happening::Saw(Sight::Sent { to, kind, arrives }),
+            JournalEvent::Saw(TraceEvent::Sent { to, kind, arrives }),
         )
     }
 
     fn arrived(millis: u64, from: i32, at: i32) -> JournalEntry {
         let (from, kind) = (NodeId(from), "vote-request");
-        entry(millis, at, Happening::Saw(Sight::Arrived { from, kind }))
+        entry(
+            millis,
+            at,
+            JournalEvent::Saw(TraceEvent::Arrived { from, kind }),
+        )
     }
 
     #[test]
     fn what_no_message_told_is_no_cause() {
         let journal = [
-            entry(1, 1, Happening::Leads(1)),
-            entry(1, 3, Happening::Leads(7)),
+            entry(1, 1, JournalEvent::Leads(1)),
+            entry(1, 3, JournalEvent::Leads(7)),
             sent(2, 1, 2),
-            entry(3, 1, Happening::Renounced(1)), // after the message was sent
+            entry(3, 1, JournalEvent::Renounced(1)), // after the message was sent
             arrived(7, 1, 2),
             sent(8, 1, 2),
-            entry(9, 2, Happening::Leads(2)),
+            entry(9, 2, JournalEvent::Leads(2)),
             arrived(13, 1, 2),
             sent(14, 1, 2),
             arrived(15, 1, 2), // nothing new
             arrived(19, 1, 2), // nothing new, but the trigger
-            entry(20, 2, Happening::Violation("of X-1".to_owned())),
-            entry(21, 2, Happening::Leads(3)),
+            entry(20, 2, JournalEvent::Violation("of X-1".to_owned())),
+            entry(21, 2, JournalEvent::Leads(3)),
         ];
         assert_eq!(cause_of_violation(&journal), [0, 3, 4, 6, 7, 10, 11]);
         assert!(cause_of_violation(&journal[..11]).is_empty());
@@ -196,12 +204,12 @@ mod tests {
     #[test]
     fn a_violation_of_the_whole_cluster_has_the_changes_of_all_nodes() {
         let mut journal = vec![
-            entry(1, 1, Happening::Leads(1)),
-            entry(1, 3, Happening::Leads(7)),
+            entry(1, 1, JournalEvent::Leads(1)),
+            entry(1, 3, JournalEvent::Leads(7)),
         ];
         journal.push(JournalEntry {
             node: None,
-            ..entry(2, 1, Happening::Violation("of LIVE-1".to_owned()))
+            ..entry(2, 1, JournalEvent::Violation("of LIVE-1".to_owned()))
         });
         assert_eq!(cause_of_violation(&journal), [0, 1, 2]);
     }

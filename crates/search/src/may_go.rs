@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::failure::Failure;
 use super::script::{Script, action_of};
-use invariants::JUDGED;
+use invariants::LIVENESS_PROPERTIES;
 use scenario::Command;
 use scenario::action::{
     Action, ClockChange, Declaration, DiskAction, MachineAction, NetworkAction, NodeSelector,
@@ -23,7 +23,10 @@ pub(super) enum MayGo {
 
 impl MayGo {
     pub(super) fn of(failure: &Failure) -> Self {
-        if JUDGED.iter().any(|judged| judged.id == failure.id) {
+        if LIVENESS_PROPERTIES
+            .iter()
+            .any(|judged| judged.id == failure.id)
+        {
             MayGo::Faults
         } else {
             MayGo::Anything

@@ -10,7 +10,7 @@ use super::failure::Failure;
 use super::script::action_of;
 use super::shrink::{Given, files_of};
 use engine::describe::without_numbers;
-use engine::observer::{Happening, JournalEntry};
+use engine::observer::{JournalEntry, JournalEvent};
 use engine::playback::{Options, ScenarioOutcome, run};
 use scenario::Problem;
 use scenario::action::{
@@ -19,7 +19,7 @@ use scenario::action::{
 use scenario::document::{ScenarioLine, Statement};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario};
-use world::{Detail, Sight};
+use world::{Detail, TraceEvent};
 
 /// How long a process that crashed stays down.
 const DOWN: Time = Time::from_secs(1);
@@ -145,12 +145,12 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
     let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
     let (mut messages, mut points) = (0, Vec::new());
     for entry in journal {
-        let (Some(node), Happening::Saw(sight)) = (entry.node, &entry.what) else {
+        let (Some(node), JournalEvent::Saw(sight)) = (entry.node, &entry.what) else {
             continue;
         };
         let at = entry.at;
         match sight {
-            Sight::Disk { operation, path } if operation.changes_disk() => {
+            TraceEvent::Disk { operation, path } if operation.changes_disk() => {
                 let number = operations.entry(node).or_default();
                 *number += 1;
                 let (number, operation) = (*number, format!("{} of {path}", operation.name()));
@@ -161,7 +161,7 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
                     at,
                 });
             }
-            Sight::Sent { to, kind, .. } => {
+            TraceEvent::Sent { to, kind, .. } => {
                 messages += 1;
                 let (from, to, number) = (node, *to, messages);
                 points.push(SweepPoint::Loss {
@@ -172,8 +172,8 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
                     at,
                 });
             }
-            Sight::Lost { .. } => messages += 1,
-            Sight::Disk { .. } | Sight::Arrived { .. } => {}
+            TraceEvent::Lost { .. } => messages += 1,
+            TraceEvent::Disk { .. } | TraceEvent::Arrived { .. } => {}
         }
     }
     points
@@ -309,7 +309,7 @@ mod tests {
                 let ends = |one: &JournalEntry| {
                     one.node == Some(*node)
                         && one.at == *at
-                        && matches!(one.what, Happening::Ended(_) | Happening::Refused(_))
+                        && matches!(one.what, JournalEvent::Ended(_) | JournalEvent::Refused(_))
                 };
                 assert!(outcome.journal.iter().any(ends), "{point}");
             }

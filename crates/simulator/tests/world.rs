@@ -303,7 +303,7 @@ fn another_choice_is_another_run_and_a_message_arrives_once() {
 
 #[test]
 fn a_manual_world_elects_a_leader_by_choices_alone() {
-    let (seeded, mut world) = (formatted(1, Release::V4_4_0), World::by_hand(1));
+    let (seeded, mut world) = (formatted(1, Release::V4_4_0), World::manual(1));
     for machine in seeded.world().machines() {
         world.add(machine.config().clone(), machine.rules().clone());
         *world.disk_mut(machine.id()).unwrap() = machine.disk().clone();

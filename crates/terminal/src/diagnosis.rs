@@ -6,7 +6,7 @@ use disk::tree::NotRead;
 use engine::describe::visible;
 
 /// Maximum number of unread entries that are listed one by one. The rest is counted.
-pub const MOST_LISTED: usize = 20;
+pub const MAX_LISTED: usize = 20;
 
 /// An error in the usage or the input, described for a person.
 ///
@@ -105,11 +105,11 @@ impl fmt::Display for Diagnosis {
 pub fn listed(not_read: &[NotRead]) -> Vec<String> {
     let mut lines: Vec<String> = not_read
         .iter()
-        .take(MOST_LISTED)
+        .take(MAX_LISTED)
         .map(ToString::to_string)
         .collect();
-    if not_read.len() > MOST_LISTED {
-        lines.push(format!("and {} more", not_read.len() - MOST_LISTED));
+    if not_read.len() > MAX_LISTED {
+        lines.push(format!("and {} more", not_read.len() - MAX_LISTED));
     }
     lines
 }

@@ -31,7 +31,7 @@ pub struct Guard<'a> {
 }
 
 /// Maximum length of a colour sequence.
-const LONGEST_COLOUR: usize = 24;
+const MAX_COLOUR: usize = 24;
 
 impl<'a> Guard<'a> {
     /// Adds a guard to a stream. `style` says whether colours are allowed.
@@ -111,14 +111,14 @@ enum Colour {
 
 /// `ESC [ digits and semicolons m`
 fn colour(bytes: &[u8]) -> Colour {
-    for (at, byte) in bytes.iter().enumerate().take(LONGEST_COLOUR) {
+    for (at, byte) in bytes.iter().enumerate().take(MAX_COLOUR) {
         match (at, byte) {
             (0, 0x1b) | (1, b'[') | (2.., b'0'..=b'9' | b';') => {}
             (2.., b'm') => return Colour::Whole(at + 1),
             _ => return Colour::None,
         }
     }
-    if bytes.len() < LONGEST_COLOUR {
+    if bytes.len() < MAX_COLOUR {
         Colour::Beginning
     } else {
         Colour::None

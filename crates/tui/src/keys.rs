@@ -3,7 +3,7 @@
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use tui_input::backend::crossterm::EventHandler as _;
 
-use super::stepper::{Mode, Question, Stepper};
+use super::stepper::{Mode, Prompt, Stepper};
 use terminal::Exit;
 
 /// All keys, as `?` shows them.
@@ -92,7 +92,7 @@ pub(super) fn press(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
                     Mode::Run
                 }
                 KeyCode::Char('e') => {
-                    stepper.ask(Question::Line(line));
+                    stepper.ask(Prompt::Line(line));
                     return None;
                 }
                 _ => Mode::Run,
@@ -145,10 +145,10 @@ fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exi
         'r' => (0..times).for_each(|_| stepper.next_role()),
         'v' => stepper.next_violation(),
         'm' => stepper.shows_messages = !stepper.shows_messages,
-        'u' => stepper.ask(Question::Condition),
-        ':' => stepper.ask(Question::Command),
-        'e' => stepper.ask(Question::Line(line)),
-        'w' => stepper.ask(Question::File),
+        'u' => stepper.ask(Prompt::Condition),
+        ':' => stepper.ask(Prompt::Command),
+        'e' => stepper.ask(Prompt::Line(line)),
+        'w' => stepper.ask(Prompt::File),
         't' => stepper.mode = Mode::Text { line },
         'z' => stepper.undo(),
         '?' => stepper.mode = help(),

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use engine::observer::Happening;
+use engine::observer::JournalEvent;
 use engine::playback::History;
 use records::NodeId;
 
@@ -77,21 +77,21 @@ impl Lanes {
     }
 }
 
-fn after(lane: Lane, what: &Happening) -> Lane {
+fn after(lane: Lane, what: &JournalEvent) -> Lane {
     let role = |name: &str, epoch| Lane {
         role: name.chars().next(),
         epoch,
         is_active: false,
     };
     match what {
-        Happening::Ended(_) | Happening::Refused(_) => DOWN,
-        Happening::Role(name, epoch) => role(name, *epoch),
-        Happening::Leads(epoch) => role(raft::Role::Leader.name(), *epoch),
-        Happening::Active(..) => Lane {
+        JournalEvent::Ended(_) | JournalEvent::Refused(_) => DOWN,
+        JournalEvent::Role(name, epoch) => role(name, *epoch),
+        JournalEvent::Leads(epoch) => role(raft::Role::Leader.name(), *epoch),
+        JournalEvent::Active(..) => Lane {
             is_active: true,
             ..lane
         },
-        Happening::Renounced(_) => Lane {
+        JournalEvent::Renounced(_) => Lane {
             is_active: false,
             ..lane
         },

@@ -1,7 +1,7 @@
 //! [`Play`]: a scenario that was run, with everything that is needed to show it event by event.
 
 use engine::describe::visible;
-use engine::observer::{Happening, JournalEntry, Weight};
+use engine::observer::{JournalEntry, JournalEvent, Weight};
 use engine::playback::{History, Stop};
 use engine::run::{Roles, Run};
 use records::NodeId;
@@ -86,7 +86,7 @@ impl Play {
 
     pub(super) fn has_violation(&self, stop: usize) -> bool {
         let mut entries = self.entries(stop).iter();
-        entries.any(|entry| matches!(entry.what, Happening::Violation(_)))
+        entries.any(|entry| matches!(entry.what, JournalEvent::Violation(_)))
     }
 
     /// The node of the most important entry of a stop, and the text for it.
@@ -120,9 +120,9 @@ impl Play {
 
 fn importance(entry: &JournalEntry) -> u8 {
     match (&entry.what, entry.what.weight()) {
-        (Happening::Violation(_), _) => 3,
+        (JournalEvent::Violation(_), _) => 3,
         (_, Weight::Headline) => 2,
-        (Happening::Saw(_), _) => 0,
+        (JournalEvent::Saw(_), _) => 0,
         (_, Weight::Detail) => 1,
     }
 }

@@ -16,7 +16,7 @@ use files::scenarios::{ScenarioText, moved, write_new};
 
 /// The purpose of a line that the user writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Question {
+pub(super) enum Prompt {
     /// A command for this moment.
     Command,
     /// The new text of a line, counted from 0.
@@ -41,7 +41,7 @@ pub(super) enum Mode {
     Text {
         line: usize,
     },
-    Prompt(Question, Input),
+    Prompt(Prompt, Input),
 }
 
 pub(super) struct Stepper {
@@ -165,21 +165,21 @@ impl Stepper {
 
     // ── Writing ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
-    pub(super) fn ask(&mut self, question: Question) {
+    pub(super) fn ask(&mut self, question: Prompt) {
         let text = match question {
-            Question::Line(line) => self.play.text.lines().nth(line).unwrap_or_default(),
+            Prompt::Line(line) => self.play.text.lines().nth(line).unwrap_or_default(),
             _ => "",
         };
         self.mode = Mode::Prompt(question, Input::new(text.to_owned()));
     }
 
     /// Does what the user wrote. After a mistake, the user can correct the line.
-    pub(super) fn answer(&mut self, question: Question, text: &str) {
+    pub(super) fn answer(&mut self, question: Prompt, text: &str) {
         let done = match question {
-            Question::Command => self.command(text),
-            Question::Line(line) => self.replace_line(line, text),
-            Question::Condition => self.run_until(text),
-            Question::File => self.write(text),
+            Prompt::Command => self.command(text),
+            Prompt::Line(line) => self.replace_line(line, text),
+            Prompt::Condition => self.run_until(text),
+            Prompt::File => self.write(text),
         };
         match done {
             Ok(mode) => self.mode = mode,

@@ -13,7 +13,7 @@ use tui_input::Input;
 use scenario::without_secrets;
 
 use super::changes;
-use super::stepper::{Mode, Question, Stepper};
+use super::stepper::{Mode, Prompt, Stepper};
 
 /// The smallest screen: columns and rows.
 const SMALLEST: (u16, u16) = (60, 16);
@@ -166,12 +166,12 @@ fn draw_foot(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     draw_prompt(frame, last, *question, input);
 }
 
-fn draw_prompt(frame: &mut Frame, area: Rect, question: Question, input: &Input) {
+fn draw_prompt(frame: &mut Frame, area: Rect, question: Prompt, input: &Input) {
     let label = match question {
-        Question::Command => " command: ",
-        Question::Line(_) => " line: ",
-        Question::Condition => " run until: ",
-        Question::File => " new file: ",
+        Prompt::Command => " command: ",
+        Prompt::Line(_) => " line: ",
+        Prompt::Condition => " run until: ",
+        Prompt::File => " new file: ",
     };
     let indent = label.len() as u16;
     let room = area.width - indent;

@@ -1,6 +1,6 @@
 //! Bounds the size of a report on real directories, whose logs have millions of batches.
 
-use engine::observer::{Happening, JournalEntry};
+use engine::observer::{JournalEntry, JournalEvent};
 
 /// The batches that are listed of one file, or of a log that a node opens: the newest ones.
 pub(crate) const MAX_LISTED_BATCHES: usize = 200;
@@ -31,7 +31,7 @@ impl Budget {
 
     /// The indexes of the events that fit. Decisions, and the events in `required`, always stay.
     pub(crate) fn select(self, journal: &[JournalEntry], required: &[usize]) -> Vec<usize> {
-        let is_append = |entry: &JournalEntry| matches!(entry.what, Happening::Appended(_));
+        let is_append = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Appended(_));
         let bursts = journal.chunk_by(|a, b| a.node == b.node && is_append(a) && is_append(b));
         let (mut selected, mut end) = (Vec::new(), 0);
         for burst in bursts {
@@ -52,11 +52,11 @@ impl Budget {
 
 const DECISION: u8 = 3;
 
-fn importance(what: &Happening) -> u8 {
+fn importance(what: &JournalEvent) -> u8 {
     match what {
-        Happening::Saw(_) => 0,
-        Happening::Callback(..) => 1,
-        Happening::Appended(_) | Happening::HighWatermark(_) => 2,
+        JournalEvent::Saw(_) => 0,
+        JournalEvent::Callback(..) => 1,
+        JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) => 2,
         _ => DECISION,
     }
 }
@@ -80,16 +80,16 @@ mod tests {
             }
             .select(&journal, required)
         };
-        let find = |wanted: fn(&Happening) -> bool| {
+        let find = |wanted: fn(&JournalEvent) -> bool| {
             journal
                 .iter()
                 .position(|entry| wanted(&entry.what))
                 .expect("it happens")
         };
         let events = [
-            find(|what| matches!(what, Happening::Saw(_))),
-            find(|what| matches!(what, Happening::Appended(_))),
-            find(|what| matches!(what, Happening::Active(..))),
+            find(|what| matches!(what, JournalEvent::Saw(_))),
+            find(|what| matches!(what, JournalEvent::Appended(_))),
+            find(|what| matches!(what, JournalEvent::Active(..))),
         ];
         let kept = |selected: Vec<usize>| events.map(|at| selected.contains(&at));
         assert_eq!(select(journal.len(), &[]).len(), journal.len());

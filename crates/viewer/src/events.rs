@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use engine::observer::{CommandKind, EventData, Happening, Heard, JournalEntry};
+use engine::observer::{Callback, CommandKind, EventData, JournalEntry, JournalEvent};
 use serde_json::{Value, json};
-use world::Sight;
+use world::TraceEvent;
 
 use crate::batches::{Batches, signed};
 
@@ -31,7 +31,10 @@ impl Events {
             event.resize(FACTS, Value::Null);
             event.push(facts);
         }
-        let has_name = matches!(entry.what, Happening::Saw(_) | Happening::Callback(..));
+        let has_name = matches!(
+            entry.what,
+            JournalEvent::Saw(_) | JournalEvent::Callback(..)
+        );
         for place in [2, 4].into_iter().take(if has_name { 2 } else { 1 }) {
             if let Value::String(name) = event[place].take() {
                 event[place] = self.place(name).into();
@@ -60,10 +63,13 @@ const FACTS: usize = 5;
 
 fn facts(entry: &JournalEntry) -> Option<Value> {
     Some(match (&entry.what, &entry.data) {
-        (Happening::Callback(_, Heard::Commit(first, last)), _) => {
+        (JournalEvent::Callback(_, Callback::Commit(first, last)), _) => {
             json!({ "first": first, "next": last.saturating_add(1) })
         }
-        (Happening::Callback(_, Heard::LoadSnapshot(id) | Heard::LoadBootstrap(id)), _) => {
+        (
+            JournalEvent::Callback(_, Callback::LoadSnapshot(id) | Callback::LoadBootstrap(id)),
+            _,
+        ) => {
             json!({ "next": id.offset })
         }
         (_, EventData::Activation(decision)) => json!({
@@ -88,35 +94,37 @@ fn facts(entry: &JournalEntry) -> Option<Value> {
 }
 
 /// The kind of an event and its details.
-fn details(what: &Happening, batches: &mut Batches) -> Value {
+fn details(what: &JournalEvent, batches: &mut Batches) -> Value {
     match what {
-        Happening::Started(release) => json!(["start", release]),
-        Happening::Refused(reason) => json!(["refuse", reason]),
-        Happening::Ended(reason) => json!(["end", reason]),
-        Happening::DiskChanged => json!(["disk-changed"]),
-        Happening::Acted(command) => json!(["act", command]),
-        Happening::Role(role, epoch) => json!(["role", role, epoch]),
-        Happening::Leads(epoch) => json!(["role", "Leader", epoch]),
-        Happening::Claimed(epoch) => json!(["claim", epoch]),
-        Happening::Active(epoch, text) => json!(["active", epoch, text]),
-        Happening::Warned(text) => json!(["warn", text]),
-        Happening::Renounced(epoch) => json!(["renounce", epoch]),
-        Happening::BootstrapCommitted(end) => json!(["bootstrap", end]),
-        Happening::Truncated { from, to } => json!(["cut", from, to]),
-        Happening::Appended(batch) => json!(["append", batches.place(batch)]),
-        Happening::HighWatermark(offset) => json!(["commit", offset]),
-        Happening::Callback(hearer, heard) => json!(["callback", hearer.name(), heard.to_string()]),
-        Happening::Answered { command, outcome } => json!(["answer", command, outcome]),
-        Happening::Saw(sight) => sighted(sight),
-        Happening::Violation(text) => json!(["violation", text]),
+        JournalEvent::Started(release) => json!(["start", release]),
+        JournalEvent::Refused(reason) => json!(["refuse", reason]),
+        JournalEvent::Ended(reason) => json!(["end", reason]),
+        JournalEvent::DiskChanged => json!(["disk-changed"]),
+        JournalEvent::Acted(command) => json!(["act", command]),
+        JournalEvent::Role(role, epoch) => json!(["role", role, epoch]),
+        JournalEvent::Leads(epoch) => json!(["role", "Leader", epoch]),
+        JournalEvent::Claimed(epoch) => json!(["claim", epoch]),
+        JournalEvent::Active(epoch, text) => json!(["active", epoch, text]),
+        JournalEvent::Warned(text) => json!(["warn", text]),
+        JournalEvent::Renounced(epoch) => json!(["renounce", epoch]),
+        JournalEvent::BootstrapCommitted(end) => json!(["bootstrap", end]),
+        JournalEvent::Truncated { from, to } => json!(["cut", from, to]),
+        JournalEvent::Appended(batch) => json!(["append", batches.place(batch)]),
+        JournalEvent::HighWatermark(offset) => json!(["commit", offset]),
+        JournalEvent::Callback(hearer, heard) => {
+            json!(["callback", hearer.name(), heard.to_string()])
+        }
+        JournalEvent::Answered { command, outcome } => json!(["answer", command, outcome]),
+        JournalEvent::Saw(sight) => sighted(sight),
+        JournalEvent::Violation(text) => json!(["violation", text]),
     }
 }
 
-fn sighted(sight: &Sight) -> Value {
+fn sighted(sight: &TraceEvent) -> Value {
     match sight {
-        Sight::Sent { to, kind, arrives } => json!(["send", to.0, kind, arrives.as_micros()]),
-        Sight::Lost { to, kind } => json!(["lose", to.0, kind]),
-        Sight::Arrived { from, kind } => json!(["receive", from.0, kind]),
-        Sight::Disk { operation, path } => json!(["disk", operation.name(), path.as_ref()]),
+        TraceEvent::Sent { to, kind, arrives } => json!(["send", to.0, kind, arrives.as_micros()]),
+        TraceEvent::Lost { to, kind } => json!(["lose", to.0, kind]),
+        TraceEvent::Arrived { from, kind } => json!(["receive", from.0, kind]),
+        TraceEvent::Disk { operation, path } => json!(["disk", operation.name(), path.as_ref()]),
     }
 }

@@ -8,7 +8,7 @@ pub const ADMINISTRATOR: NodeId = NodeId(-1);
 
 /// A request of an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Question {
+pub enum AdminRequest {
     /// A request that raft answers, such as adding or removing a voter.
     Raft(Request),
     /// A request to change finalized features.
@@ -21,7 +21,7 @@ pub enum Question {
 
 /// The response to an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AdministratorAnswer {
+pub enum AdminResponse {
     Raft(Response),
     /// The controller's reply to a feature change.
     Features(Result<ControllerResponse, RequestError>),
@@ -38,5 +38,5 @@ pub enum AdministratorAnswer {
 pub(super) struct Administrator {
     pub(super) asked: u32,
     pub(super) answered: u32,
-    pub(super) answers: Vec<(u32, AdministratorAnswer)>,
+    pub(super) answers: Vec<(u32, AdminResponse)>,
 }

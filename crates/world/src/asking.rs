@@ -4,25 +4,25 @@ use node::{Destination, Payload, RequestId};
 use records::NodeId;
 
 use super::World;
-use super::administrator::{ADMINISTRATOR, AdministratorAnswer, Question};
-use super::letter::{Carried, Envelope};
+use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
+use super::pending_message::{Carried, Envelope};
 use super::wire::Wire;
 use protocol::transit;
 
 /// Sends requests like the tools of an administrator.
 impl World {
     /// Sends a request to a node, with tools of the same release. Returns its number, which the response also has.
-    pub fn ask(&mut self, to: NodeId, question: Question) -> u32 {
+    pub fn ask(&mut self, to: NodeId, question: AdminRequest) -> u32 {
         self.administrator.asked += 1;
         let number = self.administrator.asked;
         let payload = match question {
-            Question::Raft(request) => Payload::RaftRequest {
+            AdminRequest::Raft(request) => Payload::RaftRequest {
                 correlation_id: number.cast_signed(),
                 request,
             },
-            Question::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
-            Question::Features => Payload::AskForFeatures { number },
-            Question::Controller(request) => Payload::Controller {
+            AdminRequest::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
+            AdminRequest::Features => Payload::AskForFeatures { number },
+            AdminRequest::Controller(request) => Payload::Controller {
                 number,
                 request: Box::new(request),
             },
@@ -35,7 +35,7 @@ impl World {
     }
 
     /// The new responses since the last call, in the order of arrival.
-    pub fn take_answers(&mut self) -> Vec<(u32, AdministratorAnswer)> {
+    pub fn take_answers(&mut self) -> Vec<(u32, AdminResponse)> {
         std::mem::take(&mut self.administrator.answers)
     }
 
@@ -58,9 +58,7 @@ impl World {
         }
         self.note("answer", direction.from);
         let answer = match content {
-            Carried::Failed(request, _) => {
-                Some((number_of(request), AdministratorAnswer::Disconnected))
-            }
+            Carried::Failed(request, _) => Some((number_of(request), AdminResponse::Disconnected)),
             Carried::Message(payload) => {
                 payload.digest(&mut self.digest);
                 let rules = &*sender;
@@ -82,23 +80,21 @@ impl World {
     }
 }
 
-fn answer_of(payload: Payload) -> Option<(u32, AdministratorAnswer)> {
+fn answer_of(payload: Payload) -> Option<(u32, AdminResponse)> {
     match payload {
         Payload::RaftResponse {
             correlation_id,
             response,
         } => Some((
             correlation_id.cast_unsigned(),
-            AdministratorAnswer::Raft(response),
+            AdminResponse::Raft(response),
         )),
         Payload::UpdateFeaturesReply { number, outcome } => {
-            Some((number, AdministratorAnswer::Features(outcome)))
+            Some((number, AdminResponse::Features(outcome)))
         }
-        Payload::Features { number, features } => {
-            Some((number, AdministratorAnswer::Told(features)))
-        }
+        Payload::Features { number, features } => Some((number, AdminResponse::Told(features))),
         Payload::ControllerReply { number, outcome } => {
-            Some((number, AdministratorAnswer::Controller(outcome)))
+            Some((number, AdminResponse::Controller(outcome)))
         }
         Payload::RegistrationReply { .. }
         | Payload::RaftRequest { .. }

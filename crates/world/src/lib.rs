@@ -3,29 +3,30 @@
 //! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, cuts, lost
 //! messages), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
 //! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `asking` (requests of an
-//! administrator), [`Sight`] (recorded messages and disk operations).
+//! administrator), [`TraceEvent`] (recorded messages and disk operations).
 
 mod administrator;
 mod admission;
 mod alarms;
 mod asking;
-mod by_hand;
 mod choice;
 mod clock;
+mod deprecated;
 mod disk;
 mod event;
 mod in_flight;
-mod letter;
 mod lost_request;
 mod machine;
+mod manual;
 mod network;
 mod network_client;
+mod pending_message;
 mod process;
 mod schedule;
 mod scheduler;
 mod sending;
-mod sight;
 mod slab;
+mod trace;
 mod wire;
 #[expect(
     clippy::module_inception,
@@ -33,14 +34,14 @@ mod wire;
 )]
 mod world;
 
-pub use self::disk::{DiskFault, DiskState, FaultEffect, FileSight, NamePattern, SimDisk};
-pub use administrator::{ADMINISTRATOR, AdministratorAnswer, Question};
+pub use self::disk::{DiskFault, DiskState, FaultEffect, FileView, NamePattern, SimDisk};
+pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
-pub use letter::Letter;
 pub use machine::{Down, EPOCH_MS, Machine};
 pub use network::{Direction, Fate, LinkState, MessageFate, MessageRule, Network, Resolved};
+pub use pending_message::PendingMessage;
 pub use process::STOP_LIMIT;
 pub use schedule::SCOPE_TARGET;
-pub use sight::{Detail, Sight};
+pub use trace::{Detail, TraceEvent};
 pub use wire::Wire;
 pub use world::World;

@@ -4,8 +4,8 @@ use node::{Connection, Payload, RequestId};
 use raft::message::Errors;
 
 use super::World;
-use super::letter::{Carried, Envelope};
 use super::network_client::Timeouts;
+use super::pending_message::{Carried, Envelope};
 use crate::Direction;
 
 impl World {

@@ -5,7 +5,7 @@ use records::NodeId;
 
 /// A late message holds up those behind it for at most this time. Then its request has timed out, with Kafka's default settings, and the
 /// sender opens a new connection.
-const LONGEST_HOLD: Time = Time::from_secs(2);
+const MAX_HOLD: Time = Time::from_secs(2);
 
 /// The direction from one machine to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -265,7 +265,7 @@ impl Network {
         }
         let arrival = link.sent_at(now, size) + link.delay + spread + late;
         let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
-        link.last_arrival = arrival.min(now + LONGEST_HOLD);
+        link.last_arrival = arrival.min(now + MAX_HOLD);
         Fate::Arrives(arrival)
     }
 

@@ -1,7 +1,6 @@
 use determinism::{Rng, Time};
 use node::{
-    Connection, Ended, Node, NodeChance, NodeStart, Parts, Process as _, RequestId, StartError,
-    Thread,
+    Connection, Ended, Node, NodeRng, NodeStart, Parts, Process as _, RequestId, StartError, Thread,
 };
 use raft::message::Errors;
 use records::NodeId;
@@ -9,8 +8,8 @@ use std::sync::Arc;
 
 use super::World;
 use super::event::Event;
-use super::letter::{Carried, Envelope};
 use super::machine::{Down, ProcessState};
+use super::pending_message::{Carried, Envelope};
 use super::scheduler::{Order, Scheduler};
 use crate::{Direction, LinkState};
 
@@ -22,14 +21,10 @@ impl World {
     /// Starts a process. If it refuses to start, this is a state of the machine, not an error: see
     /// [`super::Machine::down`].
     pub fn start(&mut self, id: NodeId) {
-        self.start_with(id, |rng| (Parts::Server, NodeChance::from_rng(rng)));
+        self.start_with(id, |rng| (Parts::Server, NodeRng::from_rng(rng)));
     }
 
-    pub(super) fn start_with(
-        &mut self,
-        id: NodeId,
-        made_of: impl FnOnce(Rng) -> (Parts, NodeChance),
-    ) {
+    pub(super) fn start_with(&mut self, id: NodeId, made_of: impl FnOnce(Rng) -> (Parts, NodeRng)) {
         let Some(at) = self.by_id.get(&id).copied() else {
             return;
         };

@@ -11,10 +11,10 @@ use tracing::level_filters::LevelFilter;
 use super::World;
 use super::alarms::Due;
 use super::event::{Event, Scheduled};
-use super::letter::{Carried, Envelope};
 use super::machine::{Down, Machine, ProcessState};
+use super::pending_message::{Carried, Envelope};
 use super::scheduler::{Next, Order, Scheduler};
-use super::sight::Sight;
+use super::trace::TraceEvent;
 use super::wire::Wire;
 use protocol::transit;
 
@@ -25,7 +25,7 @@ pub const SCOPE_TARGET: &str = "simulated";
 const EVENT_COST: Time = Time::from_micros(20);
 /// Maximum time from a fatal fault to the end of the process. It is long enough to write a batch after its linger
 /// time (25 ms). Real Kafka takes up to 400 ms on a busy machine.
-const LONGEST_HALT_MICROS: u64 = 64_000;
+const MAX_HALT_MICROS: u64 = 64_000;
 /// Number of possible delays. Each delay is half of the previous one, and a third of them are zero.
 const HALT_DELAYS: u64 = 24;
 
@@ -224,7 +224,7 @@ impl World {
             let ticket = machine.starts;
             let stream = format!("node {} halt {ticket}", machine.id);
             let halvings = self.root.fork(&stream).below(HALT_DELAYS);
-            let delay = Time::from_micros(LONGEST_HALT_MICROS >> halvings);
+            let delay = Time::from_micros(MAX_HALT_MICROS >> halvings);
             let halt = Event::Halt {
                 machine: at,
                 ticket,
@@ -292,7 +292,7 @@ impl World {
                 }
                 let (from, kind) = (direction.from, payload.kind());
                 self.sights
-                    .message(now, direction.to, Sight::Arrived { from, kind });
+                    .message(now, direction.to, TraceEvent::Arrived { from, kind });
                 self.digest
                     .write_u64(now.as_micros() << 16 | u64::from(at) << 4 | 0xf);
                 payload.digest(&mut self.digest);

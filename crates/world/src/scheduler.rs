@@ -7,7 +7,7 @@ use node::RaftEvent;
 
 use crate::alarms::Due;
 use crate::event::{Event, Scheduled};
-use crate::letter::Letter;
+use crate::pending_message::PendingMessage;
 
 /// Holds the events that have not happened yet, other than the work of threads.
 #[derive(Clone, Debug)]
@@ -28,7 +28,7 @@ pub(crate) struct Seeded {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Manual {
     /// With the number that each got when it was sent.
-    pub(crate) pending: Vec<(u64, Letter)>,
+    pub(crate) pending: Vec<(u64, PendingMessage)>,
 }
 
 /// The place of an event among those of the same time.

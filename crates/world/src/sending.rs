@@ -7,10 +7,10 @@ use records::NodeId;
 use releases::Rules;
 
 use super::event::Event;
-use super::letter::{Carried, Envelope};
 use super::machine::Machine;
+use super::pending_message::{Carried, Envelope};
 use super::scheduler::{Order, Scheduler};
-use super::sight::Sight;
+use super::trace::TraceEvent;
 use super::{ADMINISTRATOR, World};
 use crate::{Direction, Fate, Resolved};
 use protocol::transit;
@@ -70,8 +70,10 @@ impl World {
         let (fate, kind) = (self.fate(direction, &sender, &payload), payload.kind());
         let to = direction.to;
         let sight = match fate {
-            Fate::Arrives(arrives) | Fate::Stranded(arrives) => Sight::Sent { to, kind, arrives },
-            Fate::Lost => Sight::Lost { to, kind },
+            Fate::Arrives(arrives) | Fate::Stranded(arrives) => {
+                TraceEvent::Sent { to, kind, arrives }
+            }
+            Fate::Lost => TraceEvent::Lost { to, kind },
         };
         self.sights.message(self.now, from, sight);
         let connection = match (destination, payload.request_id(), fate) {

@@ -9,12 +9,12 @@ use releases::Rules;
 use super::administrator::Administrator;
 use super::alarms::Alarms;
 use super::in_flight::InFlight;
-use super::letter::Envelope;
 use super::machine::Machine;
 use super::network_client::NetworkClients;
+use super::pending_message::Envelope;
 use super::scheduler::{Scheduler, Seeded};
-use super::sight::{Detail, Sight, Sights};
 use super::slab::Slab;
+use super::trace::{Detail, TraceBuffer, TraceEvent};
 use super::wire::Wire;
 use crate::Network;
 use crate::SimDisk;
@@ -50,7 +50,7 @@ pub struct World {
     pub(super) administrator: Administrator,
     pub(super) wire: Wire,
     pub(super) wire_faults: Vec<String>,
-    pub(super) sights: Sights,
+    pub(super) sights: TraceBuffer,
     /// How long the disk operations of the current event took. Its messages leave after them.
     pub(super) lag: Time,
     /// Whether any machine ever had a configuration with which requests can be rejected.
@@ -79,7 +79,7 @@ impl World {
             administrator: Administrator::default(),
             wire: Wire::Off,
             wire_faults: Vec::new(),
-            sights: Sights::default(),
+            sights: TraceBuffer::default(),
             lag: Time::ZERO,
             may_reject: false,
         }
@@ -137,17 +137,17 @@ impl World {
 
     /// Sets which messages and disk operations are recorded from now on. Disk operations are recorded from the next
     /// start of a process.
-    pub fn keep_sights(&mut self, detail: Detail) {
+    pub fn record_trace(&mut self, detail: Detail) {
         self.sights.detail = detail;
     }
 
     /// Whether there are recorded events.
-    pub fn has_sights(&self) -> bool {
+    pub fn has_trace(&self) -> bool {
         !self.sights.kept.is_empty()
     }
 
     /// The recorded events since the last call, in order.
-    pub fn take_sights(&mut self) -> Vec<(Time, NodeId, Sight)> {
+    pub fn take_trace(&mut self) -> Vec<(Time, NodeId, TraceEvent)> {
         std::mem::take(&mut self.sights.kept)
     }
 
@@ -160,7 +160,8 @@ impl World {
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         let (id, kept) = (machine.id, machine.disk.take_kept());
         let sights = kept.into_iter();
-        let sights = sights.map(|(operation, path)| (now, id, Sight::Disk { operation, path }));
+        let sights =
+            sights.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }));
         self.sights.kept.extend(sights);
     }
 

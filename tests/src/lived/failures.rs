@@ -1,7 +1,7 @@
 //! Repeats the recorded failures of leaders: a leader was killed while writing, or could not complete its activation.
 
 use records::NodeId;
-use simulator::observer::Happening;
+use simulator::observer::JournalEvent;
 
 use super::deeds::registers;
 use super::header::ids;
@@ -75,7 +75,7 @@ impl Player<'_, '_, '_> {
     /// Waits until the node's log is truncated to the end offset before the records that were never committed.
     fn is_cut(&mut self, id: NodeId, end: Option<i64>) {
         let cut = self.session.journal().iter().rev().find_map(|entry| {
-            let Happening::Truncated { to, .. } = entry.what else {
+            let JournalEvent::Truncated { to, .. } = entry.what else {
                 return None;
             };
             (entry.node == Some(id)).then_some(to)

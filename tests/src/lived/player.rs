@@ -67,7 +67,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
 
     /// Executes a command.
     pub fn say(&mut self, command: &str) -> Said<Vec<String>> {
-        let printed = self.session.say(command)?;
+        let printed = self.session.execute(command)?;
         self.checkpoints
             .look(self.session.world(), &self.recording.controllers());
         Ok(printed)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use records::NodeId;
-use simulator::observer::{Happening, JournalEntry};
+use simulator::observer::{JournalEntry, JournalEvent};
 
 use super::recording::Recording;
 use crate::agree::{bootstrap_records, source_kind};
@@ -52,17 +52,17 @@ pub fn simulated(journal: &[JournalEntry]) -> Processes {
         let Some(node) = entry.node else { continue };
         let own = processes.entry(node).or_default();
         match &entry.what {
-            Happening::Started(_) => own.push(Process::default()),
-            Happening::Refused(reason) => own.push(Process {
+            JournalEvent::Started(_) => own.push(Process::default()),
+            JournalEvent::Refused(reason) => own.push(Process {
                 fault: Some(reason.clone()),
                 ..Process::default()
             }),
-            Happening::Ended(reason) if reason != "killed" && reason != "stopped" => {
+            JournalEvent::Ended(reason) if reason != "killed" && reason != "stopped" => {
                 if let Some(process) = own.last_mut() {
                     process.fault = Some(reason.clone());
                 }
             }
-            Happening::Active(_, text) => {
+            JournalEvent::Active(_, text) => {
                 if let Some(process) = own.last_mut() {
                     process.bootstraps.extend(bootstrap(text));
                 }

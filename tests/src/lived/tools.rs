@@ -4,7 +4,7 @@ use quorum_controller::ControllerResponse;
 use raft::message::{DescribeQuorumResponse, Errors, ReplicaStateInfo, Response};
 use records::NodeId;
 use serde::Deserialize;
-use simulator::AdministratorAnswer;
+use simulator::AdminResponse;
 
 use super::player::{Player, Said};
 use super::recording::Item;
@@ -162,7 +162,7 @@ impl Player<'_, '_, '_> {
             .get(asked)
             .map(|(_, answer)| answer.clone());
         match answer {
-            Some(AdministratorAnswer::Raft(Response::DescribeQuorum(quorum))) if entry.ok => {
+            Some(AdminResponse::Raft(Response::DescribeQuorum(quorum))) if entry.ok => {
                 if replication {
                     self.compare_replication(entry, &quorum);
                 } else {
@@ -351,25 +351,25 @@ pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
     rest.split_whitespace().next()
 }
 
-fn code_of(answer: &AdministratorAnswer) -> String {
+fn code_of(answer: &AdminResponse) -> String {
     let code = match answer {
-        AdministratorAnswer::Raft(response) => match response {
+        AdminResponse::Raft(response) => match response {
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed) => {
                 changed.error_code
             }
             other => other.top_level_error(),
         },
-        AdministratorAnswer::Features(Ok(ControllerResponse::Features(each))) => {
+        AdminResponse::Features(Ok(ControllerResponse::Features(each))) => {
             let mut refused = each.values().filter_map(|one| one.as_ref().err());
             refused.next().map_or(Errors::NONE, node::error_code)
         }
-        AdministratorAnswer::Features(Ok(_))
-        | AdministratorAnswer::Controller(Ok(_))
-        | AdministratorAnswer::Told(_) => Errors::NONE,
-        AdministratorAnswer::Features(Err(error)) | AdministratorAnswer::Controller(Err(error)) => {
+        AdminResponse::Features(Ok(_))
+        | AdminResponse::Controller(Ok(_))
+        | AdminResponse::Told(_) => Errors::NONE,
+        AdminResponse::Features(Err(error)) | AdminResponse::Controller(Err(error)) => {
             node::error_code(error)
         }
-        AdministratorAnswer::Disconnected => return "no answer".to_owned(),
+        AdminResponse::Disconnected => return "no answer".to_owned(),
     };
     code.to_string()
 }

@@ -19,7 +19,7 @@ pub const RELEASES: [Release; 6] = [
     Release::V4_4_0,
 ];
 pub const CONTROLLERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
-const MOST_STEPS: usize = 3;
+const MAX_STEPS: usize = 3;
 
 /// The path of a number: one to three steps with three voters, and one `kill -9` somewhere, be it within a roll. Half of the
 /// paths leave once what Kafka's documentation supports. Real servers do not crash at a disk operation of one's choice.
@@ -33,7 +33,7 @@ pub fn drawn(number: u64) -> Path {
     let mut path = loop {
         let path = Path::drawn(rng.next_u64(), scope);
         let fits = path.voters == CONTROLLERS.len() && path.observers == 0;
-        if fits && (1..=MOST_STEPS).contains(&path.legs.len()) && is_answered(&path) {
+        if fits && (1..=MAX_STEPS).contains(&path.legs.len()) && is_answered(&path) {
             break path;
         }
     };

@@ -3,7 +3,7 @@ use std::fmt;
 use determinism::Time;
 use records::feature::METADATA_VERSION;
 use simulator::Machine;
-use simulator::rehearse::{Plan, PlannedNode, Trouble, level_name, rehearse};
+use simulator::rehearse::{PhaseFault, Plan, PlannedNode, level_name, rehearse};
 use simulator::run::action::QuorumKind;
 use simulator::scenario::run::Session;
 use simulator::upgrade::Path;
@@ -77,7 +77,7 @@ pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String>
     };
     for network in [Network::Calm, Network::CutsOffFirstLeaders] {
         if network == Network::CutsOffFirstLeaders {
-            plan.troubles.insert(0, Trouble::LeadersCutOff);
+            plan.troubles.insert(0, PhaseFault::LeadersCutOff);
         }
         for seed in 1..=timings {
             plan.seed = seed;
@@ -110,7 +110,7 @@ fn plan(path: &Path, recording: &Recording) -> Result<(Plan, Names), String> {
     }
     let session = Session::begin(&header(recording), &mut load);
     let formatted = session.and_then(|mut session| {
-        session.say(&format)?;
+        session.execute(&format)?;
         let machines = session.world().machines().cloned();
         Ok(machines.collect::<Vec<Machine>>())
     });

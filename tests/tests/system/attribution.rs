@@ -9,10 +9,10 @@ use kraftsim_tests::cli::{Answer, ask};
 use kraftsim_tests::mutants::{RESULTS, planted};
 use rayon::prelude::*;
 use releases::Mutant;
-use simulator::observer::{Happening, JournalEntry};
+use simulator::observer::{JournalEntry, JournalEvent};
 use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
-use simulator::world::Sight;
+use simulator::world::TraceEvent;
 use simulator::{Detail, scenario::parse};
 
 fn answer(line: &str) -> Answer {
@@ -161,7 +161,7 @@ fn the_causal_slice_has_the_triggering_event() {
         let violation = *slice.last().expect("the run has a violation");
         let is_input = |entry: &JournalEntry| {
             entry.node == journal[violation].node
-                && matches!(entry.what, Happening::Saw(Sight::Arrived { .. }))
+                && matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. }))
         };
         let trigger = journal[..violation].iter().rposition(is_input);
         (slice.len() < 2 || trigger.is_some_and(|at| !slice.contains(&at)))
@@ -174,7 +174,7 @@ fn the_causal_slice_has_the_triggering_event() {
     let is_vote = |at: &usize| {
         matches!(
             journal[*at].what,
-            Happening::Saw(Sight::Arrived {
+            JournalEvent::Saw(TraceEvent::Arrived {
                 kind: "vote-request",
                 ..
             })

@@ -7,10 +7,10 @@ use std::path::Path;
 use kraftsim_tests::repository::{files, root};
 use syn::visit::Visit;
 
-const LONGEST_FILE: usize = 500;
-const LONGEST_FUNCTION: usize = 80;
+const MAX_FILE: usize = 500;
+const MAX_FUNCTION: usize = 80;
 /// A table of test cases can be longer, because it is read line by line.
-const LONGEST_TEST: usize = 120;
+const MAX_TEST: usize = 120;
 
 fn sources() -> Vec<(String, String)> {
     let root = root();
@@ -73,7 +73,7 @@ fn files_are_short_enough_to_read() {
     let mut long = Vec::new();
     for (name, text) in sources() {
         let lines = text.lines().count();
-        if lines > LONGEST_FILE {
+        if lines > MAX_FILE {
             long.push(format!("{name}: {lines} lines"));
         }
     }
@@ -85,9 +85,9 @@ fn functions_are_short_enough_to_read() {
     let mut long = Vec::new();
     for (name, text) in sources() {
         let longest = if is_test(&name) {
-            LONGEST_TEST
+            MAX_TEST
         } else {
-            LONGEST_FUNCTION
+            MAX_FUNCTION
         };
         for (line, length) in long_functions(&text, longest) {
             long.push(format!("{name}:{line}: {length} lines"));
@@ -95,7 +95,7 @@ fn functions_are_short_enough_to_read() {
     }
     assert!(
         long.is_empty(),
-        "over {LONGEST_FUNCTION} lines:\n{}",
+        "over {MAX_FUNCTION} lines:\n{}",
         long.join("\n")
     );
 }

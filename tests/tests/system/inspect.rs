@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
-use kraftsim::limits::MOST_DIFFERENCES;
+use kraftsim::limits::MAX_DIFFERENCES;
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::cli::golden_work;
 use kraftsim_tests::kafka_files::{KafkaFile, distinct};
@@ -343,7 +343,7 @@ fn a_comparison_lists_many_differences_and_counts_the_rest() {
         batch.finish()
     };
     let log = |epoch: i32| -> Vec<u8> {
-        let batches = (0..MOST_DIFFERENCES as i64 + 50).map(|offset| batch(offset, epoch));
+        let batches = (0..MAX_DIFFERENCES as i64 + 50).map(|offset| batch(offset, epoch));
         batches.flat_map(|batch| batch.bytes().to_vec()).collect()
     };
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
@@ -357,7 +357,7 @@ fn a_comparison_lists_many_differences_and_counts_the_rest() {
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
     let file = &report["files"][0];
     let listed = file["differences"].as_array().map(Vec::len);
-    assert_eq!(listed, Some(MOST_DIFFERENCES));
+    assert_eq!(listed, Some(MAX_DIFFERENCES));
     assert!(
         file["more_differences"].as_u64() >= Some(49),
         "{}",

@@ -32,7 +32,7 @@ fn false_expectations_and_timeouts_are_errors() {
         "never active\nrun 1s",
     ] {
         let mut cluster = fresh();
-        assert!(cluster.say(command).is_err(), "{command}");
+        assert!(cluster.execute(command).is_err(), "{command}");
         assert!(cluster.check().is_err(), "{command}");
         assert!(kraftsim::verify(cluster.scenario()).is_err(), "{command}");
     }
@@ -44,14 +44,14 @@ fn false_expectations_and_timeouts_are_errors() {
     assert!(matches!(refused, Err(Error::Refused(_))), "{refused:?}");
 
     let mut cluster = fresh();
-    cluster.say("never down 1").unwrap();
+    cluster.execute("never down 1").unwrap();
     assert!(cluster.crash("1").is_err());
 }
 
 #[test]
 fn a_violation_is_an_error_of_the_typed_interface() {
     let mut cluster = Cluster::described("controllers 1 2 3\nwith MUTANT-VOTE-NOT-STORED").unwrap();
-    cluster.say("format all\nstart all").unwrap();
+    cluster.execute("format all\nstart all").unwrap();
     let result = cluster.wait_until(State::Quiet, LIMIT);
     assert!(
         matches!(&result, Err(Error::Violated(one)) if one.id == "DUR-2"),

@@ -20,24 +20,21 @@ fn constants() -> BTreeMap<&'static str, u64> {
 fn input_limits() -> BTreeMap<&'static str, u64> {
     BTreeMap::from([
         (
-            "disk::regular::MOST_FILE_BYTES",
-            disk::regular::MOST_FILE_BYTES,
+            "disk::regular::MAX_FILE_BYTES",
+            disk::regular::MAX_FILE_BYTES,
         ),
-        ("disk::tree::MOST_BYTES", disk::tree::MOST_BYTES),
-        ("disk::tree::MOST_ENTRIES", disk::tree::MOST_ENTRIES as u64),
-        ("disk::tree::MOST_DEPTH", disk::tree::MOST_DEPTH as u64),
+        ("disk::tree::MAX_BYTES", disk::tree::MAX_BYTES),
+        ("disk::tree::MAX_ENTRIES", disk::tree::MAX_ENTRIES as u64),
+        ("disk::tree::MAX_DEPTH", disk::tree::MAX_DEPTH as u64),
         (
-            "disk::path::MOST_PATH_BYTES",
-            disk::path::MOST_PATH_BYTES as u64,
-        ),
-        (
-            "disk::path::MOST_NAME_BYTES",
-            disk::path::MOST_NAME_BYTES as u64,
+            "disk::path::MAX_PATH_BYTES",
+            disk::path::MAX_PATH_BYTES as u64,
         ),
         (
-            "kraftsim::limits::MOST_CONFIG_BYTES",
-            edge::MOST_CONFIG_BYTES,
+            "disk::path::MAX_NAME_BYTES",
+            disk::path::MAX_NAME_BYTES as u64,
         ),
+        ("kraftsim::limits::MAX_CONFIG_BYTES", edge::MAX_CONFIG_BYTES),
         (
             "kraftsim::limits::MAX_CONFIG_DEPTH",
             edge::MAX_CONFIG_DEPTH as u64,
@@ -47,47 +44,47 @@ fn input_limits() -> BTreeMap<&'static str, u64> {
             "kraftsim::limits::MAX_INSPECTED_ENTRIES",
             edge::MAX_INSPECTED_ENTRIES as u64,
         ),
-        ("config::MOST_ITEMS", config::MOST_ITEMS as u64),
+        ("config::MAX_ITEMS", config::MAX_ITEMS as u64),
         (
-            "config::providers::MOST_PROVIDED_BYTES",
-            config::providers::MOST_PROVIDED_BYTES as u64,
+            "config::providers::MAX_PROVIDED_BYTES",
+            config::providers::MAX_PROVIDED_BYTES as u64,
         ),
         (
-            "kraftsim::limits::MOST_SCENARIO_BYTES",
-            edge::MOST_SCENARIO_BYTES,
+            "kraftsim::limits::MAX_SCENARIO_BYTES",
+            edge::MAX_SCENARIO_BYTES,
         ),
         (
-            "kraftsim::limits::MOST_RECORDING_BYTES",
-            edge::MOST_RECORDING_BYTES,
+            "kraftsim::limits::MAX_RECORDING_BYTES",
+            edge::MAX_RECORDING_BYTES,
         ),
         (
-            "kraftsim::limits::MOST_UNPACKED_BYTES",
-            edge::MOST_UNPACKED_BYTES,
+            "kraftsim::limits::MAX_UNPACKED_BYTES",
+            edge::MAX_UNPACKED_BYTES,
         ),
         (
             "kraftsim::limits::GROWTH_ALLOWED_BYTES",
             edge::GROWTH_ALLOWED_BYTES,
         ),
         (
-            "kraftsim::limits::MOST_XZ_MEMORY_KIB",
-            u64::from(edge::MOST_XZ_MEMORY_KIB),
+            "kraftsim::limits::MAX_XZ_MEMORY_KIB",
+            u64::from(edge::MAX_XZ_MEMORY_KIB),
         ),
-        ("kraftsim::limits::MOST_LISTED", edge::MOST_LISTED as u64),
+        ("kraftsim::limits::MAX_LISTED", edge::MAX_LISTED as u64),
         (
-            "kraftsim::limits::MOST_RECORDED_RUN_BYTES",
-            edge::MOST_RECORDED_RUN_BYTES,
-        ),
-        (
-            "kraftsim::limits::MOST_COVERAGE_BYTES",
-            edge::MOST_COVERAGE_BYTES,
+            "kraftsim::limits::MAX_RECORDED_RUN_BYTES",
+            edge::MAX_RECORDED_RUN_BYTES,
         ),
         (
-            "kraftsim::limits::MOST_DIFFERENCES",
-            edge::MOST_DIFFERENCES as u64,
+            "kraftsim::limits::MAX_COVERAGE_BYTES",
+            edge::MAX_COVERAGE_BYTES,
         ),
         (
-            "kraftsim::limits::MOST_FAILURES_KEPT",
-            edge::MOST_FAILURES_KEPT as u64,
+            "kraftsim::limits::MAX_DIFFERENCES",
+            edge::MAX_DIFFERENCES as u64,
+        ),
+        (
+            "kraftsim::limits::MAX_FAILURES_KEPT",
+            edge::MAX_FAILURES_KEPT as u64,
         ),
     ])
 }
@@ -95,40 +92,40 @@ fn input_limits() -> BTreeMap<&'static str, u64> {
 fn scenario_limits() -> BTreeMap<&'static str, u64> {
     BTreeMap::from([
         (
-            "simulator::scenario::limits::MOST_NODES",
-            scenario::MOST_NODES as u64,
+            "simulator::scenario::limits::MAX_NODES",
+            scenario::MAX_NODES as u64,
         ),
         (
-            "simulator::scenario::limits::MOST_LINE_BYTES",
-            scenario::MOST_LINE_BYTES as u64,
+            "simulator::scenario::limits::MAX_LINE_BYTES",
+            scenario::MAX_LINE_BYTES as u64,
         ),
         (
-            "simulator::scenario::limits::MOST_DEPTH",
-            scenario::MOST_DEPTH as u64,
+            "simulator::scenario::limits::MAX_DEPTH",
+            scenario::MAX_DEPTH as u64,
         ),
         (
-            "simulator::scenario::limits::MOST_COMMANDS",
-            scenario::MOST_COMMANDS,
+            "simulator::scenario::limits::MAX_COMMANDS",
+            scenario::MAX_COMMANDS,
         ),
         (
-            "simulator::scenario::limits::MOST_WAITING",
-            scenario::MOST_WAITING as u64,
+            "simulator::scenario::limits::MAX_WAITING",
+            scenario::MAX_WAITING as u64,
         ),
         (
-            "simulator::scenario::limits::MOST_TIME",
-            scenario::MOST_TIME.as_millis() / 1000,
+            "simulator::scenario::limits::MAX_TIME",
+            scenario::MAX_TIME.as_millis() / 1000,
         ),
         (
-            "simulator::scenario::limits::MOST_EVENTS",
-            scenario::MOST_EVENTS,
+            "simulator::scenario::limits::MAX_EVENTS",
+            scenario::MAX_EVENTS,
         ),
         (
-            "simulator::scenario::limits::MOST_SIGHTS",
-            scenario::MOST_SIGHTS,
+            "simulator::scenario::limits::MAX_TRACE_EVENTS",
+            scenario::MAX_TRACE_EVENTS,
         ),
         (
-            "simulator::scenario::limits::MOST_PRINTED_BYTES",
-            scenario::MOST_PRINTED_BYTES as u64,
+            "simulator::scenario::limits::MAX_PRINTED_BYTES",
+            scenario::MAX_PRINTED_BYTES as u64,
         ),
     ])
 }

@@ -7,7 +7,7 @@ use releases::Release;
 
 use crate::log_args::LogArgs;
 use drive::schedule::{DrivenSchedule, LINE_BYTES, ScheduleLines};
-use terminal::diagnosis::MOST_LISTED;
+use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim drive`.
@@ -40,7 +40,7 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
         }
         if let Some(why) = session.bad_input() {
             bad_lines += 1;
-            listed.extend((bad_lines <= MOST_LISTED).then(|| format!("line {number}: {why}")));
+            listed.extend((bad_lines <= MAX_LISTED).then(|| format!("line {number}: {why}")));
         }
     }
     for violation in session.violations() {

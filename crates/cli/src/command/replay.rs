@@ -20,7 +20,7 @@ use super::run::document::Document;
 use super::run::report::RunReport;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
-use files::limits::MOST_RECORDED_RUN_BYTES;
+use files::limits::MAX_RECORDED_RUN_BYTES;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use terminal::console::Tone;
@@ -32,7 +32,7 @@ kraftsim run --trace --json FILE > run.json\n  kraftsim replay FILE --recorded r
 Exit status: 0 the events of both runs are the same; 1 they differ; 2 the scenario or the recording cannot be read.";
 
 /// How many common events are printed before the first difference.
-const MOST_BEFORE: usize = 3;
+const MAX_BEFORE: usize = 3;
 
 /// Arguments of `kraftsim replay`.
 #[derive(Clone, Debug, Args)]
@@ -200,7 +200,7 @@ fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
             .expected("the output of `kraftsim run --trace --json` for one scenario")
             .found(found)
     };
-    let bytes = regular::read(path, MOST_RECORDED_RUN_BYTES);
+    let bytes = regular::read(path, MAX_RECORDED_RUN_BYTES);
     let bytes = bytes.map_err(|error| unreadable(error.to_string()))?;
     if let Ok(Versioned {
         version: Some(version),
@@ -276,7 +276,7 @@ fn compare(
         _ => format!("one run has only {}", counted(same as u64, "event")),
     };
     writeln!(console.out, "{}", console.paint(Tone::Bad, &heading))?;
-    for event in &first.trace[same.saturating_sub(MOST_BEFORE)..same] {
+    for event in &first.trace[same.saturating_sub(MAX_BEFORE)..same] {
         writeln!(console.out, "  both:    {event}")?;
     }
     for (name, event) in [("first: ", one), ("second:", other)] {

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::run::{self, report::RunReport, report::cause_words};
 use crate::output_args::{OutputArgs, OutputForm};
-use campaign::jobs::{Jobs, MOST_JOBS};
+use campaign::jobs::{Jobs, MAX_JOBS};
 use files::new_folder::check_new_file;
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
@@ -51,7 +51,7 @@ pub struct ShrinkArgs {
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
     /// How many runs happen at once; as many as there are processors, unless given
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The search for shorter scenarios.
     #[command(flatten)]

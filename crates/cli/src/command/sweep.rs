@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::run::report::RunReport;
 use super::run::{self, viewed};
 use crate::output_args::{OutputArgs, OutputForm};
-use campaign::jobs::{Jobs, MOST_JOBS};
+use campaign::jobs::{Jobs, MAX_JOBS};
 use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
@@ -54,7 +54,7 @@ pub struct SweepArgs {
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// How many runs happen at once; as many as there are processors, unless given
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// How it is printed.
     #[command(flatten)]

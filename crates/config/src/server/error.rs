@@ -66,11 +66,11 @@ pub enum ConfigError {
 }
 
 /// Maximum number of characters of a value in an error message.
-const MOST_SHOWN: usize = 200;
+const MAX_SHOWN: usize = 200;
 
 /// A value for an error message, possibly shortened.
 pub(super) fn brief(value: &str) -> String {
-    match value.char_indices().nth(MOST_SHOWN) {
+    match value.char_indices().nth(MAX_SHOWN) {
         Some((end, _)) => format!("{}… ({} bytes)", &value[..end], value.len()),
         None => value.to_owned(),
     }

@@ -13,7 +13,7 @@ use super::error::brief;
 use super::{ConfigError, quorum};
 
 /// Maximum number of comma-separated items in a value.
-pub const MOST_ITEMS: usize = 1000;
+pub const MAX_ITEMS: usize = 1000;
 
 /// The lines of a configuration by key. If a key appears several times, the last line applies.
 pub(crate) type Entries = BTreeMap<String, String>;
@@ -70,11 +70,11 @@ impl Values<'_> {
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         for (key, value) in self.entries {
             let items = value.split(',').count();
-            if items > MOST_ITEMS && self.definitions.get(key).is_some() {
+            if items > MAX_ITEMS && self.definitions.get(key).is_some() {
                 let what = format!("{key} holds {items} items");
                 return Err(ConfigError::TooMuch {
                     what,
-                    most: MOST_ITEMS,
+                    most: MAX_ITEMS,
                 });
             }
         }

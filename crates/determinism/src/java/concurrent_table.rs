@@ -2,8 +2,8 @@ use super::hash::bucket;
 
 const DEFAULT_BUCKETS: usize = 16;
 /// A small table grows if a bucket would contain more entries than this.
-const LONGEST_BUCKET: usize = 8;
-const LEAST_BUCKETS_WITH_TREES: usize = 64;
+const MAX_BUCKET: usize = 8;
+const MIN_BUCKETS_WITH_TREES: usize = 64;
 
 /// The iteration order of a `ConcurrentHashMap` that only one thread fills. It goes from bucket to bucket. The table
 /// never shrinks.
@@ -38,7 +38,7 @@ impl<T> ConcurrentTable<T> {
         self.buckets[place].push((hash, item));
         self.entries += 1;
         let buckets = self.buckets.len();
-        if self.buckets[place].len() > LONGEST_BUCKET && buckets < LEAST_BUCKETS_WITH_TREES {
+        if self.buckets[place].len() > MAX_BUCKET && buckets < MIN_BUCKETS_WITH_TREES {
             // `tryPresize(2n)` reserves space for 3n + 1 entries.
             let wanted = (buckets * 3 + 1).next_power_of_two();
             while self.buckets.len() * 3 / 4 < wanted {

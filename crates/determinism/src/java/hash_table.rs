@@ -3,9 +3,9 @@ use super::hash::bucket;
 /// Number of buckets of a table that was created without a capacity.
 const DEFAULT_BUCKETS: usize = 16;
 /// A small table doubles its size if a bucket would contain more entries than this.
-const LONGEST_BUCKET: usize = 8;
+const MAX_BUCKET: usize = 8;
 /// In a table with at least this many buckets, a long bucket becomes a tree instead.
-const LEAST_BUCKETS_WITH_TREES: usize = 64;
+const MIN_BUCKETS_WITH_TREES: usize = 64;
 
 /// The size of a `HashMap` or `HashSet`. It decides the iteration order. A table never shrinks.
 ///
@@ -71,7 +71,7 @@ impl HashTable {
     /// The table after the items were inserted. It grows when it is three quarters full, and when a bucket becomes
     /// too long.
     fn filled<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Self {
-        if items.len() <= LONGEST_BUCKET {
+        if items.len() <= MAX_BUCKET {
             return self.holding(items.len());
         }
         let mut table = self;
@@ -80,7 +80,7 @@ impl HashTable {
             let count = &mut counts[bucket(hash(item), table.buckets)];
             *count += 1;
             let mut grown = table;
-            if *count > LONGEST_BUCKET && table.buckets < LEAST_BUCKETS_WITH_TREES {
+            if *count > MAX_BUCKET && table.buckets < MIN_BUCKETS_WITH_TREES {
                 grown.buckets *= 2;
             }
             grown = grown.holding(index + 1);

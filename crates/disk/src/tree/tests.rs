@@ -61,14 +61,14 @@ fn limits_are_named() {
         .unwrap()
         .parts();
     assert_eq!((files.len(), not_read.len()), (1, 1));
-    let deep = format!("r/{}f", "d/".repeat(MOST_DEPTH + 1));
+    let deep = format!("r/{}f", "d/".repeat(MAX_DEPTH + 1));
     put(&mut disk, &deep, b"1");
     let (_, not_read) = everything(&mut disk, "r");
     assert!(not_read[0].contains("directories deep"), "{not_read:?}");
     assert_eq!(
-        Budget::default().file(MOST_FILE_BYTES + 1),
+        Budget::default().file(MAX_FILE_BYTES + 1),
         Err(Excess::File {
-            size: MOST_FILE_BYTES + 1
+            size: MAX_FILE_BYTES + 1
         })
     );
 }

@@ -1,4 +1,4 @@
-use node::{Heard, Hearer};
+use node::{Callback, Listener};
 
 /// The callbacks of a listener, in the order of their numbers. The last word stands for the start of the process.
 const CALLBACKS: [&str; 6] = [
@@ -11,7 +11,7 @@ const CALLBACKS: [&str; 6] = [
 ];
 const START: u8 = 5;
 
-const LISTENERS: [Hearer; 3] = [Hearer::Loader, Hearer::Controller, Hearer::Recorder];
+const LISTENERS: [Listener; 3] = [Listener::Loader, Listener::Controller, Listener::Recorder];
 
 /// The last callback of each listener of a process.
 #[derive(Clone, Copy, Debug)]
@@ -28,20 +28,20 @@ impl Default for LastCallbacks {
 pub(super) struct CallbackOrders([u64; 3]);
 
 impl CallbackOrders {
-    pub(super) fn note(&mut self, last: &mut LastCallbacks, listener: Hearer, heard: Heard) {
+    pub(super) fn note(&mut self, last: &mut LastCallbacks, listener: Listener, heard: Callback) {
         let number = match heard {
-            Heard::LoadSnapshot(_) => 0,
-            Heard::LoadBootstrap(_) => 1,
-            Heard::Commit(..) => 2,
-            Heard::LeaderChange(_) => 3,
-            Heard::BeginShutdown => 4,
+            Callback::LoadSnapshot(_) => 0,
+            Callback::LoadBootstrap(_) => 1,
+            Callback::Commit(..) => 2,
+            Callback::LeaderChange(_) => 3,
+            Callback::BeginShutdown => 4,
         };
         let before = std::mem::replace(&mut last.0[listener as usize], number);
         self.0[listener as usize] |= 1 << (before * START + number);
     }
 
     /// The listener, a callback, and the next one.
-    pub(super) fn all(self) -> impl Iterator<Item = (Hearer, &'static str, &'static str)> {
+    pub(super) fn all(self) -> impl Iterator<Item = (Listener, &'static str, &'static str)> {
         LISTENERS.into_iter().flat_map(move |listener| {
             let pairs = 0..(START + 1) * START;
             let came = pairs.filter(move |pair| self.0[listener as usize] >> pair & 1 == 1);

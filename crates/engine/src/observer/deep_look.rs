@@ -4,7 +4,7 @@
 use determinism::Time;
 use image::MetadataImage;
 use listener::BrokenContract;
-use node::{Heard, Hearer, Node};
+use node::{Callback, Listener, Node};
 use raft_log::checkpoint::{SnapshotState, parse_name};
 use raft_log::quorum_state;
 use records::{NodeId, OffsetAndEpoch};
@@ -16,7 +16,7 @@ use super::observer::Look;
 use super::seen::{Leading, Seen};
 use invariants::Observed;
 use invariants::leader_is_heard::LOOK_MS;
-use invariants::observation::{Beliefs, KnownUpTo, Leadership, LogBegin, Voters};
+use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Voters};
 
 impl Look<'_> {
     /// Compares the memory of a running process with its files, if one of them changed.
@@ -31,7 +31,7 @@ impl Look<'_> {
             VoteMemory::KeptForEpoch => true,
             VoteMemory::ForgottenWithLeader => replica.leader().is_none(),
         };
-        let memory = Beliefs {
+        let memory = ElectionState {
             epoch: replica.epoch(),
             leader: replica.leader(),
             voted: replica.voted_key().filter(|_| remembers),
@@ -41,7 +41,7 @@ impl Look<'_> {
         if !disk_changed && before.is_some_and(|(known, _)| *known == memory) {
             return;
         }
-        let files = Beliefs {
+        let files = ElectionState {
             epoch: stored.leader_epoch,
             leader: stored.leader_id,
             voted: stored.voted_key(),
@@ -182,14 +182,14 @@ impl Look<'_> {
     pub(super) fn listener(
         &mut self,
         seen: &mut Seen,
-        hearer: Hearer,
-        heard: Heard,
+        hearer: Listener,
+        heard: Callback,
     ) -> Option<BrokenContract> {
         let (position, snapshot_epoch) = &mut seen.deep.listeners[hearer as usize];
         match heard {
-            Heard::Commit(_, last) => *position = last.saturating_add(1),
-            Heard::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
-            Heard::LeaderChange(news) if news.is_leader(self.machine.id()) => {
+            Callback::Commit(_, last) => *position = last.saturating_add(1),
+            Callback::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
+            Callback::LeaderChange(news) if news.is_leader(self.machine.id()) => {
                 let log = self.notes.invariants.logs().of(self.machine.id())?;
                 let passed = log
                     .batch_at(*position - 1)

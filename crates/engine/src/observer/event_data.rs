@@ -1,4 +1,4 @@
-//! The typed content of journal entries. Programs read this; the texts in [`Happening`](super::Happening) are its rendering.
+//! The typed content of journal entries. Programs read this; the texts in [`JournalEvent`](super::JournalEvent) are its rendering.
 
 use std::fmt;
 

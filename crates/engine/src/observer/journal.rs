@@ -3,12 +3,12 @@
 use std::fmt;
 
 use determinism::Time;
-use node::{Heard, Hearer};
+use node::{Callback, Listener};
 use raft_log::batch::Batch;
 use records::NodeId;
 
 use super::event_data::EventData;
-use world::Sight;
+use world::TraceEvent;
 
 /// An event with its time and its node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,14 +16,14 @@ pub struct JournalEntry {
     pub at: Time,
     /// The node; `None` for an event of the whole cluster.
     pub node: Option<NodeId>,
-    pub what: Happening,
+    pub what: JournalEvent,
     /// The typed form of the texts in `what`.
     pub data: EventData,
 }
 
 /// An event on a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Happening {
+pub enum JournalEvent {
     /// A process started with this release.
     Started(String),
     /// A process refused to start, for this reason.
@@ -60,7 +60,7 @@ pub enum Happening {
     /// The high watermark moved.
     HighWatermark(i64),
     /// A listener received an event.
-    Callback(Hearer, Heard),
+    Callback(Listener, Callback),
     /// The node answered a request of an administrator.
     Answered {
         /// The command that sent the request.
@@ -69,7 +69,7 @@ pub enum Happening {
         outcome: String,
     },
     /// A message or a disk operation, if these are recorded.
-    Saw(Sight),
+    Saw(TraceEvent),
     /// An invariant was violated.
     Violation(String),
 }
@@ -83,63 +83,63 @@ pub enum Weight {
     Detail,
 }
 
-impl Happening {
+impl JournalEvent {
     /// The name of the variant in JSON.
     pub fn kind(&self) -> &'static str {
         match self {
-            Happening::Started(_) => "start",
-            Happening::Refused(_) | Happening::Ended(_) => "exit",
-            Happening::DiskChanged => "disk-changed",
-            Happening::Acted(_) => "command",
-            Happening::Role(..) | Happening::Leads(_) => "role",
-            Happening::Claimed(_) => "claim",
-            Happening::Active(..) => "activation",
-            Happening::Warned(_) => "warning",
-            Happening::Renounced(_) => "renounce",
-            Happening::BootstrapCommitted(_) => "bootstrap-committed",
-            Happening::Truncated { .. } => "truncation",
-            Happening::Appended(_) => "append",
-            Happening::HighWatermark(_) => "high-watermark",
-            Happening::Callback(..) => "callback",
-            Happening::Answered { .. } => "response",
-            Happening::Saw(Sight::Disk { .. }) => "disk",
-            Happening::Saw(_) => "message",
-            Happening::Violation(_) => "violation",
+            JournalEvent::Started(_) => "start",
+            JournalEvent::Refused(_) | JournalEvent::Ended(_) => "exit",
+            JournalEvent::DiskChanged => "disk-changed",
+            JournalEvent::Acted(_) => "command",
+            JournalEvent::Role(..) | JournalEvent::Leads(_) => "role",
+            JournalEvent::Claimed(_) => "claim",
+            JournalEvent::Active(..) => "activation",
+            JournalEvent::Warned(_) => "warning",
+            JournalEvent::Renounced(_) => "renounce",
+            JournalEvent::BootstrapCommitted(_) => "bootstrap-committed",
+            JournalEvent::Truncated { .. } => "truncation",
+            JournalEvent::Appended(_) => "append",
+            JournalEvent::HighWatermark(_) => "high-watermark",
+            JournalEvent::Callback(..) => "callback",
+            JournalEvent::Answered { .. } => "response",
+            JournalEvent::Saw(TraceEvent::Disk { .. }) => "disk",
+            JournalEvent::Saw(_) => "message",
+            JournalEvent::Violation(_) => "violation",
         }
     }
 
     pub fn weight(&self) -> Weight {
         match self {
-            Happening::Refused(_)
-            | Happening::Ended(_)
-            | Happening::Leads(_)
-            | Happening::Active(..)
-            | Happening::Warned(_)
-            | Happening::Renounced(_)
-            | Happening::BootstrapCommitted(_)
-            | Happening::Truncated { .. }
-            | Happening::Answered { .. }
-            | Happening::Violation(_) => Weight::Headline,
-            Happening::Started(_)
-            | Happening::DiskChanged
-            | Happening::Acted(_)
-            | Happening::Role(..)
-            | Happening::Claimed(_)
-            | Happening::Appended(..)
-            | Happening::HighWatermark(_)
-            | Happening::Callback(..)
-            | Happening::Saw(_) => Weight::Detail,
+            JournalEvent::Refused(_)
+            | JournalEvent::Ended(_)
+            | JournalEvent::Leads(_)
+            | JournalEvent::Active(..)
+            | JournalEvent::Warned(_)
+            | JournalEvent::Renounced(_)
+            | JournalEvent::BootstrapCommitted(_)
+            | JournalEvent::Truncated { .. }
+            | JournalEvent::Answered { .. }
+            | JournalEvent::Violation(_) => Weight::Headline,
+            JournalEvent::Started(_)
+            | JournalEvent::DiskChanged
+            | JournalEvent::Acted(_)
+            | JournalEvent::Role(..)
+            | JournalEvent::Claimed(_)
+            | JournalEvent::Appended(..)
+            | JournalEvent::HighWatermark(_)
+            | JournalEvent::Callback(..)
+            | JournalEvent::Saw(_) => Weight::Detail,
         }
     }
 }
 
-impl Happening {
+impl JournalEvent {
     /// Whether it only says that a log or a listener is further than before. An idle cluster has dozens of such entries in every
     /// second.
     pub(super) fn is_progress(&self) -> bool {
         matches!(
             self,
-            Happening::Appended(_) | Happening::HighWatermark(_) | Happening::Callback(..)
+            JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) | JournalEvent::Callback(..)
         )
     }
 }
@@ -148,65 +148,65 @@ impl fmt::Display for JournalEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Some(node) = self.node else {
             return match &self.what {
-                Happening::Violation(text) => write!(f, "VIOLATION {text}"),
-                Happening::Acted(command) => write!(f, "command: {command}"),
+                JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
+                JournalEvent::Acted(command) => write!(f, "command: {command}"),
                 other => write!(f, "{other:?}"),
             };
         };
         match &self.what {
-            Happening::Started(release) => write!(f, "node {node} starts on {release}"),
-            Happening::Refused(reason) => write!(f, "node {node} does not start: {reason}"),
-            Happening::Ended(reason) => write!(f, "node {node} ends: {reason}"),
-            Happening::DiskChanged => write!(f, "node {node}'s disk is changed from outside"),
-            Happening::Acted(command) => write!(f, "command for node {node}: {command}"),
-            Happening::Role(role, epoch) => write!(f, "node {node} is {role} in epoch {epoch}"),
-            Happening::Leads(epoch) => write!(f, "node {node} leads epoch {epoch}"),
-            Happening::Claimed(epoch) => write!(f, "node {node} claims epoch {epoch}"),
-            Happening::Active(epoch, text) => {
+            JournalEvent::Started(release) => write!(f, "node {node} starts on {release}"),
+            JournalEvent::Refused(reason) => write!(f, "node {node} does not start: {reason}"),
+            JournalEvent::Ended(reason) => write!(f, "node {node} ends: {reason}"),
+            JournalEvent::DiskChanged => write!(f, "node {node}'s disk is changed from outside"),
+            JournalEvent::Acted(command) => write!(f, "command for node {node}: {command}"),
+            JournalEvent::Role(role, epoch) => write!(f, "node {node} is {role} in epoch {epoch}"),
+            JournalEvent::Leads(epoch) => write!(f, "node {node} leads epoch {epoch}"),
+            JournalEvent::Claimed(epoch) => write!(f, "node {node} claims epoch {epoch}"),
+            JournalEvent::Active(epoch, text) => {
                 write!(f, "node {node} is active in epoch {epoch}: {text}")
             }
-            Happening::Warned(text) => write!(f, "node {node} warns: {text}"),
-            Happening::Renounced(epoch) => {
+            JournalEvent::Warned(text) => write!(f, "node {node} warns: {text}"),
+            JournalEvent::Renounced(epoch) => {
                 write!(
                     f,
                     "node {node} is no longer active, which it was in epoch {epoch}"
                 )
             }
-            Happening::BootstrapCommitted(end) => {
+            JournalEvent::BootstrapCommitted(end) => {
                 write!(
                     f,
                     "node {node}'s bootstrap is committed, up to offset {end}"
                 )
             }
-            Happening::Truncated { from, to } => {
+            JournalEvent::Truncated { from, to } => {
                 write!(f, "node {node} cuts its log from offset {from} to {to}")
             }
-            Happening::Appended(batch) => {
+            JournalEvent::Appended(batch) => {
                 let (from, to) = (batch.base_offset(), batch.last_offset());
                 write!(f, "node {node}'s log gains offsets {from} to {to}")
             }
-            Happening::HighWatermark(offset) => {
+            JournalEvent::HighWatermark(offset) => {
                 write!(f, "node {node}'s high watermark is {offset}")
             }
-            Happening::Callback(hearer, heard) => {
+            JournalEvent::Callback(hearer, heard) => {
                 write!(f, "node {node}'s {}: {heard}", hearer.name())
             }
-            Happening::Answered { command, outcome } => {
+            JournalEvent::Answered { command, outcome } => {
                 write!(f, "node {node} answers `{command}`: {outcome}")
             }
-            Happening::Saw(Sight::Sent { to, kind, .. }) => {
+            JournalEvent::Saw(TraceEvent::Sent { to, kind, .. }) => {
                 write!(f, "node {node} sends {kind} to {to}")
             }
-            Happening::Saw(Sight::Lost { to, kind }) => {
+            JournalEvent::Saw(TraceEvent::Lost { to, kind }) => {
                 write!(f, "node {node}'s {kind} to {to} is lost")
             }
-            Happening::Saw(Sight::Arrived { from, kind }) => {
+            JournalEvent::Saw(TraceEvent::Arrived { from, kind }) => {
                 write!(f, "node {node} receives {kind} from {from}")
             }
-            Happening::Saw(Sight::Disk { operation, path }) => {
+            JournalEvent::Saw(TraceEvent::Disk { operation, path }) => {
                 write!(f, "node {node}'s disk: {} {path}", operation.name())
             }
-            Happening::Violation(text) => write!(f, "VIOLATION {text}"),
+            JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
         }
     }
 }

@@ -9,7 +9,7 @@ use raft_log::log::{accept_offsets, offset_in_name, segment_file_name};
 
 use invariants::logs::{ReplicaLog, identity};
 use invariants::{SharedBatches, is_no_op};
-use world::FileSight;
+use world::FileView;
 use world::SimDisk;
 
 /// Fewer shared bytes than this are handled batch by batch, so that the journal of a short log is complete.
@@ -24,7 +24,7 @@ pub(crate) enum LogPart {
 
 /// Reads the segment with this base offset from byte `from` on, up to the first error. Errors use `name` for the file.
 pub(super) fn read_parts(
-    file: &FileSight<'_>,
+    file: &FileView<'_>,
     name: &str,
     from: u64,
     base: i64,
@@ -98,7 +98,7 @@ impl LogBatches {
     }
 
     /// Adds the batches of a segment up to its first damage, which is returned. Offsets are not checked.
-    pub fn push_segment(&mut self, file: &FileSight<'_>) -> Option<Corrupt> {
+    pub fn push_segment(&mut self, file: &FileView<'_>) -> Option<Corrupt> {
         let base = offset_in_name(path::file_name(file.path())).unwrap_or(0);
         read_parts(file, file.path(), 0, base)
             .try_for_each(|part| part.map(|part| self.push(part)))

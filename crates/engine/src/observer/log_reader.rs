@@ -6,7 +6,7 @@ use raft_log::log::check_offsets;
 use super::log_batches::{LogBatches, LogPart, read_parts};
 use invariants::SharedBatches;
 use invariants::logs::identity;
-use world::FileSight;
+use world::FileView;
 use world::{Machine, SimDisk};
 
 /// The state of reading a log.
@@ -130,7 +130,7 @@ impl LogReader {
             .filter(|last| last.segment == self.last_segment)?;
         let file = disk
             .only_appended_to(&self.last_path, since)
-            .filter(FileSight::is_kept)?;
+            .filter(FileView::is_kept)?;
         let mut changes = Vec::new();
         self.append(&file, (last.segment, last.position), &mut changes);
         Some(changes)
@@ -195,7 +195,7 @@ impl LogReader {
 
     fn append(
         &mut self,
-        file: &FileSight<'_>,
+        file: &FileView<'_>,
         (segment, mut position): (i64, u64),
         changes: &mut Vec<LogChange>,
     ) {

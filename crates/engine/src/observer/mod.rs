@@ -4,7 +4,7 @@
 //! differences to the [invariants](invariants), and writes them to the journal. Its work is proportional to
 //! the changes. It never changes the world.
 //!
-//! Reading order: [`Observer`], [`JournalEntry`] and [`Happening`] (the journal), `deep_look` (durability,
+//! Reading order: [`Observer`], [`JournalEntry`] and [`JournalEvent`] (the journal), `deep_look` (durability,
 //! checkpoints, known metadata), `log_reader` (follows a log), [`LogBatches`] (a log at one moment),
 //! [`ActivationRow`] (an activation).
 
@@ -27,10 +27,10 @@ mod stored_voters;
 
 pub use activation::ActivationRow;
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};
-pub use journal::{Happening, JournalEntry, Weight};
+pub use journal::{JournalEntry, JournalEvent, Weight};
 pub use log_batches::LogBatches;
 pub use log_reader::batches;
-pub use node::Heard;
+pub use node::Callback;
 pub use observer::Observer;
 
 pub use activation::{checkpoint_content, legacy_records, source};

@@ -6,7 +6,7 @@ use records::{NodeId, Uuid};
 use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
 use super::event_data::EventData;
-use super::journal::{Happening, JournalEntry};
+use super::journal::{JournalEntry, JournalEvent};
 use invariants::{Breach, Invariants, Observation, Observed, SharedBatches};
 
 /// The journal has only this many batches of a long given segment, the last ones.
@@ -27,7 +27,7 @@ pub(super) struct Notes {
 }
 
 impl Notes {
-    pub(super) fn note(&mut self, at: Time, node: Option<NodeId>, what: Happening) {
+    pub(super) fn note(&mut self, at: Time, node: Option<NodeId>, what: JournalEvent) {
         self.note_data(at, node, what, EventData::None);
     }
 
@@ -35,7 +35,7 @@ impl Notes {
         &mut self,
         at: Time,
         node: Option<NodeId>,
-        what: Happening,
+        what: JournalEvent,
         data: EventData,
     ) {
         if self.keeps_progress || !what.is_progress() {
@@ -60,7 +60,7 @@ impl Notes {
             self.note(
                 now,
                 Some(node),
-                Happening::Appended(batches.batch(index).clone()),
+                JournalEvent::Appended(batches.batch(index).clone()),
             );
         }
         let new = self.invariants.observe_shared(now, node, batches);
@@ -71,7 +71,8 @@ impl Notes {
         let count = self.invariants.violations().len();
         for at in count - new..count {
             let violation = &self.invariants.violations()[at];
-            let what = Happening::Violation(format!("of {}: {}", violation.id, violation.breach));
+            let what =
+                JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
             let data = EventData::Violation(violation.id, violation.breach.symptom());
             self.note_data(now, violation.node, what, data);
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use determinism::Time;
 use disk::path;
-use node::{Heard, Hearer, Node};
+use node::{Callback, Listener, Node};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::{NodeId, Uuid};
 use releases::Behaviours as _;
@@ -12,7 +12,7 @@ use releases::Behaviours as _;
 use super::activation::{self, ActivationRow};
 use super::event_data::{CommandKind, EventData, ResponseCode};
 use super::expected_bootstrap;
-use super::journal::{Happening, JournalEntry};
+use super::journal::{JournalEntry, JournalEvent};
 use super::log_batches::LogPart;
 use super::log_reader::{self, LogChange, LogContent};
 use super::notes::Notes;
@@ -67,7 +67,7 @@ impl Observer {
     }
 
     /// Which callback came after which: the listener, a callback, and the next one.
-    pub fn callback_orders(&self) -> impl Iterator<Item = (Hearer, &'static str, &'static str)> {
+    pub fn callback_orders(&self) -> impl Iterator<Item = (Listener, &'static str, &'static str)> {
         self.notes.callback_orders.all()
     }
 
@@ -95,12 +95,12 @@ impl Observer {
             ..Seen::default()
         };
         self.notes.directories.insert(node, Uuid::ZERO);
-        self.note(now, node, Happening::DiskChanged);
+        self.note(now, node, JournalEvent::DiskChanged);
         self.notes.check(now, node, Observed::DiskReplaced);
     }
 
     /// Adds an event that the state of the machine does not show.
-    pub(crate) fn note(&mut self, at: Time, node: NodeId, what: Happening) {
+    pub(crate) fn note(&mut self, at: Time, node: NodeId, what: JournalEvent) {
         self.notes.note(at, Some(node), what);
     }
 
@@ -109,7 +109,7 @@ impl Observer {
         self.notes.note_data(
             at,
             None,
-            Happening::Acted(command),
+            JournalEvent::Acted(command),
             EventData::Command(kind),
         );
     }
@@ -122,7 +122,7 @@ impl Observer {
         (command, kind): (String, CommandKind),
         (outcome, code): (String, ResponseCode),
     ) {
-        let what = Happening::Answered { command, outcome };
+        let what = JournalEvent::Answered { command, outcome };
         self.notes
             .note_data(at, Some(node), what, EventData::Response(kind, code));
     }
@@ -161,11 +161,11 @@ pub(super) struct Look<'a> {
 }
 
 impl Look<'_> {
-    fn note(&mut self, what: Happening) {
+    fn note(&mut self, what: JournalEvent) {
         self.notes.note(self.now, Some(self.id), what);
     }
 
-    fn note_data(&mut self, what: Happening, data: EventData) {
+    fn note_data(&mut self, what: JournalEvent, data: EventData) {
         self.notes.note_data(self.now, Some(self.id), what, data);
     }
 
@@ -183,12 +183,12 @@ impl Look<'_> {
             if self.machine.node().is_some() {
                 let release = self.machine.rules().release;
                 self.note_data(
-                    Happening::Started(release.to_string()),
+                    JournalEvent::Started(release.to_string()),
                     EventData::Start(release),
                 );
             } else if let Some(down) = self.machine.down() {
                 let data = EventData::Exit(self.machine.exit_reason());
-                self.note_data(Happening::Refused(down.to_string()), data);
+                self.note_data(JournalEvent::Refused(down.to_string()), data);
                 self.log(seen);
             }
         }
@@ -204,7 +204,7 @@ impl Look<'_> {
             && let Some(down) = self.machine.down()
         {
             let data = EventData::Exit(self.machine.exit_reason());
-            self.note_data(Happening::Ended(down.to_string()), data);
+            self.note_data(JournalEvent::Ended(down.to_string()), data);
             seen.claimed = None;
         }
         seen.up = up;
@@ -253,9 +253,9 @@ impl Look<'_> {
             broken = broken.or(self.listener(seen, *listener, *heard));
             let orders = &mut self.notes.callback_orders;
             orders.note(&mut seen.last_callbacks, *listener, *heard);
-            self.note(Happening::Callback(*listener, *heard));
-            if *listener == Hearer::Controller
-                && let Heard::LoadSnapshot(id) = heard
+            self.note(JournalEvent::Callback(*listener, *heard));
+            if *listener == Listener::Controller
+                && let Callback::LoadSnapshot(id) = heard
             {
                 let (content, has_records) = activation::loaded_content(self.machine, *id);
                 self.check(Observed::SnapshotLoaded(content));
@@ -312,7 +312,7 @@ impl Look<'_> {
                     self.check(Observed::LogStart(*offset));
                 }
                 LogChange::Truncated(to) => {
-                    self.note(Happening::Truncated {
+                    self.note(JournalEvent::Truncated {
                         from: before,
                         to: *to,
                     });
@@ -327,7 +327,7 @@ impl Look<'_> {
                     self.notes.appended_shared(self.now, self.id, batches);
                 }
                 LogChange::Appended(LogPart::Single(batch)) => {
-                    self.note(Happening::Appended(batch.clone()));
+                    self.note(JournalEvent::Appended(batch.clone()));
                     seen.voters.append(batch);
                     self.check(Observed::Appended(batch));
                 }
@@ -342,14 +342,14 @@ impl Look<'_> {
             self.check(Observed::Epoch(epoch));
         }
         if changed && role == raft::Role::Leader {
-            self.note(Happening::Leads(epoch));
+            self.note(JournalEvent::Leads(epoch));
             self.check(Observed::Leads(epoch));
             if self.notes.leaders.last() != Some(&self.id) {
                 self.notes.leaders.push(self.id);
             }
         } else if changed {
             self.note_data(
-                Happening::Role(role.name().to_owned(), epoch),
+                JournalEvent::Role(role.name().to_owned(), epoch),
                 EventData::Role(role),
             );
         }
@@ -363,8 +363,8 @@ impl Look<'_> {
         let claimed = controller.claim_epoch();
         if claimed != seen.claimed {
             match (seen.claimed, claimed) {
-                (_, Some(epoch)) => self.note(Happening::Claimed(epoch)),
-                (Some(epoch), None) => self.note(Happening::Renounced(epoch)),
+                (_, Some(epoch)) => self.note(JournalEvent::Claimed(epoch)),
+                (Some(epoch), None) => self.note(JournalEvent::Renounced(epoch)),
                 (None, None) => {}
             }
             seen.claimed = claimed;
@@ -379,7 +379,7 @@ impl Look<'_> {
             let decision = activation::decision(done);
             let (text, source) = (decision.to_string(), decision.source);
             self.note_data(
-                Happening::Active(done.epoch, text.clone()),
+                JournalEvent::Active(done.epoch, text.clone()),
                 EventData::Activation(Box::new(decision)),
             );
             self.notes.activations.push(ActivationRow {
@@ -398,7 +398,7 @@ impl Look<'_> {
         seen.activations = activations.len();
         let warnings = controller.warnings();
         for warning in warnings.get(seen.warnings..).unwrap_or_default() {
-            self.note(Happening::Warned(warning.clone()));
+            self.note(JournalEvent::Warned(warning.clone()));
         }
         seen.warnings = warnings.len();
     }
@@ -410,7 +410,7 @@ impl Look<'_> {
         }
         seen.high_watermark = high_watermark;
         let Some(offset) = high_watermark else { return };
-        self.note(Happening::HighWatermark(offset));
+        self.note(JournalEvent::HighWatermark(offset));
         self.check(Observed::HighWatermark(offset));
     }
 
@@ -421,7 +421,7 @@ impl Look<'_> {
         };
         if end <= offset && seen.claimed.is_some() {
             seen.bootstrap_end = None;
-            self.note(Happening::BootstrapCommitted(end - 1));
+            self.note(JournalEvent::BootstrapCommitted(end - 1));
         }
     }
 }

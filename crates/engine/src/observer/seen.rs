@@ -8,7 +8,7 @@ use records::OffsetAndEpoch;
 use super::callback_orders::LastCallbacks;
 use super::log_reader::LogReader;
 use super::stored_voters::StoredVoters;
-use invariants::observation::{Beliefs, LogBegin};
+use invariants::observation::{ElectionState, LogBegin};
 
 /// The last observed state of one machine.
 #[derive(Clone, Debug, Default)]
@@ -53,7 +53,7 @@ pub(super) struct SeenDeep {
     pub(super) found_end: Option<i64>,
     pub(super) committed: Option<i64>,
     /// What the process believed, and what its files said.
-    pub(super) beliefs: Option<(Beliefs, Beliefs)>,
+    pub(super) beliefs: Option<(ElectionState, ElectionState)>,
     pub(super) leading: Option<Leading>,
     /// For each listener: its next offset, and the epoch of the last snapshot that it loaded.
     pub(super) listeners: [(i64, i32); 3],

@@ -122,7 +122,7 @@ impl<'l, 's> Executor<'l, 's> {
                 Command::Looking(Looking::Callbacks(_) | Looking::Timeline)
             )
         };
-        run.keep_sights(Detail {
+        run.record_trace(Detail {
             progress: options.detail.progress || scenario.all_statements().iter().any(looks_back),
             ..options.detail
         });

@@ -9,7 +9,7 @@ use crate::run::Run;
 /// Number of turns between two kept states while time advances.
 const TURNS_APART: u64 = 1_000;
 /// Maximum number of states that are kept while time advances. If there are more, every second one is dropped.
-const MOST_TURN_STATES: usize = 100;
+const MAX_TURN_STATES: usize = 100;
 
 /// Something that happened in a run: an event that changed something, or a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,7 +122,7 @@ impl<S: Clone> Keeper<S> {
 
     /// Bounds the memory of a long run.
     fn thin_out(&mut self) {
-        if self.kept.iter().filter(|kept| kept.is_turn).count() <= MOST_TURN_STATES {
+        if self.kept.iter().filter(|kept| kept.is_turn).count() <= MAX_TURN_STATES {
             return;
         }
         let mut number = 0_usize;

@@ -2,7 +2,7 @@
 
 use crate::playback::{Options, run};
 use scenario::duration;
-use scenario::limits::{MOST_COMMANDS, MOST_DEPTH, MOST_LINE_BYTES, MOST_NODES, MOST_TIME};
+use scenario::limits::{MAX_COMMANDS, MAX_DEPTH, MAX_LINE_BYTES, MAX_NODES, MAX_TIME};
 use scenario::{Problem, parse};
 
 fn problem_of(text: &str) -> Problem {
@@ -22,38 +22,38 @@ fn names(text: &str, limit: &impl ToString) {
 #[test]
 fn commands_inside_each_other() {
     let whens = "when active ".repeat(5000);
-    names(&format!("controllers 1\n{whens}stop 1\n"), &MOST_DEPTH);
+    names(&format!("controllers 1\n{whens}stop 1\n"), &MAX_DEPTH);
     let ats = "at 1s ".repeat(5000);
-    names(&format!("controllers 1\n{ats}stop 1\n"), &MOST_DEPTH);
+    names(&format!("controllers 1\n{ats}stop 1\n"), &MAX_DEPTH);
     let repeats = "repeat 1\n".repeat(50_000);
-    names(&format!("controllers 1\n{repeats}"), &MOST_DEPTH);
+    names(&format!("controllers 1\n{repeats}"), &MAX_DEPTH);
 }
 
 #[test]
 fn nodes() {
     let many: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
-    names(&format!("controllers {}\n", many.join(" ")), &MOST_NODES);
+    names(&format!("controllers {}\n", many.join(" ")), &MAX_NODES);
     names(
         &format!("controllers 1\nobservers {}\n", many[1..].join(" ")),
-        &MOST_NODES,
+        &MAX_NODES,
     );
 }
 
 #[test]
 fn commands() {
     let text = "controllers 1\nrepeat 60000\nrepeat 60000\nquorum\nend\nend\n";
-    names(text, &MOST_COMMANDS);
+    names(text, &MAX_COMMANDS);
     names(
         "controllers 1\nrepeat 4294967295\nend\nrepeat 4294967295\nend\n",
-        &MOST_COMMANDS,
+        &MAX_COMMANDS,
     );
 }
 
 #[test]
 fn lines_and_time() {
-    let long = "x".repeat(MOST_LINE_BYTES);
-    names(&format!("controllers 1\ntitle {long}\n"), &MOST_LINE_BYTES);
-    let most = duration::print(MOST_TIME);
+    let long = "x".repeat(MAX_LINE_BYTES);
+    names(&format!("controllers 1\ntitle {long}\n"), &MAX_LINE_BYTES);
+    let most = duration::print(MAX_TIME);
     for text in [
         "run 9999h",
         "run until active within 5000000000h",

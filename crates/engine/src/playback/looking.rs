@@ -8,7 +8,7 @@ use records::feature::UnstableFeatureVersions;
 use super::show;
 use super::table::Table;
 use crate::describe::visible;
-use crate::observer::{Happening, JournalEntry};
+use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Run, is_active};
 use scenario::action::Nodes;
 use scenario::verbs::looking::Looking;
@@ -164,10 +164,10 @@ fn callbacks(run: &Run, id: NodeId, of: usize) -> Vec<String> {
         .filter(|entry| entry.node == Some(id))
     {
         match &entry.what {
-            Happening::Callback(hearer, heard) => {
+            JournalEvent::Callback(hearer, heard) => {
                 table.row([hearer.name().to_owned(), heard.to_string()]);
             }
-            Happening::Started(release) => {
+            JournalEvent::Started(release) => {
                 table.row(["process".to_owned(), format!("starts on {release}")]);
             }
             _ => {}
@@ -181,7 +181,7 @@ fn timeline(run: &Run) -> Vec<String> {
     let mut table = Table::right_then_left();
     // A run for pages has more entries, and must print the same.
     let for_pages =
-        |entry: &&JournalEntry| matches!(entry.what, Happening::Acted(_) | Happening::Saw(_));
+        |entry: &&JournalEntry| matches!(entry.what, JournalEvent::Acted(_) | JournalEvent::Saw(_));
     for entry in run
         .observer()
         .journal()

@@ -14,7 +14,7 @@ use records::NodeId;
 use super::keeper::Occasion;
 use super::show::abridged_image;
 use crate::describe::visible;
-use crate::observer::{Happening, JournalEntry};
+use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::Run;
 use world::Machine;
 use world::{Direction, LinkState};
@@ -99,7 +99,7 @@ impl Recorder {
         // Only commands cut links.
         let acted = new
             .iter()
-            .any(|entry| matches!(entry.what, Happening::Acted(_)));
+            .any(|entry| matches!(entry.what, JournalEvent::Acted(_)));
         for machine in run.world().machines() {
             let node = machine.id();
             let seen = self.seen.entry(node).or_default();
@@ -107,7 +107,7 @@ impl Recorder {
             let writes = |entry: &JournalEntry| {
                 let is_write = matches!(
                     entry.what,
-                    Happening::Appended(_) | Happening::Truncated { .. }
+                    JournalEvent::Appended(_) | JournalEvent::Truncated { .. }
                 );
                 is_write && entry.node == Some(node)
             };

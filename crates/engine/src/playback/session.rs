@@ -13,7 +13,7 @@ use scenario::document::{Scenario, ScenarioLine, Statement};
 use scenario::parse::parse;
 use scenario::verbs::time::Timing;
 use scenario::{Condition, Problem, Spanned};
-use world::{AdministratorAnswer, Detail, Machine, World};
+use world::{AdminResponse, Detail, Machine, World};
 
 /// A scenario that is made while it runs: the caller gives a command, looks at the world, and gives the next command.
 ///
@@ -51,13 +51,13 @@ impl<'l, 's> Session<'l, 's> {
 
     /// Executes commands, and returns their output. Expectations that fail, and `|` lines that differ, are among the
     /// [failures](Self::failures).
-    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+    pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
         let scenario = parse(&format!("{commands}\n"))?;
         let mut checker = self.checker.clone();
         checker.part(&scenario)?;
         let mut all = Vec::new();
         for statement in scenario.statements() {
-            self.execute(statement)?;
+            self.statement(statement)?;
             let printed = self.executor.stage.take_printed();
             let expected = &statement.expected.value;
             if !expected.is_empty()
@@ -79,7 +79,7 @@ impl<'l, 's> Session<'l, 's> {
         Ok(all)
     }
 
-    fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
+    fn statement(&mut self, statement: &Statement) -> Result<(), Problem> {
         // The world was made from the header, so it would have neither these nodes nor these settings.
         if let Command::Declaration(
             Declaration::Observers(_)
@@ -201,7 +201,7 @@ impl<'l, 's> Session<'l, 's> {
     }
 
     /// The responses with their commands, in the order of arrival.
-    pub fn answers(&self) -> &[(String, AdministratorAnswer)] {
+    pub fn answers(&self) -> &[(String, AdminResponse)] {
         self.executor.run.answers()
     }
 
@@ -213,5 +213,13 @@ impl<'l, 's> Session<'l, 's> {
     /// The violated invariants.
     pub fn violations(&self) -> &[Violation] {
         self.executor.run.observer().invariants().violations()
+    }
+}
+
+impl Session<'_, '_> {
+    /// Use [`Self::execute`].
+    #[deprecated = "use `execute`"]
+    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+        self.execute(commands)
     }
 }

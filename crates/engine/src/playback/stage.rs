@@ -11,7 +11,7 @@ use crate::run::{Agent, Run, Said};
 use invariants::Invariants;
 use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
-use scenario::limits::{MOST_EVENTS, MOST_PRINTED_BYTES, MOST_SIGHTS, MOST_WAITING};
+use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
 use scenario::secrets::without_secrets;
 use scenario::verbs::judging::Judging;
 use scenario::{Condition, Problem, Span};
@@ -111,14 +111,14 @@ impl Agent for Stage {
         {
             return Err(Problem::new(0..0, "the trial has ended"));
         }
-        if run.world().events() > MOST_EVENTS {
+        if run.world().events() > MAX_EVENTS {
             return Err(beyond(format!(
-                "a scenario has at most {MOST_EVENTS} events"
+                "a scenario has at most {MAX_EVENTS} events"
             )));
         }
-        if run.sights() > MOST_SIGHTS {
+        if run.sights() > MAX_TRACE_EVENTS {
             return Err(beyond(format!(
-                "a trace shows at most {MOST_SIGHTS} messages and disk operations"
+                "a trace shows at most {MAX_TRACE_EVENTS} messages and disk operations"
             )));
         }
         self.end_step(run)?;
@@ -147,14 +147,14 @@ fn beyond(what: String) -> Problem {
 impl Stage {
     /// Checks the limits for printed output and for waiting commands.
     pub(super) fn check_limits(&self) -> Result<(), Problem> {
-        if self.printed_bytes > MOST_PRINTED_BYTES {
+        if self.printed_bytes > MAX_PRINTED_BYTES {
             return Err(beyond(format!(
-                "a scenario prints at most {MOST_PRINTED_BYTES} bytes"
+                "a scenario prints at most {MAX_PRINTED_BYTES} bytes"
             )));
         }
-        if self.waiting.len() + self.never.len() > MOST_WAITING {
+        if self.waiting.len() + self.never.len() > MAX_WAITING {
             return Err(beyond(format!(
-                "at most {MOST_WAITING} commands with `at`, `when` and `never` wait at a time"
+                "at most {MAX_WAITING} commands with `at`, `when` and `never` wait at a time"
             )));
         }
         Ok(())

@@ -9,7 +9,7 @@ use super::keeper::Occasion;
 use super::stage::Moment;
 use scenario::action::{Action, Nodes, ProcessAction};
 use scenario::condition::Fact;
-use scenario::limits::MOST_TIME;
+use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{Else, Timing};
 use scenario::{Condition, Problem, Span, duration};
 use world::STOP_LIMIT;
@@ -81,10 +81,10 @@ impl Executor<'_, '_> {
             Timing::At(at, _) => *at,
             _ => return Ok(()),
         };
-        if until <= MOST_TIME {
+        if until <= MAX_TIME {
             return Ok(());
         }
-        let most = duration::print(MOST_TIME);
+        let most = duration::print(MAX_TIME);
         let what = format!("a scenario has at most {most} of simulated time");
         Err(Problem::new(span.clone(), what).suggesting("docs/limits.md lists the limits"))
     }

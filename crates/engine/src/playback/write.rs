@@ -14,7 +14,7 @@ use scenario::action::NodeSelector;
 use scenario::condition::{Count, Fact};
 use scenario::verbs::time::WriteUntil;
 use scenario::{Condition, Problem, Span, Spanned};
-use world::{AdministratorAnswer, Machine, Question};
+use world::{AdminRequest, AdminResponse, Machine};
 
 /// Maximum time for one batch.
 const LIMIT: Time = Time::from_secs(30);
@@ -70,7 +70,7 @@ impl Executor<'_, '_> {
         until: WriteUntil,
     ) -> Result<bool, Problem> {
         let end = self.log_end(active) + records.len() as i64;
-        let question = Question::Controller(ControllerRequest::WriteRecords(records));
+        let question = AdminRequest::Controller(ControllerRequest::WriteRecords(records));
         self.run.ask_quietly(active, question);
         self.stage.keep(&mut self.run, Occasion::PartOfAction);
         let condition: Condition = match until {
@@ -83,7 +83,7 @@ impl Executor<'_, '_> {
         let done = self.advance(LIMIT, Some(&condition))?;
         let mut is_written = done;
         for answer in self.run.take_quiet_answers() {
-            if let AdministratorAnswer::Controller(Err(error)) = answer {
+            if let AdminResponse::Controller(Err(error)) = answer {
                 is_written = false;
                 self.stage
                     .print(&self.run, &format!("not written: {error}"));

@@ -62,7 +62,7 @@ impl Run {
             if event <= action && event <= deadline {
                 self.turns += 1;
                 self.world.step();
-                self.note_sights();
+                self.note_trace();
                 let touched = self.look_at_touched();
                 agent.touched(self, touched)?;
             } else if action <= deadline {

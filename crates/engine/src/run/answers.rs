@@ -7,56 +7,52 @@ use raft::message::{
 };
 
 use crate::observer::{CommandKind, ResponseCode};
-use world::{AdministratorAnswer, Question};
+use world::{AdminRequest, AdminResponse};
 
-pub(super) fn kind(question: &Question) -> CommandKind {
+pub(super) fn kind(question: &AdminRequest) -> CommandKind {
     match question {
-        Question::Raft(Request::AddRaftVoter(_)) => CommandKind::AddVoter,
-        Question::Raft(Request::RemoveRaftVoter(_)) => CommandKind::RemoveVoter,
+        AdminRequest::Raft(Request::AddRaftVoter(_)) => CommandKind::AddVoter,
+        AdminRequest::Raft(Request::RemoveRaftVoter(_)) => CommandKind::RemoveVoter,
         _ => CommandKind::Other,
     }
 }
 
 /// The first error code of a response.
-pub(super) fn code(answer: &AdministratorAnswer) -> ResponseCode {
+pub(super) fn code(answer: &AdminResponse) -> ResponseCode {
     match answer {
-        AdministratorAnswer::Disconnected => ResponseCode::DISCONNECTED,
-        AdministratorAnswer::Told(_) => ResponseCode::NONE,
-        AdministratorAnswer::Raft(Response::DescribeQuorum(response)) => {
+        AdminResponse::Disconnected => ResponseCode::DISCONNECTED,
+        AdminResponse::Told(_) => ResponseCode::NONE,
+        AdminResponse::Raft(Response::DescribeQuorum(response)) => {
             let partition = response.partition.as_ref();
             partition
                 .map_or(response.error_code, |quorum| quorum.error_code)
                 .into()
         }
-        AdministratorAnswer::Raft(response) => response.top_level_error().into(),
-        AdministratorAnswer::Features(outcome) | AdministratorAnswer::Controller(outcome) => {
-            match outcome {
-                Ok(ControllerResponse::Features(results)) => {
-                    let refusal = results.values().find_map(|result| result.as_ref().err());
-                    refusal.map_or(Errors::NONE, error_code).into()
-                }
-                Ok(response) => {
-                    failure_in(response).map_or(ResponseCode::NONE, |error| error.error.into())
-                }
-                Err(error) => error_code(error).into(),
+        AdminResponse::Raft(response) => response.top_level_error().into(),
+        AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => match outcome {
+            Ok(ControllerResponse::Features(results)) => {
+                let refusal = results.values().find_map(|result| result.as_ref().err());
+                refusal.map_or(Errors::NONE, error_code).into()
             }
-        }
+            Ok(response) => {
+                failure_in(response).map_or(ResponseCode::NONE, |error| error.error.into())
+            }
+            Err(error) => error_code(error).into(),
+        },
     }
 }
 
 /// Kafka's name of the error code, with an explanation.
-pub(super) fn words(answer: &AdministratorAnswer) -> String {
+pub(super) fn words(answer: &AdminResponse) -> String {
     match answer {
-        AdministratorAnswer::Disconnected => "no answer, the connection is gone".to_owned(),
-        AdministratorAnswer::Raft(
+        AdminResponse::Disconnected => "no answer, the connection is gone".to_owned(),
+        AdminResponse::Raft(
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
         ) => voter_change(changed),
-        AdministratorAnswer::Raft(Response::DescribeQuorum(quorum)) => described(quorum),
-        AdministratorAnswer::Raft(other) => other.top_level_error().to_string(),
-        AdministratorAnswer::Told(features) => told(features),
-        AdministratorAnswer::Features(outcome) | AdministratorAnswer::Controller(outcome) => {
-            features(outcome)
-        }
+        AdminResponse::Raft(Response::DescribeQuorum(quorum)) => described(quorum),
+        AdminResponse::Raft(other) => other.top_level_error().to_string(),
+        AdminResponse::Told(features) => told(features),
+        AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => features(outcome),
     }
 }
 

@@ -8,6 +8,7 @@
 //! and roles), [`Roles`] (placeholders for ids), [`Problem`] and [`Spanned`] (errors with their positions in the
 //! text).
 
+mod admin_changes;
 mod agent;
 mod answers;
 mod facts;
@@ -25,7 +26,6 @@ mod select;
 pub mod setting;
 mod sharing;
 mod stopping;
-mod wishes;
 
 pub use agent::Agent;
 pub use quirks::Quirks;

@@ -1,7 +1,7 @@
 use records::{NodeId, Uuid};
 
 /// In bytes. Ids that Kafka draws have 22.
-const SHORTEST_CLUSTER_ID: usize = 8;
+const MIN_CLUSTER_ID: usize = 8;
 
 /// Random ids and their placeholders, such as `<dir 1>`.
 ///
@@ -19,7 +19,7 @@ impl Roles {
 
     /// Adds the id of the cluster. A short one stays, because other words can contain it.
     pub fn cluster(&mut self, id: &str) {
-        if id.len() >= SHORTEST_CLUSTER_ID {
+        if id.len() >= MIN_CLUSTER_ID {
             self.add_text("cluster", id.to_owned());
         }
     }

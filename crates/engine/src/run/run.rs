@@ -9,12 +9,12 @@ use super::answers::{code, words};
 use super::roles::Roles;
 use super::said::Said;
 use super::setting::{Delays, Setting};
-use crate::observer::{CommandKind, Happening, JournalEntry, Observer, ResponseCode};
+use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
 use invariants::OwnInvariant;
 use scenario::Problem;
 use scenario::Span;
 use scenario::action::{Action, Declaration};
-use world::{AdministratorAnswer, Detail, Machine, Question, World};
+use world::{AdminRequest, AdminResponse, Detail, Machine, World};
 use world::{DiskFault, SimDisk};
 
 /// The files of a directory, with their relative paths.
@@ -49,8 +49,8 @@ pub struct Run {
     pub(super) armed: Vec<(NodeId, DiskFault, Span)>,
     /// Open requests by number.
     pub(super) asked: BTreeMap<u32, (NodeId, String, CommandKind)>,
-    answers: Vec<(String, AdministratorAnswer)>,
-    quiet_answers: Vec<AdministratorAnswer>,
+    answers: Vec<(String, AdminResponse)>,
+    quiet_answers: Vec<AdminResponse>,
     said: Vec<Said>,
     sights: u64,
     pub(super) turns: u64,
@@ -151,13 +151,13 @@ impl Run {
     }
 
     /// Sends a request to a node without a journal entry for the response: see [`Self::take_quiet_answers`].
-    pub fn ask_quietly(&mut self, node: NodeId, question: Question) {
+    pub fn ask_quietly(&mut self, node: NodeId, question: AdminRequest) {
         self.world.ask(node, question);
         self.look(node);
     }
 
     /// The new responses to requests from `ask_quietly`.
-    pub fn take_quiet_answers(&mut self) -> Vec<AdministratorAnswer> {
+    pub fn take_quiet_answers(&mut self) -> Vec<AdminResponse> {
         std::mem::take(&mut self.quiet_answers)
     }
 
@@ -184,7 +184,7 @@ impl Run {
 
     /// Updates the observer after an action has changed a machine.
     pub(crate) fn look(&mut self, id: NodeId) {
-        self.note_sights();
+        self.note_trace();
         if let Some(machine) = self.world.machine(id) {
             self.observer.look(self.world.now(), machine);
         }
@@ -192,20 +192,20 @@ impl Run {
 
     /// Records messages and disk operations in the journal from now on. Disk operations are recorded from the next
     /// start of a process.
-    pub fn keep_sights(&mut self, detail: Detail) {
+    pub fn record_trace(&mut self, detail: Detail) {
         if detail.progress {
             self.observer.keep_progress();
         }
-        self.world.keep_sights(detail);
+        self.world.record_trace(detail);
     }
 
-    pub(super) fn note_sights(&mut self) {
-        if !self.world.has_sights() {
+    pub(super) fn note_trace(&mut self) {
+        if !self.world.has_trace() {
             return;
         }
-        for (at, node, sight) in self.world.take_sights() {
+        for (at, node, sight) in self.world.take_trace() {
             self.sights += 1;
-            self.observer.note(at, node, Happening::Saw(sight));
+            self.observer.note(at, node, JournalEvent::Saw(sight));
         }
     }
 
@@ -276,7 +276,7 @@ impl Run {
     }
 
     /// The responses with their commands, in the order of arrival.
-    pub fn answers(&self) -> &[(String, AdministratorAnswer)] {
+    pub fn answers(&self) -> &[(String, AdminResponse)] {
         &self.answers
     }
 
@@ -340,5 +340,13 @@ impl Run {
     pub(super) fn warn(&mut self, span: &Span, why: String) {
         self.said
             .push(Said::Warning(Problem::new(span.clone(), why)));
+    }
+}
+
+impl Run {
+    /// Use [`Self::record_trace`].
+    #[deprecated = "use `record_trace`"]
+    pub fn keep_sights(&mut self, detail: Detail) {
+        self.record_trace(detail);
     }
 }

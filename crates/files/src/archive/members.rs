@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::io::{self, Read};
 
-use disk::regular::MOST_FILE_BYTES;
-use disk::tree::{Budget, Candidate, Excess, MOST_DEPTH, ReadFile, Reading, Want};
+use disk::regular::MAX_FILE_BYTES;
+use disk::tree::{Budget, Candidate, Excess, MAX_DEPTH, ReadFile, Reading, Want};
 use disk::{EntryKind, Via, path};
 use tar::Entry;
 
@@ -129,7 +129,7 @@ impl Members<'_> {
         // Indexes and no-op records compress far better than the limit allows, and the budget bounds what is kept.
         let folder = path::parent(&path);
         let stored = entry.size().min(entry.header().entry_size()?);
-        if is_partition_name(path::file_name(folder)) && stored <= MOST_FILE_BYTES {
+        if is_partition_name(path::file_name(folder)) && stored <= MAX_FILE_BYTES {
             self.allowance.exempt(stored + OVERHEAD_BYTES);
         }
         let found = match &kind {
@@ -194,7 +194,7 @@ impl Members<'_> {
             (Want::Name | Want::Openable, EntryKind::File { size }) => {
                 reading.add(ReadFile::named(path, size));
             }
-            _ if path.split('/').count() > MOST_DEPTH => reading.leave_out(path, Excess::Depth),
+            _ if path.split('/').count() > MAX_DEPTH => reading.leave_out(path, Excess::Depth),
             (_, EntryKind::File { size }) => match self.budget.file(size) {
                 Ok(()) => return Some(ReadFile::named(path, size)),
                 // The pass ends here, which concerns the whole archive.

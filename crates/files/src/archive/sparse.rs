@@ -3,7 +3,7 @@
 
 use std::io::{self, Read};
 
-use disk::tree::MOST_ENTRIES;
+use disk::tree::MAX_ENTRIES;
 
 const BLOCK_BYTES: usize = 512;
 
@@ -81,7 +81,7 @@ fn leading_map(stored: &mut impl Read) -> io::Result<Vec<u64>> {
                         .saturating_mul(10)
                         .saturating_add(u64::from(byte - b'0'));
                 }
-                b'\n' if numbers.len() < MOST_ENTRIES => numbers.push(std::mem::take(&mut number)),
+                b'\n' if numbers.len() < MAX_ENTRIES => numbers.push(std::mem::take(&mut number)),
                 _ => return Err(io::ErrorKind::InvalidData.into()),
             }
             if numbers

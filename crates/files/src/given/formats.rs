@@ -11,7 +11,7 @@ use super::container::image::Image;
 use super::container::service::Service;
 use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
-use crate::limits::MOST_CONFIG_BYTES;
+use crate::limits::MAX_CONFIG_BYTES;
 use crate::text_file;
 use terminal::Diagnosis;
 
@@ -67,7 +67,7 @@ pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>,
         }
         _ => (named, None),
     };
-    let bytes = regular::read(Path::new(file), MOST_CONFIG_BYTES).map_err(|error| {
+    let bytes = regular::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|error| {
         Diagnosis::new(format!("cannot read the configuration: {error}")).at(file)
     })?;
     // Shells and Kafka accept comments in any encoding.

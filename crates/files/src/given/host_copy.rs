@@ -13,7 +13,7 @@ use rehearse::{FoundDirectory, WantIn};
 
 use super::metadata_logs::{self, MetadataLogs};
 use crate::archive;
-use crate::limits::MOST_CONFIG_BYTES;
+use crate::limits::MAX_CONFIG_BYTES;
 use terminal::Diagnosis;
 
 const LINK: &str = "a symbolic link, which may lead elsewhere on this machine than on the host: copy what it leads to, as cp -L and tar -h do";
@@ -90,7 +90,7 @@ impl HostCopy {
                 (
                     meta_properties::FILE_NAME,
                     EntryKind::File {
-                        size: ..=MOST_CONFIG_BYTES,
+                        size: ..=MAX_CONFIG_BYTES,
                     },
                 ) => Want::File,
                 _ => Want::Nothing,

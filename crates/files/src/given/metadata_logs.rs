@@ -7,13 +7,13 @@ use std::path::Path;
 use bytes::Bytes;
 use config::meta_properties;
 use config::properties::Properties;
-use disk::tree::{MOST_DEPTH, MOST_ENTRIES};
+use disk::tree::{MAX_DEPTH, MAX_ENTRIES};
 use disk::{Disk as _, EntryKind, StdDisk, path, regular};
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
-use crate::limits::MOST_CONFIG_BYTES;
+use crate::limits::MAX_CONFIG_BYTES;
 
 /// The directories that are formatted or hold a `__cluster_metadata-0`, by their path in the copy, each with the node that its
 /// `meta.properties` names.
@@ -23,7 +23,7 @@ pub(super) type MetadataLogs = BTreeMap<String, Option<NodeId>>;
 pub(super) fn below(root: &Path) -> MetadataLogs {
     let mut logs = MetadataLogs::new();
     let mut pending = vec![(String::new(), 0)];
-    for _ in 0..MOST_ENTRIES {
+    for _ in 0..MAX_ENTRIES {
         let Some((dir, depth)) = pending.pop() else {
             break;
         };
@@ -39,9 +39,9 @@ pub(super) fn below(root: &Path) -> MetadataLogs {
             }
             if is_mark || name.starts_with(METADATA_LOG_DIR_NAME) {
                 let file = root.join(&dir).join(meta_properties::FILE_NAME);
-                let content = regular::read(&file, MOST_CONFIG_BYTES).ok();
+                let content = regular::read(&file, MAX_CONFIG_BYTES).ok();
                 logs.insert(dir.clone(), content.as_ref().and_then(owner));
-            } else if depth < MOST_DEPTH && !entry.path().join("partition.metadata").exists() {
+            } else if depth < MAX_DEPTH && !entry.path().join("partition.metadata").exists() {
                 pending.push((path::join(&dir, &name), depth + 1));
             }
         }

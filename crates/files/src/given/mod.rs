@@ -27,7 +27,7 @@ use clap::Args;
 use disk::tree::{Budget, NotRead};
 use records::NodeId;
 use releases::Rules;
-use scenario::limits::MOST_NODES;
+use scenario::limits::MAX_NODES;
 use scenario::moment;
 use storage_tool::Draws as _;
 
@@ -189,9 +189,9 @@ impl NodesArgs {
 }
 
 fn check_count(given: usize) -> Result<(), Diagnosis> {
-    if given > MOST_NODES {
+    if given > MAX_NODES {
         return Err(Diagnosis::new(format!(
-            "{given} configurations, and at most {MOST_NODES} nodes are rehearsed"
+            "{given} configurations, and at most {MAX_NODES} nodes are rehearsed"
         )));
     }
     Ok(())

@@ -12,7 +12,7 @@ use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
 use crate::config_file::{RealSources, parse_for_any, read_named};
 use terminal::Diagnosis;
-use terminal::diagnosis::MOST_LISTED;
+use terminal::diagnosis::MAX_LISTED;
 
 /// Properties whose default cannot stand in for an unknown value.
 const ESSENTIAL: [&str; 9] = [
@@ -182,7 +182,7 @@ pub(super) fn typos(source: &NodeSource) -> Vec<String> {
         .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_of_vendor(key))
         .collect();
     unknown.sort_by_key(|(_, setting)| setting.line);
-    let warnings = unknown.into_iter().take(MOST_LISTED).filter_map(|(key, setting)| {
+    let warnings = unknown.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
         let near = nearest_key(key)?;
         let near = match &source.container {
             Some(container) if !setting.is_property() => container.image.variable(&near),
@@ -229,7 +229,7 @@ fn with_notes(source: &NodeSource, error: Diagnosis) -> Diagnosis {
     source
         .notes
         .iter()
-        .take(MOST_LISTED)
+        .take(MAX_LISTED)
         .cloned()
         .chain(not_checked)
         .fold(error, Diagnosis::found)

@@ -11,7 +11,7 @@ use super::same_records::hold_the_same_records;
 use super::source::SourceKind;
 use super::{FileReport, InspectReport};
 use crate::json::Secrets;
-use crate::limits::MOST_DIFFERENCES;
+use crate::limits::MAX_DIFFERENCES;
 use terminal::console::Tone;
 use terminal::diagnosis::listed;
 use terminal::{CommandError, Console};
@@ -75,7 +75,7 @@ pub struct FileDiff {
     pub path: String,
     /// Whether both sides are equal.
     pub status: Status,
-    /// The differences, at most [`MOST_DIFFERENCES`].
+    /// The differences, at most [`MAX_DIFFERENCES`].
     pub differences: Vec<Difference>,
     /// Number of further differences or of further different batches.
     pub more: usize,
@@ -92,7 +92,7 @@ impl FileDiff {
     }
 
     fn differs_at(&mut self, difference: Difference) {
-        if self.differences.len() < MOST_DIFFERENCES {
+        if self.differences.len() < MAX_DIFFERENCES {
             self.differences.push(difference);
         } else {
             self.more += 1;

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use bytes::Bytes;
-use disk::regular::{self, MOST_FILE_BYTES};
+use disk::regular::{self, MAX_FILE_BYTES};
 use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::FileKind;
@@ -132,7 +132,7 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
 }
 
 fn single(path: &str) -> io::Result<Source> {
-    let content = regular::read(Path::new(path), MOST_FILE_BYTES)?;
+    let content = regular::read(Path::new(path), MAX_FILE_BYTES)?;
     let name = path::file_name(path).to_owned();
     let kind = match FileKind::of_name(&name) {
         FileKind::Unknown => FileKind::of_content(&content),

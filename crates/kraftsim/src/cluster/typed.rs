@@ -106,9 +106,9 @@ impl Cluster {
             Action::Start(nodes, release) => self.start(&nodes.to_string(), release),
             Action::Stop(nodes) => self.stop(&nodes.to_string()),
             Action::Crash(nodes) => self.crash(&nodes.to_string()),
-            Action::PowerLoss(nodes) => self.say(&format!("lose-unsynced {nodes}")),
-            Action::Isolate(nodes) => self.say(&format!("isolate {nodes}")),
-            Action::Heal => self.say("heal"),
+            Action::PowerLoss(nodes) => self.execute(&format!("lose-unsynced {nodes}")),
+            Action::Isolate(nodes) => self.execute(&format!("isolate {nodes}")),
+            Action::Heal => self.execute("heal"),
             Action::Roll(release) => self.roll(release).map(|_| Vec::new()),
             Action::RunFor(length) => self.run_for(length).map(|()| Vec::new()),
         };
@@ -129,7 +129,7 @@ impl Cluster {
 
     /// Fails unless the cluster is in this state now.
     pub fn expect(&mut self, state: State) -> Result<(), Error> {
-        let held = self.say(&format!("expect {state}"));
+        let held = self.execute(&format!("expect {state}"));
         self.checked(held.map(drop))
     }
 

@@ -12,7 +12,7 @@ use crate::{recorded, strategies, versions};
 
 /// Maximum number of bytes that may be allocated for each input byte. Structs are larger than their encoding; the
 /// smallest element, a listener of 5 bytes, has the highest ratio.
-const MOST_PER_BYTE: u64 = 40;
+const MAX_PER_BYTE: u64 = 40;
 /// Additional bytes for the text of an error and for shared data.
 const BESIDES: u64 = 4096;
 
@@ -20,7 +20,7 @@ const BESIDES: u64 = 4096;
 fn read(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
     let mut result = None;
     let info = allocation_counter::measure(|| result = Some(wire::decode(kind, version, bytes)));
-    let most = BESIDES + MOST_PER_BYTE * bytes.len() as u64;
+    let most = BESIDES + MAX_PER_BYTE * bytes.len() as u64;
     assert!(
         info.bytes_max <= most,
         "{kind} {version}: {} bytes of memory for {} bytes: {bytes:?}",

@@ -25,7 +25,7 @@ pub use event::EventKind;
 use self::event::ControllerEvent;
 use crate::activation::{Activation, LogContent};
 use crate::bootstrap::BootstrapMetadata;
-use crate::chance::Chance;
+use crate::chance::ControllerRng;
 use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
 use crate::deferred_events::DeferredEvents;
@@ -56,7 +56,7 @@ pub struct Controller {
     offsets: OffsetControl<ControlState>,
     /// `None` while this controller is not active.
     heartbeats: Option<Heartbeats>,
-    chance: Chance,
+    chance: ControllerRng,
     balance_schedule: TaskSchedule,
     unclean_schedule: TaskSchedule,
     deferred: DeferredEvents<Option<(RequestId, RequestResult)>>,
@@ -77,7 +77,7 @@ pub struct Controller {
 /// State that only the active controller has, in addition to the metadata. It is lost together with the leadership.
 struct Soft<'a> {
     heartbeats: &'a mut Heartbeats,
-    chance: &'a mut Chance,
+    chance: &'a mut ControllerRng,
 }
 
 impl Controller {
@@ -97,7 +97,9 @@ impl Controller {
                 rules.controller.transaction_after_leadership,
             ),
             heartbeats: None,
-            chance: Chance::from_rng(&Rng::from_seed(config.node_id.0.unsigned_abs().into())),
+            chance: ControllerRng::from_rng(&Rng::from_seed(
+                config.node_id.0.unsigned_abs().into(),
+            )),
             balance_schedule: TaskSchedule::Deferred,
             unclean_schedule: TaskSchedule::Deferred,
             deferred: DeferredEvents::default(),
@@ -118,13 +120,13 @@ impl Controller {
 
     /// The same controller with other random numbers.
     #[must_use]
-    pub fn with_chance(mut self, chance: Chance) -> Self {
+    pub fn with_chance(mut self, chance: ControllerRng) -> Self {
         self.chance = chance;
         self
     }
 
     /// The random numbers, so that the caller can read the draws.
-    pub fn chance_mut(&mut self) -> &mut Chance {
+    pub fn chance_mut(&mut self) -> &mut ControllerRng {
         &mut self.chance
     }
 

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::{BATCH_OVERHEAD, Batch, CorruptBatch, LENGTH_AT, LOG_OVERHEAD, MAGIC_AT};
 
 /// The minimum length of a batch that Kafka's readers accept for any magic (`LegacyRecord.RECORD_OVERHEAD_V0`).
-const LEAST_LENGTH: usize = 14;
+const MIN_LENGTH: usize = 14;
 
 /// Whether a reader verifies the CRC of each batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,8 +101,8 @@ impl BatchReader {
         // The order of these checks decides whether a damaged end counts as torn or as corrupt. Kafka treats a torn
         // batch as the end of the file, and a corrupt batch as an error. Its two readers differ in the second check.
         let size = match usize::try_from(length) {
-            Ok(length) if length >= LEAST_LENGTH => length + LOG_OVERHEAD,
-            _ => return Err(wrong_length(LEAST_LENGTH)),
+            Ok(length) if length >= MIN_LENGTH => length + LOG_OVERHEAD,
+            _ => return Err(wrong_length(MIN_LENGTH)),
         };
         if self.checksum == Checksum::Verify && !(0..=2).contains(&magic) {
             return Err(wrong_magic());

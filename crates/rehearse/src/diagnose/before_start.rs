@@ -11,7 +11,7 @@ use records::NodeId;
 use super::cause::Cause;
 use super::directories::{log_elsewhere, resync, set};
 use super::facts::{Place, Position};
-use super::finding::{Finding, WayOut};
+use super::finding::{Finding, RecoveryProcedure};
 use super::leaderless::joining;
 use super::logs::{copied, differing};
 use super::quorum::Quorum;
@@ -77,7 +77,7 @@ fn renamed(inventory: &Inventory, machine: &Machine, log: &Source) -> Option<Fin
     let (node, from) = (log.node, log.folder());
     let to = path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
     let fact = format!("has a metadata log under the name {}", log.name);
-    let way = WayOut::new(
+    let way = RecoveryProcedure::new(
         format!("rename {from} of node {node} to {to}"),
         vec![Edit::Move { node, from, to }],
     );
@@ -133,8 +133,10 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
     let value = kept.chain(unread).collect::<Vec<_>>().join(",");
     let words = format!("set log.dirs={value} in the configuration of node {id}");
     Some(
-        Finding::of(Cause::PartitionsElsewhere, id, &fact)
-            .ways([WayOut::new(words, vec![set(id, "log.dirs", Some(value))])]),
+        Finding::of(Cause::PartitionsElsewhere, id, &fact).ways([RecoveryProcedure::new(
+            words,
+            vec![set(id, "log.dirs", Some(value))],
+        )]),
     )
 }
 
@@ -146,7 +148,7 @@ fn whole(file: String) -> Place {
 }
 
 /// A log that was copied to its new place, not moved.
-fn leftover(inventory: &Inventory, log: &Source) -> Option<WayOut> {
+fn leftover(inventory: &Inventory, log: &Source) -> Option<RecoveryProcedure> {
     let own = inventory.configured().find(|own| own.node == log.node)?;
     let why = format!("the log in {} holds all of it", own.dir);
     (own.end >= log.end && own.conflict(log).is_none())
@@ -182,7 +184,7 @@ fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Findin
                 damage.file.clone(),
                 path::join(&log.folder(), name),
             );
-            WayOut::new(
+            RecoveryProcedure::new(
                 format!("rename {from} of node {node} to {name}"),
                 vec![Edit::Move { node, from, to }],
             )

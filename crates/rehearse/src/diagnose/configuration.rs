@@ -5,7 +5,7 @@ use records::NodeId;
 
 use super::cause::Cause;
 use super::directories::set;
-use super::finding::{Finding, WayOut};
+use super::finding::{Finding, RecoveryProcedure};
 use world::World;
 
 /// The findings, and the nodes whose exit they explain.
@@ -19,7 +19,10 @@ pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
         let edits = changes
             .iter()
             .map(|change| set(change.node, &change.key, change.value.clone()));
-        finding.ways([WayOut::new(problem.fix.to_string(), edits.collect())])
+        finding.ways([RecoveryProcedure::new(
+            problem.fix.to_string(),
+            edits.collect(),
+        )])
     });
     let exits = problems
         .iter()

@@ -11,7 +11,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
 use records::feature::METADATA_VERSION;
 use records::{NodeId, Uuid};
 
-use super::finding::WayOut;
+use super::finding::RecoveryProcedure;
 
 use super::quorum::{Quorum, formatted_level, stored, stored_in};
 use super::remedies::supports;
@@ -53,7 +53,7 @@ pub(super) fn other_node_id(machine: &Machine) -> Option<NodeId> {
 }
 
 /// Every node gets the id of its directories again, once with the voters as they are listed, and once with their ids changed alike.
-pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<WayOut> {
+pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
     let machines = || quorum.world.machines();
     let old = machines().filter_map(|machine| Some((machine.id(), other_node_id(machine)?)));
     let old: BTreeMap<NodeId, NodeId> = old.collect();
@@ -84,19 +84,23 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<WayOut> {
         .map(|(now, old)| format!("to {old} in the configuration that has {now}"));
     let words = format!("set {NODE_ID} back {}", each.collect::<Vec<_>>().join(", "));
     let with_lists = (!lists.is_empty()).then(|| {
-        WayOut::new(
+        RecoveryProcedure::new(
             format!("{words}, also in {VOTERS}, where the brokers need the same list"),
             [ids.clone(), lists].concat(),
         )
     });
-    [WayOut::new(words, ids)]
+    [RecoveryProcedure::new(words, ids)]
         .into_iter()
         .chain(with_lists)
         .collect()
 }
 
 /// For a metadata log in `dir`, where the node does not look for it.
-pub(super) fn log_elsewhere(quorum: &Quorum<'_>, machine: &Machine, dir: &str) -> Vec<WayOut> {
+pub(super) fn log_elsewhere(
+    quorum: &Quorum<'_>,
+    machine: &Machine,
+    dir: &str,
+) -> Vec<RecoveryProcedure> {
     let (node, server) = (machine.id(), machine.config().server());
     let place = server
         .log_dirs
@@ -107,7 +111,7 @@ pub(super) fn log_elsewhere(quorum: &Quorum<'_>, machine: &Machine, dir: &str) -
             Some(value) => format!("set {key}={value} in the configuration of node {node}"),
             None => format!("undo the setting: remove {key} from the configuration of node {node}"),
         };
-        WayOut::new(words, vec![set(node, key, value.map(str::to_owned))])
+        RecoveryProcedure::new(words, vec![set(node, key, value.map(str::to_owned))])
     };
     let mut ways = vec![match place {
         Some(0) => undo(METADATA_LOG_DIR, None),
@@ -135,7 +139,7 @@ pub(super) fn log_elsewhere(quorum: &Quorum<'_>, machine: &Machine, dir: &str) -
         cluster_id: stored_in(machine, dir, "cluster.id"),
         ..format_of(quorum, machine)
     };
-    ways.push(WayOut::new(
+    ways.push(RecoveryProcedure::new(
         words,
         moves.chain([Edit::Format(format)]).collect(),
     ));
@@ -167,7 +171,7 @@ pub(super) fn format_of(quorum: &Quorum<'_>, machine: &Machine) -> Format {
 }
 
 /// Takes directories out of `log.dirs`, if others remain.
-pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<WayOut> {
+pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<RecoveryProcedure> {
     let (id, all) = (
         machine.id(),
         machine.config().server().log_dirs.iter().cloned(),
@@ -178,11 +182,11 @@ pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<WayOut>
         removed.join(" and ")
     );
     (!removed.is_empty() && !kept.is_empty())
-        .then(|| WayOut::new(words, vec![set(id, LOG_DIRS, Some(kept.join(",")))]))
+        .then(|| RecoveryProcedure::new(words, vec![set(id, LOG_DIRS, Some(kept.join(",")))]))
 }
 
 /// For configured directories without `meta.properties`.
-pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<WayOut> {
+pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<RecoveryProcedure> {
     let (id, server) = (machine.id(), machine.config().server());
     let is_new = |dir: &String| machine.disk().look(&path::join(dir, META)).is_none();
     let new: Vec<String> = server
@@ -194,9 +198,9 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<WayOut>
         return Vec::new();
     }
     let named = new.join(" and ");
-    let mut ways: Vec<WayOut> = without_dirs(machine, &new).into_iter().collect();
+    let mut ways: Vec<RecoveryProcedure> = without_dirs(machine, &new).into_iter().collect();
     let words = format!("format {named} of node {id} with kafka-storage format --ignore-formatted");
-    let mut format = WayOut::new(words, vec![Edit::Format(format_of(quorum, machine))]);
+    let mut format = RecoveryProcedure::new(words, vec![Edit::Format(format_of(quorum, machine))]);
     let others_have_a_log = quorum
         .facts
         .values()
@@ -227,31 +231,31 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<WayOut>
 }
 
 /// Before the others have a leader, a node with a short log could help to elect one that lacks committed records.
-pub(super) fn start_last(id: NodeId) -> WayOut {
+pub(super) fn start_last(id: NodeId) -> RecoveryProcedure {
     let words = format!("start node {id} once the other nodes have a leader");
-    WayOut::new(words, vec![Edit::StartLast(id)])
+    RecoveryProcedure::new(words, vec![Edit::StartLast(id)])
 }
 
 /// The voters get the directory id that the node has now.
-pub(super) fn replace_voter(id: NodeId) -> WayOut {
+pub(super) fn replace_voter(id: NodeId) -> RecoveryProcedure {
     let words = format!("remove voter {id} with its old directory id, and add node {id} again");
-    WayOut::new(words, Vec::new())
+    RecoveryProcedure::new(words, Vec::new())
         .then(Step::RemoveVoter(id))
         .then(Step::AddVoter(id))
 }
 
 /// The node keeps its ids, and fetches the log again.
-pub(super) fn resync(machine: &Machine) -> WayOut {
+pub(super) fn resync(machine: &Machine) -> RecoveryProcedure {
     let (id, dir) = (machine.id(), machine.metadata_dir());
     let words = format!(
         "move {} of node {id} aside, so that it fetches the log again",
         path::join(dir, LOG)
     );
-    WayOut::new(words, vec![aside(id, dir, LOG)]).and(&start_last(id))
+    RecoveryProcedure::new(words, vec![aside(id, dir, LOG)]).and(&start_last(id))
 }
 
 /// A new, empty metadata log for the whole cluster. With only a part of the controllers, that would make a second cluster.
-pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<WayOut> {
+pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
     let ids = quorum.ids();
     let mut edits = Vec::new();
     for machine in quorum.world.machines() {
@@ -279,5 +283,5 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<WayOut> {
         nodes(&ids)
     );
     let condition = format!("no backup, broker or other directory has a copy of {LOG}");
-    Some(WayOut::new(words, edits).only_if(condition))
+    Some(RecoveryProcedure::new(words, edits).only_if(condition))
 }

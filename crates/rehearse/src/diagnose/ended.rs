@@ -13,7 +13,7 @@ use super::directories::{
     without_dirs,
 };
 use super::facts::{NodeFacts, Place};
-use super::finding::{Finding, WayOut};
+use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, stored, stored_in};
 use super::remedies::{meta_properties, move_away, newer_release, raise_before, without_version};
 use crate::facts::unsupported;
@@ -136,7 +136,12 @@ fn reason<'a>(
 }
 
 /// From what changes least to what loses most.
-fn ways_out(quorum: &Quorum<'_>, machine: &Machine, facts: &NodeFacts, down: &Down) -> Vec<WayOut> {
+fn ways_out(
+    quorum: &Quorum<'_>,
+    machine: &Machine,
+    facts: &NodeFacts,
+    down: &Down,
+) -> Vec<RecoveryProcedure> {
     let (id, release) = (machine.id(), machine.rules().release);
     let mut ways = Vec::new();
     if let Reason::Level(_, level, _) = reason(quorum, machine, facts, down) {
@@ -171,7 +176,7 @@ fn ways_out(quorum: &Quorum<'_>, machine: &Machine, facts: &NodeFacts, down: &Do
 }
 
 /// A new `meta.properties` for the metadata directory, with the ids that are still known.
-fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<WayOut> {
+fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
     let (id, dir) = (machine.id(), machine.metadata_dir());
     // Under another id, a broker's partitions become stray, and the controller refuses its registration.
     let is_broker = machine.config().server().has_role(ProcessRole::Broker);
@@ -199,7 +204,7 @@ fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<WayOut> {
 }
 
 /// What stands in the way moved out of it, where the node can do without.
-fn without(facts: &NodeFacts, place: &Place) -> Option<WayOut> {
+fn without(facts: &NodeFacts, place: &Place) -> Option<RecoveryProcedure> {
     let name = path::file_name(&place.file);
     let why = match FileKind::of_name(name) {
         FileKind::QuorumState => "the node forgets for whom it voted last",

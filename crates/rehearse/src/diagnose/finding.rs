@@ -20,8 +20,8 @@ pub struct Finding {
     pub sentence: String,
     /// Where the fact can be seen.
     pub evidence: Option<Place>,
-    /// What may help, the least harmful first. Nothing is promised: [`WayOut::tried_on`] shows what comes of it.
-    pub ways_out: Vec<WayOut>,
+    /// What may help, the least harmful first. Nothing is promised: [`RecoveryProcedure::tried_on`] shows what comes of it.
+    pub ways_out: Vec<RecoveryProcedure>,
 }
 
 impl Finding {
@@ -54,7 +54,7 @@ impl Finding {
         self
     }
 
-    pub(super) fn ways(mut self, ways: impl IntoIterator<Item = WayOut>) -> Self {
+    pub(super) fn ways(mut self, ways: impl IntoIterator<Item = RecoveryProcedure>) -> Self {
         self.ways_out.extend(ways);
         self
     }
@@ -79,7 +79,7 @@ pub fn gathered<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Find
                 nodes.extend(finding.subject);
                 let ways = finding.ways_out.iter();
                 let new = ways.filter(|way| !known.ways_out.contains(way)).cloned();
-                let new: Vec<WayOut> = new.collect();
+                let new: Vec<RecoveryProcedure> = new.collect();
                 known.ways_out.extend(new);
             }
             None => gathered.push((finding.clone(), finding.subject.into_iter().collect())),
@@ -99,7 +99,7 @@ pub fn gathered<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Find
 
 /// Something that an operator can do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct WayOut {
+pub struct RecoveryProcedure {
     /// What to do, as an order.
     pub words: String,
     /// What an operator has to be sure of before; `None` where nothing can be lost that no given node holds.
@@ -114,12 +114,12 @@ pub struct WayOut {
     pub steps: Vec<Step>,
 }
 
-impl WayOut {
+impl RecoveryProcedure {
     pub(super) fn new(words: impl Into<String>, edits: Vec<Edit>) -> Self {
-        WayOut {
+        RecoveryProcedure {
             words: words.into(),
             edits,
-            ..WayOut::default()
+            ..RecoveryProcedure::default()
         }
     }
 
@@ -156,8 +156,8 @@ impl WayOut {
 
     /// This, and then another one.
     #[must_use]
-    pub fn and(&self, other: &WayOut) -> WayOut {
-        WayOut {
+    pub fn and(&self, other: &RecoveryProcedure) -> RecoveryProcedure {
+        RecoveryProcedure {
             words: format!("{}; {}", self.words, other.words),
             only_if: match (&self.only_if, &other.only_if) {
                 (Some(one), Some(two)) if one != two => Some(format!("{one}, and {two}")),

@@ -12,7 +12,7 @@ use releases::raft::KRaftVersionUpgrade;
 use super::cause::Cause;
 use super::created::moved;
 use super::directories::{VOTERS, reformat, replace_voter, resync, set, start_last};
-use super::finding::{Finding, WayOut, restart_with};
+use super::finding::{Finding, RecoveryProcedure, restart_with};
 use super::logs::copied;
 use super::lost_voters::made_anew;
 use super::quorum::{Quorum, is_led, key_of, stored_in};
@@ -90,7 +90,7 @@ fn other_cluster(quorum: &Quorum<'_>, node: &Node) -> Option<Finding> {
 }
 
 /// The directories become those of this cluster.
-pub(super) fn joining(machine: &Machine, cluster: Option<&str>) -> Option<WayOut> {
+pub(super) fn joining(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
     let dirs = machine.config().server().all_directories();
     let each = dirs.iter().filter_map(|dir| {
         let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
@@ -128,7 +128,7 @@ fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
 
 /// `controller.quorum.voters` on these voters, with the addresses at which the given nodes are reached; `None` if one of the
 /// voters has no known address.
-fn list(quorum: &Quorum<'_>, node: &Node, voters: &[NodeId]) -> Option<WayOut> {
+fn list(quorum: &Quorum<'_>, node: &Node, voters: &[NodeId]) -> Option<RecoveryProcedure> {
     let known = node.replica().voters();
     let address = |id: &NodeId| {
         let given = quorum.world.machine(*id).map(|machine| {
@@ -161,11 +161,11 @@ fn list(quorum: &Quorum<'_>, node: &Node, voters: &[NodeId]) -> Option<WayOut> {
         nodes(&listed),
         rest.unwrap_or_default()
     );
-    Some(WayOut::new(words, edits.collect()))
+    Some(RecoveryProcedure::new(words, edits.collect()))
 }
 
 /// The list for as long as it takes to put the voters into the log.
-fn raised(quorum: &Quorum<'_>, put_back: &WayOut) -> WayOut {
+fn raised(quorum: &Quorum<'_>, put_back: &RecoveryProcedure) -> RecoveryProcedure {
     // Before 4.1, the change is granted and does nothing.
     let really = |release: &Release| {
         release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Online
@@ -188,7 +188,7 @@ fn raised(quorum: &Quorum<'_>, put_back: &WayOut) -> WayOut {
     };
     let configs = quorum.world.machines();
     let configs = configs.map(|machine| (machine.id(), machine.config().clone()));
-    let way = WayOut::new(words, put_back.edits.clone()).then(raise);
+    let way = RecoveryProcedure::new(words, put_back.edits.clone()).then(raise);
     let way = match first {
         Some(first) => way.on(first),
         None => way,
@@ -240,7 +240,7 @@ fn meant_voters(quorum: &Quorum<'_>, node: &Node) -> Vec<NodeId> {
 }
 
 /// Each voter that is looked for in vain moves its controller listener to where it is looked for.
-fn listen_there(quorum: &Quorum<'_>, node: &Node) -> Option<WayOut> {
+fn listen_there(quorum: &Quorum<'_>, node: &Node) -> Option<RecoveryProcedure> {
     let (mut edits, mut words) = (Vec::new(), Vec::new());
     for voter in node.replica().voters().iter() {
         let address = voter
@@ -262,7 +262,7 @@ fn listen_there(quorum: &Quorum<'_>, node: &Node) -> Option<WayOut> {
     let way = format!(
         "let the controllers be reached where the voters record says, by listeners or by DNS: {words}"
     );
-    Some(WayOut::new(way, edits))
+    Some(RecoveryProcedure::new(way, edits))
 }
 
 fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {

@@ -6,7 +6,7 @@ use records::NodeId;
 
 use super::cause::Cause;
 use super::facts::NodeFacts;
-use super::finding::{Finding, WayOut};
+use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::{Inventory, Source};
 use crate::plan::{Edit, Plan};
 use engine::describe::nodes;
@@ -33,7 +33,7 @@ pub fn apart(plan: &Plan) -> Vec<Finding> {
 }
 
 pub(super) fn differing(inventory: &Inventory) -> Vec<Finding> {
-    let mut copies: Vec<(Vec<NodeId>, WayOut)> = Vec::new();
+    let mut copies: Vec<(Vec<NodeId>, RecoveryProcedure)> = Vec::new();
     for from in inventory
         .configured()
         .filter(|log| !log.is_corrupt() && log.end > 0)
@@ -58,12 +58,12 @@ pub(super) fn differing(inventory: &Inventory) -> Vec<Finding> {
 }
 
 /// The log of one node for others.
-pub(super) fn copied(from: NodeId, to: &[NodeId]) -> WayOut {
+pub(super) fn copied(from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
     let copy = |node: &NodeId| Edit::CopyLog { from, to: *node };
     let words = format!(
         "copy {METADATA_LOG_DIR_NAME} of node {from}, without {}, to {}, before any of them starts",
         quorum_state::FILE_NAME,
         nodes(to)
     );
-    WayOut::new(words, to.iter().map(copy).collect())
+    RecoveryProcedure::new(words, to.iter().map(copy).collect())
 }

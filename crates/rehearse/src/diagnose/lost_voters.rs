@@ -6,14 +6,18 @@ use records::NodeId;
 
 use super::created::CreatedNode;
 use super::directories::format_of;
-use super::finding::WayOut;
+use super::finding::RecoveryProcedure;
 use super::quorum::Quorum;
 use crate::plan::Edit;
 use engine::describe::nodes;
 use scenario::action::{Format, Nodes};
 
 /// The voters that are not given, with new disks under their old ids, and with the longest log that is there.
-pub(super) fn made_anew(quorum: &Quorum<'_>, node: &Node, missing: &[NodeId]) -> Option<WayOut> {
+pub(super) fn made_anew(
+    quorum: &Quorum<'_>,
+    node: &Node,
+    missing: &[NodeId],
+) -> Option<RecoveryProcedure> {
     let source = quorum.longest()?;
     let strangers = missing.iter();
     let strangers = strangers.filter(|id| quorum.world.machine(**id).is_none());
@@ -59,7 +63,7 @@ pub(super) fn made_anew(quorum: &Quorum<'_>, node: &Node, missing: &[NodeId]) ->
         node: facts.node,
         file: path::join(&facts.log_place().file, quorum_state::FILE_NAME),
     });
-    let mut way = WayOut::new(words, strangers.iter().map(copy).chain(forget).collect());
+    let mut way = RecoveryProcedure::new(words, strangers.iter().map(copy).chain(forget).collect());
     if node.config().server().all_directories().len() > 1 {
         way.edits.push(Edit::Format(Format {
             nodes: Nodes::some(strangers.iter().copied()),

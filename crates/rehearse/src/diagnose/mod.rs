@@ -1,6 +1,6 @@
 //! Why a quorum has no leader, and what may help.
 //!
-//! Reading order: [`NodeFacts`] (what a node's files say), [`Cause`], [`Finding`] and [`WayOut`] (what is wrong, what can be done), [`CreatedNode`] and `lost_voters` (a lost voter made anew),
+//! Reading order: [`NodeFacts`] (what a node's files say), [`Cause`], [`Finding`] and [`RecoveryProcedure`] (what is wrong, what can be done), [`CreatedNode`] and `lost_voters` (a lost voter made anew),
 //! `quorum` (the facts of all nodes side by side), `ended` (processes that ended), `leaderless` (nodes that run and know no
 //! leader), `stuck` (a leader without metadata.version), `logs` (records that a majority lacks), [`before_start()`] (damage that a start hides),
 //! `remedies` and `directories` (recovery procedures that several findings share), [`ProcedureKind`] (their order), [`Trial`] (what came of a way out).
@@ -27,7 +27,7 @@ pub use cause::Cause;
 pub use created::CreatedNode;
 pub use directories::new_directory_id;
 pub use facts::{NodeFacts, Place, Position};
-pub use finding::{Finding, WayOut, gathered};
+pub use finding::{Finding, RecoveryProcedure, gathered};
 pub use logs::{apart, majority_end};
 pub use procedure::ProcedureKind;
 pub use quorum::voter_directory;

@@ -8,7 +8,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
 use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
-use super::finding::WayOut;
+use super::finding::RecoveryProcedure;
 use crate::plan::{Beat, Edit, Plan, StartOrder, Step};
 use scenario::action::{Format, NodeSelector};
 
@@ -81,7 +81,7 @@ impl Edit {
     }
 }
 
-impl WayOut {
+impl RecoveryProcedure {
     /// The kind of its most destructive part.
     pub fn kind(&self) -> ProcedureKind {
         use ProcedureKind as Kind;

@@ -9,7 +9,7 @@ use records::{NodeId, Uuid};
 use releases::Release;
 
 use super::facts::{NodeFacts, is_legacy};
-use super::finding::{WayOut, restart_with};
+use super::finding::{RecoveryProcedure, restart_with};
 use super::quorum::Quorum;
 
 use crate::facts::{level_name, supported};
@@ -17,12 +17,12 @@ use crate::plan::{Edit, Exchange, Step};
 use scenario::action::Change;
 
 /// A file out of the way; `why` says what the nodes then do.
-pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> WayOut {
+pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> RecoveryProcedure {
     let edit = Edit::Remove {
         node,
         file: file.to_owned(),
     };
-    WayOut::new(
+    RecoveryProcedure::new(
         format!("move {file} of node {node} away: {why}"),
         vec![edit],
     )
@@ -34,7 +34,7 @@ pub(super) fn meta_properties(
     dir: &str,
     cluster: Option<&str>,
     directory: Uuid,
-) -> WayOut {
+) -> RecoveryProcedure {
     let file = path::join(dir, meta_properties::FILE_NAME);
     let (cluster, whence) = match cluster {
         Some(id) => (id, ""),
@@ -47,7 +47,7 @@ pub(super) fn meta_properties(
     let words = format!(
         "write {file} anew: version=1, node.id={node}, cluster.id={cluster}, directory.id={directory}{whence}"
     );
-    WayOut::new(
+    RecoveryProcedure::new(
         words,
         vec![Edit::Put {
             node,
@@ -61,18 +61,22 @@ pub(super) fn meta_properties(
 pub const UNKNOWN_CLUSTER_ID: &str = "CLUSTER_ID";
 
 /// The oldest release after `on` that supports a level of metadata.version.
-pub(super) fn newer_release(on: Release, level: i16) -> Option<WayOut> {
+pub(super) fn newer_release(on: Release, level: i16) -> Option<RecoveryProcedure> {
     let mut newer = published().skip_while(|release| *release != on).skip(1);
     let release = newer.find(|release| supports(*release, level))?;
     let words = format!(
         "start all nodes on {release}, the oldest release after {on} that supports metadata.version {}",
         level_name(METADATA_VERSION, level)
     );
-    Some(WayOut::new(words, Vec::new()).on(release))
+    Some(RecoveryProcedure::new(words, Vec::new()).on(release))
 }
 
 /// A start on an older release that still supports the level, where it is raised, and then the release that was wanted.
-pub(super) fn raise_before(quorum: &Quorum<'_>, on: Release, level: i16) -> Option<WayOut> {
+pub(super) fn raise_before(
+    quorum: &Quorum<'_>,
+    on: Release,
+    level: i16,
+) -> Option<RecoveryProcedure> {
     let older = published().take_while(|release| *release != on);
     let last = older.filter(|release| supports(*release, level)).last()?;
     raised_on(quorum, last)
@@ -80,7 +84,7 @@ pub(super) fn raise_before(quorum: &Quorum<'_>, on: Release, level: i16) -> Opti
 
 /// The same on a release that is named. A level that stands in the log is read at every start until a checkpoint covers it, so
 /// that the older release has to write one.
-fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<WayOut> {
+fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     let to = supported(METADATA_VERSION, &older.rules())?.max;
     let releases: BTreeMap<NodeId, Release> = quorum.releases();
     let mut edits: Vec<Edit> = quorum.facts.values().filter_map(without_legacy).collect();
@@ -105,7 +109,7 @@ fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<WayOut> {
         level: to,
         change: Change::Upgrade,
     };
-    let way = WayOut::new(words, edits).on(older).then(raise);
+    let way = RecoveryProcedure::new(words, edits).on(older).then(raise);
     let configs = quorum.world.machines();
     let configs = configs
         .map(|machine| (machine.id(), machine.config().clone()))
@@ -128,16 +132,19 @@ fn without_legacy(facts: &NodeFacts) -> Option<Edit> {
 
 /// How a log comes to its first metadata.version, once it holds other metadata (KAFKA-20839): a newer release writes it where
 /// nothing else stands in the log; on 3.9 it can be raised from the level that 3.9 takes an unknown one for.
-pub(super) fn without_version(quorum: &Quorum<'_>, on: Release) -> impl Iterator<Item = WayOut> {
+pub(super) fn without_version(
+    quorum: &Quorum<'_>,
+    on: Release,
+) -> impl Iterator<Item = RecoveryProcedure> {
     newest_release(on)
         .into_iter()
         .chain(raised_on(quorum, Release::V3_9_2))
 }
 
 /// The newest release that can be downloaded.
-pub(super) fn newest_release(on: Release) -> Option<WayOut> {
+pub(super) fn newest_release(on: Release) -> Option<RecoveryProcedure> {
     let newest = published().last().filter(|newest| *newest != on)?;
-    Some(WayOut::new(format!("start all nodes on {newest}"), Vec::new()).on(newest))
+    Some(RecoveryProcedure::new(format!("start all nodes on {newest}"), Vec::new()).on(newest))
 }
 
 pub(super) fn supports(release: Release, level: i16) -> bool {

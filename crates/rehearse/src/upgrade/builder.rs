@@ -6,15 +6,15 @@ use records::feature::METADATA_VERSION;
 use releases::Release;
 
 use super::path::{Checkpoints, Leg, Path, Start};
-use crate::{Exchange, RollOrder, StartOrder, Step, Trouble};
+use crate::{Exchange, PhaseFault, RollOrder, StartOrder, Step};
 use scenario::action::{Change, DiskPoint, QuorumKind};
-use scenario::limits::MOST_NODES;
+use scenario::limits::MAX_NODES;
 
 /// Why a path cannot be run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum PathError {
-    #[error("a path needs at least one voter, and has at most {MOST_NODES} nodes")]
+    #[error("a path needs at least one voter, and has at most {MAX_NODES} nodes")]
     NodeCount,
     /// Step 0 is the first start.
     #[error("step {step} names node {node}, which the path does not have")]
@@ -58,7 +58,7 @@ impl Path {
 
     /// Checks that the path has voters, and names only its own nodes.
     pub fn check(&self) -> Result<(), PathError> {
-        if self.voters == 0 || self.voters.saturating_add(self.observers) > MOST_NODES {
+        if self.voters == 0 || self.voters.saturating_add(self.observers) > MAX_NODES {
             return Err(PathError::NodeCount);
         }
         let legs = self.legs.iter().map(|leg| (Some(&leg.step), &leg.trouble));
@@ -76,7 +76,7 @@ impl Path {
                 Some(Step::Roll(_, RollOrder::Given(ids))) => ids.clone(),
                 _ => Vec::new(),
             };
-            if let Some(Trouble::Crash(id, _)) = trouble {
+            if let Some(PhaseFault::Crash(id, _)) = trouble {
                 named.push(*id);
             }
             if let Some(node) = named.into_iter().find(|id| !self.nodes().contains(id)) {
@@ -154,12 +154,12 @@ impl PathBuilder {
     /// A node crashes at its first such disk operation: see [`CRASH_POINTS`](super::CRASH_POINTS).
     pub fn with_crash(self, node: NodeId, (operation, file): (Operation, &str)) -> Self {
         let what = Some((operation, file.to_owned()));
-        self.with_fault(Trouble::Crash(node, DiskPoint { what, nth: 1 }))
+        self.with_fault(PhaseFault::Crash(node, DiskPoint { what, nth: 1 }))
     }
 
     /// New leaders are cut off for some seconds.
     pub fn with_leaders_cut_off(self) -> Self {
-        self.with_fault(Trouble::LeadersCutOff)
+        self.with_fault(PhaseFault::LeadersCutOff)
     }
 
     pub fn build(mut self) -> Result<Path, PathError> {
@@ -177,7 +177,7 @@ impl PathBuilder {
         Ok(self.path)
     }
 
-    fn with_fault(mut self, fault: Trouble) -> Self {
+    fn with_fault(mut self, fault: PhaseFault) -> Self {
         let last = self.path.legs.last_mut().map(|leg| &mut leg.trouble);
         *last.unwrap_or(&mut self.path.start.trouble) = Some(fault);
         self

@@ -5,7 +5,7 @@ use releases::Release;
 
 use super::drawn::CRASH_POINTS;
 use super::outcome::Outcome;
-use crate::{Step, Trouble};
+use crate::{PhaseFault, Step};
 
 /// One phase of a path: a step between two releases, and what went wrong meanwhile.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -94,15 +94,15 @@ impl Outcome {
     }
 
     /// What went wrong in a phase, unless it waited for an operation that nobody made.
-    fn came(&self, phase: usize, planned: Option<&Trouble>) -> Option<String> {
+    fn came(&self, phase: usize, planned: Option<&PhaseFault>) -> Option<String> {
         let phase = self.rehearsal.phases.get(phase)?;
         let planned = planned.filter(|_| phase.troubled)?;
         Some(match planned {
-            Trouble::Crash(_, point) => match &point.what {
+            PhaseFault::Crash(_, point) => match &point.what {
                 Some((operation, file)) => crash(*operation, file),
                 None => point.to_string(),
             },
-            Trouble::LeadersCutOff => CUT_OFF.to_owned(),
+            PhaseFault::LeadersCutOff => CUT_OFF.to_owned(),
         })
     }
 }

@@ -8,7 +8,7 @@ use releases::Release;
 
 use super::path::{Checkpoints, Leg, Path, Start};
 use super::standing::Standing;
-use crate::{Exchange, RollOrder, StartOrder, Step, Trouble};
+use crate::{Exchange, PhaseFault, RollOrder, StartOrder, Step};
 use scenario::action::{Change, DiskPoint, QuorumKind};
 
 /// Where paths may lead.
@@ -33,7 +33,7 @@ pub const CRASH_POINTS: [(Operation, &str); 7] = [
 
 /// What kraft.version 1 depends on; some releases format with less, and others do not (KAFKA-19719).
 const FIRST_OF_DYNAMIC_QUORUMS: &str = "3.9-IV0";
-const MOST_STEPS: u64 = 5;
+const MAX_STEPS: u64 = 5;
 /// How many steps are drawn until one is within the scope.
 const TRIES: usize = 16;
 
@@ -98,7 +98,7 @@ impl Draw<'_> {
         let started = standing.start(path.start.release);
         self.accepts(started.is_ok()).then_some(())?;
         path.start.trouble = self.trouble(&path);
-        for _ in 0..self.rng.below(MOST_STEPS + 1) {
+        for _ in 0..self.rng.below(MAX_STEPS + 1) {
             path.legs.extend(self.leg(&path, &mut standing));
         }
         Some(path)
@@ -175,7 +175,7 @@ impl Draw<'_> {
         }
     }
 
-    fn trouble(&mut self, path: &Path) -> Option<Trouble> {
+    fn trouble(&mut self, path: &Path) -> Option<PhaseFault> {
         match self.rng.below(12) {
             0..4 => {
                 let (operation, file) = self.one(&CRASH_POINTS);
@@ -184,9 +184,9 @@ impl Draw<'_> {
                     nth: 1 + self.rng.below(4) as u32,
                 };
                 let node: NodeId = self.one(&path.nodes());
-                Some(Trouble::Crash(node, point))
+                Some(PhaseFault::Crash(node, point))
             }
-            4 => Some(Trouble::LeadersCutOff),
+            4 => Some(PhaseFault::LeadersCutOff),
             _ => None,
         }
     }

@@ -5,7 +5,7 @@ use records::feature::KRAFT_VERSION;
 
 use super::beyond::Beyond;
 use super::path::Path;
-use crate::{Rehearsal, Step, Trouble};
+use crate::{PhaseFault, Rehearsal, Step};
 use invariants::Symptom;
 use scenario::action::Change;
 use search::Failure;
@@ -185,7 +185,7 @@ impl Finding {
                     .iter()
                     .map(|leg| &leg.trouble)
                     .chain([&path.start.trouble]);
-                troubles.any(|trouble| matches!(trouble, Some(Trouble::Crash(..))))
+                troubles.any(|trouble| matches!(trouble, Some(PhaseFault::Crash(..))))
                     || has(|step| matches!(step, Step::Kill(_)))
             }
             Needs::Removal => has(|step| matches!(step, Step::RemoveVoter(_))),

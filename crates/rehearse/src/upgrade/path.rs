@@ -6,7 +6,7 @@ use records::NodeId;
 use records::feature::MetadataVersion;
 use releases::Release;
 
-use crate::{Plan, Step, Trouble};
+use crate::{PhaseFault, Plan, Step};
 use engine::run::Quirks;
 use engine::run::version_name;
 use scenario::action::QuorumKind;
@@ -50,14 +50,14 @@ pub enum Checkpoints {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Start {
     pub release: Release,
-    pub trouble: Option<Trouble>,
+    pub trouble: Option<PhaseFault>,
 }
 
 /// A step, and what goes wrong meanwhile.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leg {
     pub step: Step,
-    pub trouble: Option<Trouble>,
+    pub trouble: Option<PhaseFault>,
 }
 
 impl Path {
@@ -126,7 +126,7 @@ impl fmt::Display for Path {
             f.write_str(", with frequent checkpoints")?;
         }
         write!(f, "; start on {}", self.start.release)?;
-        let trouble = |f: &mut fmt::Formatter<'_>, trouble: &Option<Trouble>| match trouble {
+        let trouble = |f: &mut fmt::Formatter<'_>, trouble: &Option<PhaseFault>| match trouble {
             Some(trouble) => write!(f, " while {trouble}"),
             None => Ok(()),
         };

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use records::NodeId;
 
 use super::path::{Checkpoints, Leg, Path};
-use crate::{Step, Trouble};
+use crate::{PhaseFault, Step};
 
 impl Path {
     /// Paths that have one thing less, the greatest first. Of a path that Kafka's documentation supports, all are supported.
@@ -44,9 +44,9 @@ impl Path {
         self.voters = self.voters.min(voters);
         self.observers = self.observers.min(observers);
         let left: BTreeSet<NodeId> = self.nodes().into_iter().collect();
-        let is_left = |trouble: &Trouble| match trouble {
-            Trouble::Crash(id, _) => left.contains(id),
-            Trouble::LeadersCutOff => true,
+        let is_left = |trouble: &PhaseFault| match trouble {
+            PhaseFault::Crash(id, _) => left.contains(id),
+            PhaseFault::LeadersCutOff => true,
         };
         self.legs.retain(|leg| match &leg.step {
             Step::AddVoter(id) | Step::RemoveVoter(id) | Step::Kill(id) | Step::Reformat(id) => {

@@ -17,8 +17,8 @@ mod cluster;
 mod director;
 mod fault_kind;
 mod faults;
+mod injected_fault;
 mod shape;
-mod strike;
 
 pub(crate) use administration::{Administration, add, led, outsiders, remove};
 pub(crate) use clients::Clients;

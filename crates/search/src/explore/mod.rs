@@ -22,10 +22,10 @@
 //! # Ok::<(), releases::UnknownQuirk>(())
 //! ```
 
+mod disk_damage;
 mod exploration;
 mod liveness;
 mod membership;
-mod mishap;
 mod outcome;
 mod profile;
 mod reached;

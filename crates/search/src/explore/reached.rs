@@ -9,7 +9,7 @@ use releases::{RuleInForce, Rules};
 
 use crate::cluster::Cluster;
 use engine::describe::without_numbers;
-use engine::observer::{EventData, Happening};
+use engine::observer::{EventData, JournalEvent};
 use scenario::verbs::network::MESSAGE_KINDS;
 
 /// Something that happened at least once in a run.
@@ -116,25 +116,25 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
     for entry in run.observer().journal() {
         let Some(node) = entry.node else { continue };
         let now = match &entry.what {
-            Happening::Started(_) => {
+            JournalEvent::Started(_) => {
                 roles.remove(&node);
                 continue;
             }
-            Happening::Role(name, _) => name.as_str(),
-            Happening::Leads(_) => Role::Leader.name(),
-            Happening::Active(_, how) => {
+            JournalEvent::Role(name, _) => name.as_str(),
+            JournalEvent::Leads(_) => Role::Leader.name(),
+            JournalEvent::Active(_, how) => {
                 all.insert(reached("activation", without_numbers(how)));
                 continue;
             }
-            Happening::Refused(why) => {
+            JournalEvent::Refused(why) => {
                 all.insert(reached("refused start", without_numbers(why)));
                 continue;
             }
-            Happening::Ended(why) => {
+            JournalEvent::Ended(why) => {
                 all.insert(reached("end of a process", without_numbers(why)));
                 continue;
             }
-            Happening::Answered { command, .. } => {
+            JournalEvent::Answered { command, .. } => {
                 let EventData::Response(_, code) = entry.data else {
                     continue;
                 };

@@ -3,8 +3,8 @@ use std::collections::BTreeMap;
 use determinism::{Rng, Time};
 use releases::{Rules, UnknownQuirk};
 
+use super::disk_damage::PlannedMishap;
 use super::liveness::{self, LIVENESS_BOUND, LIVES};
-use super::mishap::PlannedMishap;
 use super::outcome::SeedOutcome;
 use super::rejoin;
 use super::selection::Selection;
@@ -67,9 +67,9 @@ pub enum RecipeError {
 }
 
 /// The most voters, and the most other controllers.
-const MOST_VOTERS: u64 = 9;
+const MAX_VOTERS: u64 = 9;
 /// The longest time with faults, and the longest pause: an hour.
-const LONGEST_MS: u64 = 3_600_000;
+const MAX_MS: u64 = 3_600_000;
 
 impl Recipe {
     /// Checks the numbers and the names of the faults.
@@ -83,7 +83,7 @@ impl Recipe {
         let voters = self
             .voters
             .iter()
-            .map(|voters| ("voters", "a number of voters", *voters, 1, MOST_VOTERS));
+            .map(|voters| ("voters", "a number of voters", *voters, 1, MAX_VOTERS));
         let others = [
             (
                 "voters",
@@ -97,7 +97,7 @@ impl Recipe {
                 "the largest number of observers",
                 self.most_observers,
                 0,
-                MOST_VOTERS,
+                MAX_VOTERS,
             ),
             (
                 "small-checkpoints",
@@ -125,14 +125,14 @@ impl Recipe {
                 "the longest time with faults, in ms,",
                 most_ms,
                 0,
-                LONGEST_MS,
+                MAX_MS,
             ),
             (
                 "longest-pause",
                 "the longest pause between faults, in ms,",
                 self.longest_pause_ms,
                 100,
-                LONGEST_MS,
+                MAX_MS,
             ),
             ("faults", "the sum of all weights", weights.sum(), 0, 1_000),
         ];

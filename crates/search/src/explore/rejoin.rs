@@ -13,8 +13,8 @@ use world::Machine;
 
 const STABLE_LEADER: &str = "LDR-3";
 /// A follower that receives nothing for 2 s looks for another leader.
-const SHORTEST_CUT_MS: u64 = 2_500;
-const LONGEST_CUT_MS: u64 = 7_000;
+const MIN_CUT_MS: u64 = 2_500;
+const MAX_CUT_MS: u64 = 7_000;
 /// A fetch that was lost before the faults ended keeps a follower silent until its timeouts have passed.
 const UNTIL_ALL_FETCH: Time = Time::from_secs(5);
 /// How long the leader must stay after the return.
@@ -52,7 +52,7 @@ pub(super) fn minority_returns(cluster: &mut Cluster) {
     }
     let mut rng = cluster.run.world().stream("a follower returns");
     let follower = *rng.pick(&others).expect("there are two others");
-    let cut = Time::from_millis(rng.range(SHORTEST_CUT_MS, LONGEST_CUT_MS));
+    let cut = Time::from_millis(rng.range(MIN_CUT_MS, MAX_CUT_MS));
     let mut minority = vec![follower];
     minority.extend(others.iter().filter(|id| **id != follower));
     minority.truncate(others.len() / 2);

@@ -2,7 +2,7 @@
 //!
 //! Reading order: [`SimDisk`] (file names and contents, written and durable), `operations` (the implementation of the
 //! disk trait), `file` (one file, written and durable), `content` (its bytes as shared byte strings), `sharing` (given files
-//! that several disks have in common), `sight` (what an observer sees), [`DiskFault`]
+//! that several disks have in common), `view` (what an observer sees), [`DiskFault`]
 //! (an operation at which the process dies or gets an error), [`DiskState`] (a disk that is full, read-only or slow).
 
 mod appends;
@@ -12,13 +12,13 @@ mod file;
 mod names;
 mod operations;
 mod sharing;
-mod sight;
 mod sim_disk;
 mod state;
 #[cfg(test)]
 mod tests;
+mod view;
 
 pub use fault::{DiskFault, FaultEffect, NamePattern};
-pub use sight::FileSight;
 pub use sim_disk::SimDisk;
 pub use state::DiskState;
+pub use view::FileView;

@@ -6,12 +6,12 @@
 use config::ProcessRole;
 use records::NodeId;
 use rehearse::Edit;
-use rehearse::diagnose::{ProcedureKind, WayOut};
+use rehearse::diagnose::{ProcedureKind, RecoveryProcedure};
 
 use crate::command::rehearse::verdict::Given;
 
 /// The registered brokers that a procedure starts without any partition folder, or that it gives up.
-pub(super) fn without_disks(given: &Given, way: &WayOut) -> Vec<NodeId> {
+pub(super) fn without_disks(given: &Given, way: &RecoveryProcedure) -> Vec<NodeId> {
     let is_affected = |id: &NodeId| {
         let Some(subject) = given.subjects.iter().find(|subject| subject.node() == *id) else {
             let was_voter = given

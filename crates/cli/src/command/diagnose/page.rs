@@ -17,8 +17,8 @@ use terminal::Console;
 use terminal::console::Tone;
 
 /// So many causes and ways out are shown unless all are asked for.
-const MOST_FINDINGS: usize = 6;
-const MOST_REMEDIES: usize = 3;
+const MAX_FINDINGS: usize = 6;
+const MAX_REMEDIES: usize = 3;
 
 pub(super) fn print(console: &mut Console, report: &Report, verbose: bool) -> io::Result<()> {
     let verdict = &report.verdict;
@@ -35,13 +35,13 @@ pub(super) fn print(console: &mut Console, report: &Report, verbose: bool) -> io
     };
     let findings: Vec<&Finding> = report.findings.iter().filter(is_new).collect();
     let most = |few: usize| if verbose { usize::MAX } else { few };
-    for finding in findings.iter().take(most(MOST_FINDINGS)) {
+    for finding in findings.iter().take(most(MAX_FINDINGS)) {
         writeln!(console.out, "  why: {}", visible(&finding.sentence))?;
         if let Some(place) = finding.evidence.as_ref().filter(|_| verbose) {
             writeln!(console.out, "       see {}", visible(&place.to_string()))?;
         }
     }
-    hidden(console, findings.len(), most(MOST_FINDINGS), "causes")?;
+    hidden(console, findings.len(), most(MAX_FINDINGS), "causes")?;
     for line in summary::notes(verdict) {
         text::painted(console, "  ", &line)?;
     }
@@ -184,7 +184,7 @@ fn ways_out(console: &mut Console, report: &Report, verbose: bool) -> io::Result
         console.out,
         "\nwhat helps, as tried on copies; take one, the least destructive is first.\n{WHERE_TO_RUN}"
     )?;
-    let most = if verbose { usize::MAX } else { MOST_REMEDIES };
+    let most = if verbose { usize::MAX } else { MAX_REMEDIES };
     for (remedy, instructions) in report.remedies.iter().take(most) {
         let (tone, cost) = cost(remedy);
         let outcome = console.paint(

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use records::NodeId;
-use rehearse::diagnose::{Finding, ProcedureKind, Trial, WayOut};
+use rehearse::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
 use rehearse::{Edit, Plan, Timings};
 
 use super::lost_brokers::without_disks;
@@ -17,7 +17,7 @@ const FEW_SEEDS: u64 = 4;
 
 /// A procedure after which every run has a leader, and every node that it touches is healthy.
 pub(super) struct Remedy {
-    pub(super) way: WayOut,
+    pub(super) way: RecoveryProcedure,
     /// What came of it.
     pub(super) trial: Trial,
     /// Brokers whose replicas are gone, whatever becomes of the metadata.
@@ -50,7 +50,11 @@ impl Search<'_> {
     pub(super) fn remedies(&self, findings: &[Finding]) -> Vec<Remedy> {
         let singles = distinct(findings.iter().flat_map(|finding| &finding.ways_out));
         let mut remedies: Vec<Remedy> = Vec::new();
-        for kind in singles.iter().map(WayOut::kind).collect::<BTreeSet<_>>() {
+        for kind in singles
+            .iter()
+            .map(RecoveryProcedure::kind)
+            .collect::<BTreeSet<_>>()
+        {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
             let each = findings
                 .iter()
@@ -85,7 +89,7 @@ impl Search<'_> {
     }
 
     /// What comes of a procedure, if it helps. A single run sorts most of those out that do not.
-    fn tried(&self, way: &WayOut) -> Option<Remedy> {
+    fn tried(&self, way: &RecoveryProcedure) -> Option<Remedy> {
         self.run(way, 1)
             .filter(|one| Trial::of(one).always_leads())?;
         let trial = self.works(way, self.seeds)?;
@@ -102,7 +106,7 @@ impl Search<'_> {
         })
     }
 
-    fn works(&self, way: &WayOut, seeds: u64) -> Option<Trial> {
+    fn works(&self, way: &RecoveryProcedure, seeds: u64) -> Option<Trial> {
         let (timings, touched) = (self.run(way, seeds)?, way.touched(self.plan));
         let mut trial = Trial::of(&timings);
         let mut last = timings
@@ -138,7 +142,7 @@ impl Search<'_> {
         works.then_some(trial)
     }
 
-    fn run(&self, way: &WayOut, seeds: u64) -> Option<Timings> {
+    fn run(&self, way: &RecoveryProcedure, seeds: u64) -> Option<Timings> {
         let plan = way
             .is_possible_on(self.plan)
             .then(|| way.tried_on(self.plan))?;
@@ -146,9 +150,9 @@ impl Search<'_> {
     }
 
     /// Repairs one fault after the other, because a node shows only the first of its faults. Then drops the parts that are not needed.
-    fn step_by_step(&self, findings: &[Finding]) -> Option<WayOut> {
+    fn step_by_step(&self, findings: &[Finding]) -> Option<RecoveryProcedure> {
         let (mut parts, mut open) = (Vec::new(), findings.to_vec());
-        let is_enough = |parts: &[WayOut]| {
+        let is_enough = |parts: &[RecoveryProcedure]| {
             let trial = joined(parts).and_then(|way| self.works(&way, FEW_SEEDS));
             trial.is_some_and(|trial| trial.is_well())
         };
@@ -170,7 +174,11 @@ impl Search<'_> {
     }
 
     /// The least destructive procedure that removes its own finding, and the findings after it.
-    fn next_part(&self, parts: &[WayOut], open: &[Finding]) -> Option<(WayOut, Vec<Finding>)> {
+    fn next_part(
+        &self,
+        parts: &[RecoveryProcedure],
+        open: &[Finding],
+    ) -> Option<(RecoveryProcedure, Vec<Finding>)> {
         let candidates = open
             .iter()
             .flat_map(|finding| finding.ways_out.iter().map(move |way| (finding, way)));
@@ -201,10 +209,10 @@ fn prefer(remedies: &mut Vec<Remedy>, is_better: impl Fn(&Remedy) -> bool) {
     }
 }
 
-fn distinct<'a>(ways: impl Iterator<Item = &'a WayOut>) -> Vec<WayOut> {
-    let mut distinct: Vec<WayOut> = Vec::new();
+fn distinct<'a>(ways: impl Iterator<Item = &'a RecoveryProcedure>) -> Vec<RecoveryProcedure> {
+    let mut distinct: Vec<RecoveryProcedure> = Vec::new();
     for way in ways {
-        let is_same = |known: &WayOut| {
+        let is_same = |known: &RecoveryProcedure| {
             (&known.edits, known.first, &known.steps) == (&way.edits, way.first, &way.steps)
         };
         if !distinct.iter().any(is_same) {
@@ -214,6 +222,6 @@ fn distinct<'a>(ways: impl Iterator<Item = &'a WayOut>) -> Vec<WayOut> {
     distinct
 }
 
-fn joined(ways: &[WayOut]) -> Option<WayOut> {
+fn joined(ways: &[RecoveryProcedure]) -> Option<RecoveryProcedure> {
     ways.iter().cloned().reduce(|all, way| all.and(&way))
 }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use config::ServerConfig;
 use records::NodeId;
-use rehearse::diagnose::{NodeFacts, WayOut};
+use rehearse::diagnose::{NodeFacts, RecoveryProcedure};
 use rehearse::{Edit, Plan, Step};
 use releases::Release;
 
@@ -61,7 +61,7 @@ pub(super) struct Instruction {
 pub(super) struct Script<'a> {
     given: &'a Given,
     facts: &'a [NodeFacts],
-    way: &'a WayOut,
+    way: &'a RecoveryProcedure,
     /// With the procedure's edits and created nodes.
     plan: Plan,
     /// Tells this backup from those of earlier attempts.
@@ -80,7 +80,7 @@ pub(super) fn instructions(
     remedy: Option<&Remedy>,
     tag: u32,
 ) -> Vec<Instruction> {
-    let nothing = WayOut::default();
+    let nothing = RecoveryProcedure::default();
     let way = remedy.map_or(&nothing, |remedy| &remedy.way);
     let plan = way.tried_on(&given.plans[0]);
     let mut script = Script {

@@ -18,7 +18,7 @@ use crate::log_args::LogArgs;
 use crate::output_args::OutputArgs;
 use crate::release_args::QuirkArgs;
 use crate::trace_args::TraceArgs;
-use campaign::jobs::MOST_JOBS;
+use campaign::jobs::MAX_JOBS;
 use terminal::Diagnosis;
 
 const AFTER_HELP: &str = "\
@@ -86,7 +86,7 @@ pub struct ExploreArgs {
     #[command(flatten)]
     pub counting: CountingArgs,
     /// How many seeds run at once; as many as there are processors, unless given
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node draws one. Profile upgrade
     /// uses these releases for its paths, or all

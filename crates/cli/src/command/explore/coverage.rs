@@ -10,13 +10,13 @@ use search::explore::Reached;
 use serde_json::{Value, json};
 
 use files::format_version;
-use files::limits::MOST_COVERAGE_BYTES;
+use files::limits::MAX_COVERAGE_BYTES;
 use files::new_folder::replace_file;
 use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
 /// So many seeds must run before they can be enough.
-const LEAST_SEEDS: u64 = 500;
+const MIN_SEEDS: u64 = 500;
 /// Fewer seeds are not expected to reach much.
 const FEW_SEEDS: u64 = 100;
 /// How many things are named if no file was asked for.
@@ -55,7 +55,7 @@ impl Coverage {
 
     /// Whether the second half of the seeds reached nothing new.
     pub(super) fn is_saturated(&self) -> bool {
-        self.ran >= LEAST_SEEDS && 2 * self.last_new <= self.ran
+        self.ran >= MIN_SEEDS && 2 * self.last_new <= self.ran
     }
 
     /// Says whether more seeds would probably reach something new.
@@ -67,7 +67,7 @@ impl Coverage {
         let why = if 2 * last > self.ran {
             format!("number {last} of these seeds still reached something new")
         } else {
-            format!("this takes at least {LEAST_SEEDS} seeds")
+            format!("this takes at least {MIN_SEEDS} seeds")
         };
         format!("not saturated: {why}")
     }
@@ -122,7 +122,7 @@ pub(super) fn text_of_earlier_runs(path: &Path, option: &str) -> Result<String, 
             .at(path.display().to_string())
             .advice(format!("name a file that you can read with {option}"))
     };
-    match regular::read(path, MOST_COVERAGE_BYTES) {
+    match regular::read(path, MAX_COVERAGE_BYTES) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
         Err(error) => Err(unreadable(error.to_string())),
         Ok(bytes) => String::from_utf8(bytes.into()).map_err(|error| unreadable(error.to_string())),

@@ -18,7 +18,7 @@ use crate::command::run::viewed::{PAGE_NAME, page};
 use crate::command::shrink::{Shrinking, report_of};
 use engine::describe::shell;
 use files::format_version;
-use files::limits::MOST_CONFIG_BYTES;
+use files::limits::MAX_CONFIG_BYTES;
 use files::new_folder::{NewFolder, WriteError};
 use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
@@ -27,7 +27,7 @@ const SUMMARY_NAME: &str = "failure.json";
 /// The name of the shortest scenario.
 const SHRUNK_NAME: &str = "shrunk.scenario";
 /// The longest name of a folder.
-const LONGEST_NAME: usize = 60;
+const MAX_NAME: usize = 60;
 
 /// A failure, and what was found out about it.
 pub(super) struct KeptFailure {
@@ -131,7 +131,7 @@ fn folder_for(
 /// Whether a folder has this failure, with the same cause.
 fn holds(folder: &Path, seeds: &FailingSeeds) -> Result<bool, Diagnosis> {
     let file = folder.join(SUMMARY_NAME);
-    let bytes = disk::regular::read(&file, MOST_CONFIG_BYTES).unwrap_or_default();
+    let bytes = disk::regular::read(&file, MAX_CONFIG_BYTES).unwrap_or_default();
     let Ok(stored) = serde_json::from_slice::<Value>(&bytes) else {
         return Ok(false);
     };
@@ -148,7 +148,7 @@ fn name_of(failure: &Failure) -> String {
     let words = place.split(|c: char| !c.is_ascii_alphanumeric());
     let mut name = failure.id.to_owned();
     for word in words.filter(|word| !word.is_empty()) {
-        if name.len() + 1 + word.len() > LONGEST_NAME {
+        if name.len() + 1 + word.len() > MAX_NAME {
             break;
         }
         name = format!("{name}-{word}");

@@ -9,7 +9,7 @@ use scenario::nearest;
 use search::explore::{FaultContract, Profile, Recipe};
 
 use super::profile_file::recipe;
-use files::limits::MOST_CONFIG_BYTES;
+use files::limits::MAX_CONFIG_BYTES;
 
 /// The files that come with the program.
 const FILES: [(&str, &str); 6] = [
@@ -79,7 +79,7 @@ impl SeedKind {
         let shipped = FILES.iter().find(|(known, _)| *known == name);
         let text = match (shipped, own()) {
             (Some((_, text)), _) => (*text).to_owned(),
-            (None, Some(path)) => files::text_file::read(path, MOST_CONFIG_BYTES)
+            (None, Some(path)) => files::text_file::read(path, MAX_CONFIG_BYTES)
                 .map_err(|why| format!("it cannot be read: {why}"))?,
             (None, None) => {
                 let near = nearest(name, SeedKind::names());

@@ -8,7 +8,7 @@ use search::explore::SeedOutcome;
 
 use super::coverage::Coverage;
 use campaign::runs_hash::RunsHash;
-use files::limits::MOST_FAILURES_KEPT;
+use files::limits::MAX_FAILURES_KEPT;
 
 /// Why no more seeds ran.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,7 +80,7 @@ pub(super) struct Summary {
     pub(super) failed: u64,
     /// How many of them have a violation that no known bug explains.
     pub(super) new: u64,
-    /// The first failing seeds, at most [`MOST_FAILURES_KEPT`]; those with a new failure come first.
+    /// The first failing seeds, at most [`MAX_FAILURES_KEPT`]; those with a new failure come first.
     pub(super) failures: Vec<TriagedSeed>,
     /// The seeds of each distinct failure, the new failures first.
     pub(super) distinct: BTreeMap<(Bugs, Failure), FailingSeeds>,
@@ -170,9 +170,9 @@ impl Summary {
             let at = self
                 .failures
                 .partition_point(|one| one.is_new() || !seed.is_new());
-            if at < MOST_FAILURES_KEPT {
+            if at < MAX_FAILURES_KEPT {
                 self.failures.insert(at, seed.clone());
-                self.failures.truncate(MOST_FAILURES_KEPT);
+                self.failures.truncate(MAX_FAILURES_KEPT);
             }
         }
         self.last = Some(seed.outcome);

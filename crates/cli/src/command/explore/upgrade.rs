@@ -21,7 +21,7 @@ use super::summary::Ended;
 use crate::command::run;
 use crate::output_args::OutputForm;
 use campaign::runs_hash::RunsHash;
-use files::limits::MOST_FAILURES_KEPT;
+use files::limits::MAX_FAILURES_KEPT;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -220,7 +220,7 @@ impl Summary {
             self.causes.entry(cause).or_insert((0, gone.seed)).0 += 1;
         }
         if let Some(text) = gone.unknown
-            && self.unknown.len() < MOST_FAILURES_KEPT
+            && self.unknown.len() < MAX_FAILURES_KEPT
         {
             self.unknown.push((gone.seed, text));
         }

@@ -63,7 +63,7 @@ const OWN: [&str; 5] = [
 const OWN_FLAGS: [&str; 1] = ["--json"];
 
 /// Maximum size of all argument files together. Without a limit, a file that names itself would be read forever.
-const MOST_BYTES: usize = 1 << 20;
+const MAX_BYTES: usize = 1 << 20;
 
 /// Converts the arguments after `format` to the form for clap. The error is that of the tool.
 pub fn canonical(arguments: Vec<String>) -> Result<Vec<String>, String> {
@@ -240,7 +240,7 @@ impl Parser {
             }
             let content = read_named(&file);
             self.bytes += content.as_ref().map_or(0, Vec::len);
-            let content = content.filter(|_| self.bytes <= MOST_BYTES);
+            let content = content.filter(|_| self.bytes <= MAX_BYTES);
             let content =
                 content.ok_or_else(|| format!("Could not read arguments from file '{file}'"))?;
             self.left.pop_front();

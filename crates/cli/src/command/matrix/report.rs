@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use engine::observer::{Happening, JournalEntry};
+use engine::observer::{JournalEntry, JournalEvent};
 use invariants::SourceKind;
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
@@ -210,8 +210,12 @@ impl Shown<'_> {
 
 /// How the scenario ended, and which bootstrap records the controller wrote if it stayed active.
 fn ending(report: &RunReport) -> (PhaseVerdict, SourceKind, usize) {
-    let is_end =
-        |entry: &JournalEntry| matches!(entry.what, Happening::Ended(_) | Happening::Refused(_));
+    let is_end = |entry: &JournalEntry| {
+        matches!(
+            entry.what,
+            JournalEvent::Ended(_) | JournalEvent::Refused(_)
+        )
+    };
     if report.outcome.journal.iter().any(is_end) {
         return (PhaseVerdict::Exited, SourceKind::None, 0);
     }

@@ -8,11 +8,11 @@ use super::arguments::Assignment;
 use super::steps::PathArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::QuirkArgs;
-use campaign::jobs::MOST_JOBS;
+use campaign::jobs::MAX_JOBS;
 use files::given::NodesArgs;
 
 /// So many seeds are tried at most.
-const MOST_SEEDS: u64 = 10_000;
+const MAX_SEEDS: u64 = 10_000;
 
 const AFTER_HELP: &str = "\
 A phase ends when the controllers that run are active, registered and quiet, or after 12 s of simulated time. The \
@@ -38,13 +38,13 @@ pub struct CopiesArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
     /// How many seeds are tried, one after the other
-    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MOST_SEEDS))]
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     pub seeds: u64,
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
     pub live_copies: bool,
     /// How many runs happen at once; as many as there are processors, unless given
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MOST_JOBS))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
 }
 

@@ -1,7 +1,7 @@
 //! A rehearsal as one JSON document.
 
 use rehearse::diagnose::gathered;
-use rehearse::{Ending, Loss, NodeOutcome, PhaseEnd, PhaseOutcome, Plan, QuorumFacts, WayBack};
+use rehearse::{Ending, Loss, NodeOutcome, PhaseEnd, PhaseOutcome, Plan, QuorumFacts, Rollback};
 use serde_json::{Map, Value, json};
 
 use super::timings::Runs;
@@ -72,7 +72,7 @@ fn quorum(facts: &QuorumFacts) -> Value {
     })
 }
 
-fn way_back(way: &WayBack) -> Value {
+fn way_back(way: &Rollback) -> Value {
     json!({ "release": way.release.name(), "barred_by": way.barred_by })
 }
 

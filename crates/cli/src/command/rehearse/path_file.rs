@@ -7,7 +7,7 @@ use clap::{Args as _, Command};
 use scenario::nearest;
 
 use super::args::RehearseArgs;
-use files::limits::MOST_CONFIG_BYTES;
+use files::limits::MAX_CONFIG_BYTES;
 use files::text_file;
 use terminal::Diagnosis;
 
@@ -42,7 +42,7 @@ pub(crate) fn expanded(args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> 
 fn options_in(file: &Path) -> Result<Vec<OsString>, Diagnosis> {
     let shown = file.display().to_string();
     let cannot = |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&shown);
-    let text = text_file::read(file, MOST_CONFIG_BYTES).map_err(cannot)?;
+    let text = text_file::read(file, MAX_CONFIG_BYTES).map_err(cannot)?;
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let lines = files::format_version::lines_of(&text).map_err(|newer| newer.at(file))?;
     let command = RehearseArgs::augment_args(Command::new("rehearse"));

@@ -18,7 +18,7 @@ use files::given::{Image, Subject};
 use terminal::Diagnosis;
 
 /// More orders than those of this many nodes are not tried.
-const MOST_PERMUTED: usize = 5;
+const MAX_PERMUTED: usize = 5;
 
 /// Makes the plans that the arguments ask for: one, or one for each order of a roll.
 pub(super) fn plans(
@@ -56,9 +56,9 @@ pub(super) fn plans(
     let Some(at) = steps.every_order else {
         return Ok(vec![plan]);
     };
-    if nodes.len() > MOST_PERMUTED {
+    if nodes.len() > MAX_PERMUTED {
         let what = format!(
-            "every order of {} nodes, and at most {MOST_PERMUTED} are permuted",
+            "every order of {} nodes, and at most {MAX_PERMUTED} are permuted",
             nodes.len()
         );
         return Err(

@@ -16,7 +16,7 @@ use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
 /// How many events of a cause are printed.
-const MOST_CAUSES: usize = 20;
+const MAX_CAUSES: usize = 20;
 
 /// Prints the traces, the problems, and the table of verdicts.
 pub(crate) fn print(
@@ -221,7 +221,7 @@ fn same_options(report: &RunReport) -> String {
 /// Prints the last events that led to the first violation.
 fn cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let lines = report.cause_lines();
-    let earlier = lines.len().saturating_sub(MOST_CAUSES);
+    let earlier = lines.len().saturating_sub(MAX_CAUSES);
     if !lines.is_empty() {
         let events = report.outcome.events;
         writeln!(console.out, "  what led to it, out of {events} events:")?;

@@ -23,7 +23,7 @@ use crate::run::Run;
 use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
 use scenario::feature_level;
 use scenario::{Problem, Span, Spanned};
-use world::{Machine, Question};
+use world::{AdminRequest, Machine};
 
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;
@@ -36,7 +36,7 @@ impl Run {
     ) -> Result<(), Problem> {
         if let ClientAction::DescribeFeatures(node) = action {
             if let Some(id) = self.only(node, span) {
-                self.ask(id, Question::Features, action.to_string());
+                self.ask(id, AdminRequest::Features, action.to_string());
             }
             return Ok(());
         }
@@ -51,7 +51,7 @@ impl Run {
             }
             ClientAction::UnregisterController(node) => self
                 .only(node, span)
-                .map(|id| Question::Controller(ControllerRequest::UnregisterController(id))),
+                .map(|id| AdminRequest::Controller(ControllerRequest::UnregisterController(id))),
             ClientAction::RegisterBrokers(release) | ClientAction::AmendBrokers(release) => {
                 let amends = matches!(action, ClientAction::AmendBrokers(_));
                 self.register_brokers(leader, *release, amends, span);
@@ -63,7 +63,7 @@ impl Run {
             | ClientAction::DeleteTopic(_)
             | ClientAction::SetTopicConfig { .. }
             | ClientAction::DescribeFeatures(_)
-            | ClientAction::MeetBug => plain_request(action).map(Question::Controller),
+            | ClientAction::MeetBug => plain_request(action).map(AdminRequest::Controller),
             ClientAction::UpdateFeature {
                 feature,
                 level,
@@ -81,7 +81,7 @@ impl Run {
         Ok(())
     }
 
-    fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<Question> {
+    fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<AdminRequest> {
         let id = self.only(node, span)?;
         let Some(directory) = self.directory_on_disk(id) else {
             self.warn(
@@ -91,14 +91,16 @@ impl Run {
             return None;
         };
         let machine = self.world().machine(id)?;
-        Some(Question::Raft(Request::AddRaftVoter(AddRaftVoterRequest {
-            cluster_id: None,
-            timeout_ms: TIMEOUT_MS,
-            voter_id: id.0,
-            voter_directory_id: directory,
-            listeners: machine.config().endpoints().clone(),
-            ack_when_committed: true,
-        })))
+        Some(AdminRequest::Raft(Request::AddRaftVoter(
+            AddRaftVoterRequest {
+                cluster_id: None,
+                timeout_ms: TIMEOUT_MS,
+                voter_id: id.0,
+                voter_directory_id: directory,
+                listeners: machine.config().endpoints().clone(),
+                ack_when_committed: true,
+            },
+        )))
     }
 
     fn remove_voter(
@@ -107,7 +109,7 @@ impl Run {
         node: &Spanned<NodeSelector>,
         directory: Option<&Spanned<String>>,
         span: &Span,
-    ) -> Result<Option<Question>, Problem> {
+    ) -> Result<Option<AdminRequest>, Problem> {
         let Some(id) = self.only(node, span) else {
             return Ok(None);
         };
@@ -121,7 +123,7 @@ impl Run {
             voter_id: id.0,
             voter_directory_id: directory,
         };
-        Ok(Some(Question::Raft(Request::RemoveRaftVoter(request))))
+        Ok(Some(AdminRequest::Raft(Request::RemoveRaftVoter(request))))
     }
 
     /// The given id, or the id for a placeholder.
@@ -177,13 +179,13 @@ impl Run {
             };
             let request = ControllerRequest::RegisterBroker(registration);
             let command = format!("register broker {id} on {release}");
-            self.ask(leader, Question::Controller(request), command);
+            self.ask(leader, AdminRequest::Controller(request), command);
         }
     }
 
     /// The registration of a broker, or, if the leader knows the broker, a heartbeat. The broker has read all committed
     /// metadata.
-    fn heartbeat(&self, leader: NodeId, broker: NodeId) -> Option<Question> {
+    fn heartbeat(&self, leader: NodeId, broker: NodeId) -> Option<AdminRequest> {
         let node = self.world().machine(leader).and_then(Machine::node)?;
         let image = node.controller().map_or(node.image(), Controller::image);
         let request = if let Some(known) = image.cluster().broker(broker) {
@@ -211,19 +213,19 @@ impl Run {
                 previous_epoch: None,
             })
         };
-        Some(Question::Controller(request))
+        Some(AdminRequest::Controller(request))
     }
 
     /// Kafka's tool first asks the controllers for the list of controllers. They answer this only if the
     /// metadata.version supports registrations of controllers (`handleDescribeCluster` in
     /// `4.4:core/…/server/ControllerApis.scala`).
-    fn describe_quorum(&mut self, leader: NodeId) -> Option<Question> {
+    fn describe_quorum(&mut self, leader: NodeId) -> Option<AdminRequest> {
         let node = self.world().machine(leader).and_then(Machine::node)?;
         let version = node.image().features().metadata_version();
         let features = node.rules().features;
         let registers = |version| features.supports(version, Capability::ControllerRegistration);
         if version.is_some_and(registers) {
-            return Some(Question::Raft(Request::DescribeQuorum));
+            return Some(AdminRequest::Raft(Request::DescribeQuorum));
         }
         let why = "controllers do not say who they are under the present metadata.version";
         let request = (ClientAction::DescribeQuorum.to_string(), CommandKind::Other);
@@ -311,7 +313,11 @@ fn wanted_levels(feature: &str, level: i16, change: Change) -> Vec<(String, i16)
         .collect()
 }
 
-fn update_features(wanted: Vec<(String, i16)>, change: Change, execution: Execution) -> Question {
+fn update_features(
+    wanted: Vec<(String, i16)>,
+    change: Change,
+    execution: Execution,
+) -> AdminRequest {
     let upgrade_type = match change {
         Change::Upgrade => UpgradeType::Upgrade,
         Change::Downgrade => UpgradeType::SafeDowngrade,
@@ -322,7 +328,7 @@ fn update_features(wanted: Vec<(String, i16)>, change: Change, execution: Execut
         level,
         upgrade_type,
     });
-    Question::UpdateFeatures(UpdateFeatures {
+    AdminRequest::UpdateFeatures(UpdateFeatures {
         updates: updates.collect(),
         execution,
     })

@@ -10,7 +10,7 @@ use super::mounts::Mount;
 use super::service::Service;
 use super::variables::{Environment, Lookup};
 use super::yaml::{self, Node, Value};
-use crate::limits::{MAX_CONFIG_DEPTH, MAX_SERVICES, MOST_CONFIG_BYTES};
+use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
 use crate::text_file;
 use terminal::Diagnosis;
 
@@ -71,7 +71,7 @@ pub(crate) fn read(file: &str, text: &str, outer: &Lookup) -> Result<Vec<ReadSer
 }
 
 fn text_of(file: &str) -> Result<String, Diagnosis> {
-    text_file::read(Path::new(file), MOST_CONFIG_BYTES).map_err(|why| {
+    text_file::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|why| {
         Diagnosis::new(format!(
             "cannot read a file that the Compose file needs: {why}"
         ))

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::variables::Lookup;
-use crate::limits::{MAX_CONFIG_DEPTH, MOST_CONFIG_BYTES};
+use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
 
 /// Expands `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and `$$`.
 ///
@@ -30,9 +30,9 @@ impl Interpolation<'_> {
         text: &'t str,
         into: &mut String,
     ) -> Result<&'t str, String> {
-        if into.len() as u64 > MOST_CONFIG_BYTES {
+        if into.len() as u64 > MAX_CONFIG_BYTES {
             return Err(format!(
-                "a value grows to more than {MOST_CONFIG_BYTES} bytes, which is the limit"
+                "a value grows to more than {MAX_CONFIG_BYTES} bytes, which is the limit"
             ));
         }
         if let Some(inner) = text.strip_prefix('{') {

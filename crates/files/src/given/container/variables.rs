@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::limits::MOST_CONFIG_BYTES;
+use crate::limits::MAX_CONFIG_BYTES;
 use terminal::Diagnosis;
 
 /// Looks a variable up outside the file that is being read.
@@ -36,9 +36,9 @@ impl Environment {
     /// Limits the total size, because references can double it with each line.
     pub(crate) fn count(&mut self, bytes: usize, file: &str, line: usize) -> Result<(), Diagnosis> {
         self.assigned_bytes += bytes as u64;
-        if self.assigned_bytes > MOST_CONFIG_BYTES {
+        if self.assigned_bytes > MAX_CONFIG_BYTES {
             let what = format!(
-                "the variables have more than {MOST_CONFIG_BYTES} bytes, which is the limit"
+                "the variables have more than {MAX_CONFIG_BYTES} bytes, which is the limit"
             );
             return Err(Diagnosis::new(what).at(format!("{file}:{line}")));
         }

@@ -8,7 +8,7 @@ use std::rc::Rc;
 
 use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
 
-use crate::limits::{MAX_CONFIG_DEPTH, MOST_CONFIG_BYTES};
+use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
 use terminal::Diagnosis;
 
 /// A value with the line of its key, or its own line in a list.
@@ -217,9 +217,9 @@ impl Loader<'_> {
                 return Err(self.error(merge.line, "`<<` can merge only maps"));
             };
             self.merged += entries.len() as u64 + 1;
-            if self.merged > MOST_CONFIG_BYTES {
+            if self.merged > MAX_CONFIG_BYTES {
                 let why =
-                    format!("it merges more than {MOST_CONFIG_BYTES} entries, which is the limit");
+                    format!("it merges more than {MAX_CONFIG_BYTES} entries, which is the limit");
                 return Err(self.error(merge.line, &why));
             }
             for (key, node) in entries.iter() {

@@ -3,7 +3,7 @@
 use config::{AutoJoin, ServerConfig};
 use determinism::{Draws, Rng};
 use disk::{Disk as _, path};
-use node::{NodeChance, NodeConfig, Parts};
+use node::{NodeConfig, NodeRng, Parts};
 use raft::Address;
 use raft::ListenerName;
 use raft_log::checkpoint::{
@@ -222,12 +222,12 @@ impl Cluster {
         let mut raft = Draws::like_java(seed);
         raft.prescribe(seat.prescribed.drain(..));
         let rng = Rng::from_seed(seed.cast_unsigned());
-        let chance = NodeChance {
+        let chance = NodeRng {
             raft,
-            ..NodeChance::from_rng(rng)
+            ..NodeRng::from_rng(rng)
         };
         self.world
-            .start_by_hand(NodeId(node), Parts::Recorder, chance);
+            .start_manually(NodeId(node), Parts::Recorder, chance);
         self.look(node);
         if let Some(Down::Refused(refusal)) = self.machine(node)?.down() {
             return Err(refusal.to_string());

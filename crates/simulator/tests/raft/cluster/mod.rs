@@ -16,7 +16,7 @@ use records::{NodeId, Uuid};
 use releases::{Release, Rules};
 use simulator::SimDisk;
 use simulator::observer::Observer;
-use simulator::world::{Letter, Machine, World};
+use simulator::world::{Machine, PendingMessage, World};
 
 const START_MS: i64 = 1_700_000_000_000;
 
@@ -31,7 +31,7 @@ pub(crate) struct Cluster {
     seats: BTreeMap<i32, Seat>,
     cut: BTreeSet<i32>,
     /// Undelivered messages, by time of arrival and number.
-    network: BTreeMap<(u64, u64), Letter>,
+    network: BTreeMap<(u64, u64), PendingMessage>,
     last_letter: u64,
     said: Vec<String>,
     /// Why processes exited by themselves.
@@ -65,7 +65,7 @@ struct Seat {
 impl Cluster {
     pub(crate) fn new() -> Self {
         Cluster {
-            world: World::by_hand(0),
+            world: World::manual(0),
             observer: Observer::new(),
             rules: Release::V4_4_0.rules(),
             is_dynamic: false,

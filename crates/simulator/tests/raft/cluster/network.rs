@@ -1,10 +1,10 @@
 //! Time and messages.
 
 use listener::Event;
-use node::{Ended, Hearer, Payload, SeamWatcher, Thread};
+use node::{Ended, Listener, Payload, SeamWatcher, Thread};
 use raft::message::{Errors, Request, Response};
 use records::NodeId;
-use simulator::world::{ADMINISTRATOR, Letter};
+use simulator::world::{ADMINISTRATOR, PendingMessage};
 
 use super::{Cluster, telling::told};
 
@@ -13,7 +13,7 @@ use super::{Cluster, telling::told};
 struct Telling(Vec<String>);
 
 impl SeamWatcher for Telling {
-    fn told(&mut self, _listener: Hearer, event: &Event) {
+    fn told(&mut self, _listener: Listener, event: &Event) {
         self.0.push(told(event));
     }
 }
@@ -33,7 +33,7 @@ impl Cluster {
                 ));
             }
         }
-        for letter in self.world.take_letters() {
+        for letter in self.world.take_pending() {
             match (letter.to, &letter.payload) {
                 (Some(ADMINISTRATOR), Payload::RaftResponse { response, .. }) => {
                     let error = match response {
@@ -52,7 +52,7 @@ impl Cluster {
         Ok(())
     }
 
-    fn send(&mut self, letter: Letter) {
+    fn send(&mut self, letter: PendingMessage) {
         if self.tells_messages {
             let what = match &letter.payload {
                 Payload::RaftRequest { request, .. } => name(request.api().name(), request),
@@ -132,7 +132,7 @@ impl Cluster {
                 .push(machine.and_then(|machine| machine.last_node()?.exit_reason()));
             self.crash(node)?;
             // The messages of its last poll are lost.
-            self.world.take_letters();
+            self.world.take_pending();
             self.said
                 .push(format!("{:>5} {node} ends: {reason}", self.now_ms));
         }
@@ -140,7 +140,7 @@ impl Cluster {
         self.settle(node)
     }
 
-    fn arrive(&mut self, letter: Letter) -> Result<(), String> {
+    fn arrive(&mut self, letter: PendingMessage) -> Result<(), String> {
         let (from, to) = (letter.from.0, letter.to.map_or(-1, |to| to.0));
         let is_cut = from != to && (self.cut.contains(&from) || self.cut.contains(&to));
         let is_request = letter.payload.request_id().is_some();
@@ -159,8 +159,8 @@ impl Cluster {
     /// Delivers a client request immediately.
     pub(super) fn ask(&mut self, node: i32, request: Request) -> Result<(), String> {
         self.world
-            .ask(NodeId(node), simulator::world::Question::Raft(request));
-        for letter in self.world.take_letters() {
+            .ask(NodeId(node), simulator::world::AdminRequest::Raft(request));
+        for letter in self.world.take_pending() {
             self.world.deliver(letter);
         }
         self.poll(node)

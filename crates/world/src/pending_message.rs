@@ -28,7 +28,7 @@ pub(super) enum Carried {
 
 /// An undelivered message that the caller owns. The caller can deliver it, let it fail, or drop it.
 #[derive(Clone, Debug)]
-pub struct Letter {
+pub struct PendingMessage {
     pub from: NodeId,
     /// The receiver; `None` if no node listens at the address.
     pub to: Option<NodeId>,
@@ -41,7 +41,7 @@ pub struct Letter {
     pub(super) connection: Connection,
 }
 
-impl Letter {
+impl PendingMessage {
     /// The connection of a request. Its response uses the same connection.
     pub fn connection(&self) -> Connection {
         self.connection
@@ -49,11 +49,11 @@ impl Letter {
 
     /// Makes a response to this request without the process that should have received it.
     #[must_use]
-    pub fn answered(&self, response: Response) -> Option<Letter> {
+    pub fn answered(&self, response: Response) -> Option<PendingMessage> {
         let Payload::RaftRequest { correlation_id, .. } = self.payload else {
             return None;
         };
-        Some(Letter {
+        Some(PendingMessage {
             from: self.to?,
             to: Some(self.from),
             destination: Destination::Answer {

@@ -11,7 +11,7 @@ use super::sim_disk::SimDisk;
 
 /// A file on the disk, as [`SimDisk::files_in`] finds it.
 #[derive(Clone, Copy, Debug)]
-pub struct FileSight<'a> {
+pub struct FileView<'a> {
     /// The path relative to the searched directory.
     pub name: &'a str,
     disk: &'a SimDisk,
@@ -19,7 +19,7 @@ pub struct FileSight<'a> {
     id: FileId,
 }
 
-impl FileSight<'_> {
+impl FileView<'_> {
     /// The size in bytes.
     pub fn size(&self) -> u64 {
         let file = self.disk.files.get(&self.id);
@@ -55,9 +55,9 @@ impl FileSight<'_> {
 
 impl SimDisk {
     /// The file at a path.
-    pub fn file(&self, path: &str) -> Option<FileSight<'_>> {
+    pub fn file(&self, path: &str) -> Option<FileView<'_>> {
         match self.names.get_key_value(&*key(path))? {
-            (path, Name::File(id)) => Some(FileSight {
+            (path, Name::File(id)) => Some(FileView {
                 name: path,
                 disk: self,
                 path,
@@ -108,13 +108,13 @@ impl SimDisk {
 
     /// The file at this path, if the disk has changed only by appends to it and syncs of it, `since` it had this many
     /// [operations](Self::operations).
-    pub fn only_appended_to(&self, path: &str, since: u64) -> Option<FileSight<'_>> {
+    pub fn only_appended_to(&self, path: &str, since: u64) -> Option<FileView<'_>> {
         let id = self.appends.file_between(since, self.operations())?;
         self.file(path).filter(|file| file.id == id)
     }
 
     /// All files below `dir`, sorted by path.
-    pub fn files_in<'a>(&'a self, dir: &'a str) -> impl Iterator<Item = FileSight<'a>> {
+    pub fn files_in<'a>(&'a self, dir: &'a str) -> impl Iterator<Item = FileView<'a>> {
         let dir = key(dir);
         let prefix = if is_root(&dir) { 0 } else { dir.len() };
         let names = self
@@ -124,7 +124,7 @@ impl SimDisk {
             .take_while(move |(path, _)| path.starts_with(&*dir))
             .filter_map(move |(path, name)| {
                 let below = &path[prefix..];
-                Some(FileSight {
+                Some(FileView {
                     disk: self,
                     path,
                     name: if prefix == 0 {

@@ -1,23 +1,23 @@
 use determinism::{Draws, Rng};
-use quorum_controller::Chance;
+use quorum_controller::ControllerRng;
 
 /// The random numbers of a process.
 #[derive(Clone, Debug)]
-pub struct NodeChance {
+pub struct NodeRng {
     /// For raft's timeouts, and for the server that it asks first.
     pub raft: Draws,
     /// For the placement of replicas, and for the ids of topics.
-    pub controller: Chance,
+    pub controller: ControllerRng,
     /// For the id of the process, the ids of directories without one, and the delays of registrations.
     pub process: Rng,
 }
 
-impl NodeChance {
+impl NodeRng {
     /// Takes random numbers from the stream of one process.
     pub fn from_rng(process: Rng) -> Self {
-        NodeChance {
+        NodeRng {
             raft: Draws::from_rng(process.fork("raft")),
-            controller: Chance::from_rng(&process.fork("controller")),
+            controller: ControllerRng::from_rng(&process.fork("controller")),
             process,
         }
     }

@@ -8,7 +8,7 @@ use records::NodeId;
 ///
 /// They are recorded only on request: see [`Detail`].
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Sight {
+pub enum TraceEvent {
     /// A message was sent to a node.
     Sent {
         to: NodeId,
@@ -61,13 +61,13 @@ impl Detail {
 
 /// The recorded events that were not taken yet.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Sights {
+pub(super) struct TraceBuffer {
     pub(super) detail: Detail,
-    pub(super) kept: Vec<(Time, NodeId, Sight)>,
+    pub(super) kept: Vec<(Time, NodeId, TraceEvent)>,
 }
 
-impl Sights {
-    pub(super) fn message(&mut self, now: Time, node: NodeId, sight: Sight) {
+impl TraceBuffer {
+    pub(super) fn message(&mut self, now: Time, node: NodeId, sight: TraceEvent) {
         if self.detail.messages {
             self.kept.push((now, node, sight));
         }

@@ -8,7 +8,7 @@ use super::facts::QuorumFacts;
 use super::inventory::{Auditor, entity_list};
 use super::journey::Journey;
 use super::loss::losses;
-use super::outcome::WayBack;
+use super::outcome::Rollback;
 use super::plan::{Exchange, StartOrder, Step};
 use engine::run::Run;
 use world::Machine;
@@ -32,7 +32,11 @@ fn running(run: &Run) -> impl Iterator<Item = Release> {
 
 /// Tries each earlier release that is not what all nodes run, the newest first: in a copy of the cluster all nodes are stopped
 /// and started on it. Nothing is tried while nobody is active.
-pub(super) fn ways_back(journey: &Journey<'_>, went: &Went, auditor: &Auditor<'_>) -> Vec<WayBack> {
+pub(super) fn ways_back(
+    journey: &Journey<'_>,
+    went: &Went,
+    auditor: &Auditor<'_>,
+) -> Vec<Rollback> {
     let run = journey.run();
     let Some(facts) = run.active().and_then(|_| QuorumFacts::of(run)) else {
         return Vec::new();
@@ -40,7 +44,7 @@ pub(super) fn ways_back(journey: &Journey<'_>, went: &Went, auditor: &Auditor<'_
     let newest = running(run).max();
     let earlier = went.0.iter().rev().copied();
     let earlier = earlier.filter(|release| Some(*release) < newest);
-    let way = |release: Release| WayBack {
+    let way = |release: Release| Rollback {
         release,
         barred_by: facts
             .unsupported_by(&run.setting().rules(release))

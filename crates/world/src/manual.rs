@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Destination, Ended, Node, NodeChance, Parts, Payload, SeamWatcher, Thread};
+use node::{Destination, Ended, Node, NodeRng, Parts, Payload, SeamWatcher, Thread};
 use raft::message::Errors;
 use records::NodeId;
 use releases::Rules;
 
 use super::World;
-use super::letter::{Carried, Envelope, Letter};
 use super::machine::ProcessState;
+use super::pending_message::{Carried, Envelope, PendingMessage};
 use super::scheduler::{Manual, Scheduler};
 use crate::Direction;
 use crate::SimDisk;
@@ -20,7 +20,7 @@ use crate::SimDisk;
 /// Disks, processes, connections and addresses are the same as in any other world. [`World::step`] finds no events.
 impl World {
     /// An empty world for manual scheduling.
-    pub fn by_hand(seed: u64) -> Self {
+    pub fn manual(seed: u64) -> Self {
         World {
             scheduler: Scheduler::Manual(Manual::default()),
             ..World::new(seed)
@@ -28,7 +28,7 @@ impl World {
     }
 
     /// Starts a process with these parts.
-    pub fn start_by_hand(&mut self, id: NodeId, parts: Parts, chance: NodeChance) {
+    pub fn start_manually(&mut self, id: NodeId, parts: Parts, chance: NodeRng) {
         self.start_with(id, |_| (parts, chance));
     }
 
@@ -56,7 +56,7 @@ impl World {
     }
 
     /// Calls a function with a running process and its disk. `None` if there is no running process.
-    /// [`Self::take_letters`] returns the messages that the process sends.
+    /// [`Self::take_pending`] returns the messages that the process sends.
     pub fn with_node<T>(
         &mut self,
         id: NodeId,
@@ -74,7 +74,7 @@ impl World {
     }
 
     /// Takes the messages that wait, in order. They are no longer among the [enabled](Self::enabled) events.
-    pub fn take_letters(&mut self) -> Vec<Letter> {
+    pub fn take_pending(&mut self) -> Vec<PendingMessage> {
         match &mut self.scheduler {
             Scheduler::Manual(manual) => manual
                 .pending
@@ -86,12 +86,12 @@ impl World {
     }
 
     /// Whether the process that sent this request, or that expects this response, is still running.
-    pub fn is_awaited(&self, letter: &Letter) -> bool {
+    pub fn is_awaited(&self, letter: &PendingMessage) -> bool {
         self.in_flight.is_open(letter.connection)
     }
 
     /// Delivers a message. Returns whether a process received it.
-    pub fn deliver(&mut self, letter: Letter) -> bool {
+    pub fn deliver(&mut self, letter: PendingMessage) -> bool {
         let Some((to, at)) = self.receiver(letter.to) else {
             return false;
         };
@@ -117,7 +117,7 @@ impl World {
 
     /// The connection of a request or of its response was lost. The network channel of the sender responds with
     /// `error`. Returns whether that process is still running.
-    pub fn fail(&mut self, letter: &Letter, error: Errors) -> bool {
+    pub fn fail(&mut self, letter: &PendingMessage, error: Errors) -> bool {
         let (asking, request) = match (letter.payload.request_id(), letter.payload.answers()) {
             (Some(request), _) => (Some(letter.from), request),
             (None, Some(request)) => (letter.to, request),
@@ -158,7 +158,7 @@ impl World {
             }
             (_, None) => return,
         };
-        let message = Letter {
+        let message = PendingMessage {
             from,
             to,
             destination,

@@ -5,7 +5,7 @@ use records::OffsetAndEpoch;
 
 /// A listener of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Hearer {
+pub enum Listener {
     /// The metadata loader.
     Loader,
     /// The quorum controller.
@@ -14,20 +14,20 @@ pub enum Hearer {
     Recorder,
 }
 
-impl Hearer {
+impl Listener {
     /// `loader`, `controller`, `recorder`.
     pub fn name(self) -> &'static str {
         match self {
-            Hearer::Loader => "loader",
-            Hearer::Controller => "controller",
-            Hearer::Recorder => "recorder",
+            Listener::Loader => "loader",
+            Listener::Controller => "controller",
+            Listener::Recorder => "recorder",
         }
     }
 }
 
 /// An event of a listener, without its content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Heard {
+pub enum Callback {
     /// `handleLoadSnapshot`
     LoadSnapshot(OffsetAndEpoch),
     /// `handleLoadBootstrap`
@@ -39,51 +39,51 @@ pub enum Heard {
     BeginShutdown,
 }
 
-impl Heard {
+impl Callback {
     pub(crate) fn of(event: &Event) -> Self {
         match event {
-            Event::LoadSnapshot(reader) => Heard::LoadSnapshot(reader.snapshot_id),
-            Event::LoadBootstrap(reader) => Heard::LoadBootstrap(reader.snapshot_id),
+            Event::LoadSnapshot(reader) => Callback::LoadSnapshot(reader.snapshot_id),
+            Event::LoadBootstrap(reader) => Callback::LoadBootstrap(reader.snapshot_id),
             Event::Commit(committed) => {
-                Heard::Commit(committed.base_offset, committed.last_offset())
+                Callback::Commit(committed.base_offset, committed.last_offset())
             }
-            Event::LeaderChange(leader) => Heard::LeaderChange(*leader),
-            Event::BeginShutdown => Heard::BeginShutdown,
+            Event::LeaderChange(leader) => Callback::LeaderChange(*leader),
+            Event::BeginShutdown => Callback::BeginShutdown,
         }
     }
 }
 
-impl fmt::Display for Heard {
+impl fmt::Display for Callback {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Heard::LoadSnapshot(id) => {
+            Callback::LoadSnapshot(id) => {
                 write!(
                     f,
                     "handleLoadSnapshot of the snapshot {}-{}",
                     id.offset, id.epoch
                 )
             }
-            Heard::LoadBootstrap(id) => {
+            Callback::LoadBootstrap(id) => {
                 write!(
                     f,
                     "handleLoadBootstrap of the snapshot {}-{}",
                     id.offset, id.epoch
                 )
             }
-            Heard::Commit(first, last) => write!(f, "handleCommit of offsets {first} to {last}"),
-            Heard::LeaderChange(LeaderAndEpoch {
+            Callback::Commit(first, last) => write!(f, "handleCommit of offsets {first} to {last}"),
+            Callback::LeaderChange(LeaderAndEpoch {
                 leader: Some(leader),
                 epoch,
             }) => {
                 write!(f, "handleLeaderChange: node {leader} leads epoch {epoch}")
             }
-            Heard::LeaderChange(LeaderAndEpoch {
+            Callback::LeaderChange(LeaderAndEpoch {
                 leader: None,
                 epoch,
             }) => {
                 write!(f, "handleLeaderChange: nobody leads epoch {epoch}")
             }
-            Heard::BeginShutdown => f.write_str("beginShutdown"),
+            Callback::BeginShutdown => f.write_str("beginShutdown"),
         }
     }
 }

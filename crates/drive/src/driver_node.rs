@@ -10,11 +10,11 @@ use super::watching::{Told, Watching};
 use super::{
     Call, ControllerState, NodeState, OperationOutcome, Purpose, ReadBatch, ReplicaStanding,
 };
-use world::{Letter, Machine};
+use world::{Machine, PendingMessage};
 
 /// The driver's data about a node, in addition to its machine in the world.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Seat {
+pub(super) struct DriverNode {
     pub fate: ProcessFate,
     /// Whether the controller's thread is stopped.
     pub held: bool,
@@ -58,10 +58,10 @@ pub(super) enum ProcessFate {
 /// A message that waits for a replica.
 #[derive(Clone, Debug)]
 pub(super) enum InboxItem {
-    Letter(Letter),
+    PendingMessage(PendingMessage),
     /// A request whose connection was lost, with the response for it.
     Failure {
-        letter: Letter,
+        letter: PendingMessage,
         error: Errors,
     },
     /// The process has received the message but not handled it yet.
@@ -84,25 +84,25 @@ pub(super) enum Asked {
     FeatureUpdate { operation: u64 },
 }
 
-impl Seat {
+impl DriverNode {
     /// A seat without a process. `prescribed` are the first random numbers of its next process.
     pub fn new(prescribed: Vec<i32>) -> Self {
-        Seat {
+        DriverNode {
             prescribed,
-            ..Seat::default()
+            ..DriverNode::default()
         }
     }
 
     /// Begins a new process. The next answer still contains the news of the previous ones.
     pub fn begin_life(&mut self) {
-        *self = Seat {
+        *self = DriverNode {
             life: self.life + 1,
             prescribed: std::mem::take(&mut self.prescribed),
             outcomes: std::mem::take(&mut self.outcomes),
             draws: std::mem::take(&mut self.draws),
             calls: std::mem::take(&mut self.calls),
             next_call: self.next_call,
-            ..Seat::default()
+            ..DriverNode::default()
         };
     }
 

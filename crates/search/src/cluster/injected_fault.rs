@@ -18,13 +18,13 @@ use world::Machine;
 /// A random crash happens within this number of disk operations. The first start of a node makes about forty.
 const OPERATIONS_AHEAD: u64 = 60;
 /// A clock goes back by less than this, in ms. No timeout of raft ends before the clock has caught up.
-const MOST_BACK_MS: u64 = 5_000;
+const MAX_BACK_MS: u64 = 5_000;
 /// A clock goes forward by less than this, in ms.
-const MOST_FORWARD_MS: u64 = 60_000;
+const MAX_FORWARD_MS: u64 = 60_000;
 
 /// One fault: the actions that cause it, and the actions that end it later.
 #[derive(Clone, Debug)]
-pub(crate) struct Strike {
+pub(crate) struct InjectedFault {
     pub(crate) now: Vec<Action>,
     pub(crate) later: Vec<Action>,
     /// Duration of the fault.
@@ -59,7 +59,12 @@ type Deeds = (Vec<Action>, Vec<Action>);
 
 impl Faults {
     /// Draws one fault for this node; `None` if the drawn fault is not possible now.
-    pub(crate) fn strike(&mut self, run: &Run, ids: &[NodeId], id: NodeId) -> Option<Strike> {
+    pub(crate) fn strike(
+        &mut self,
+        run: &Run,
+        ids: &[NodeId],
+        id: NodeId,
+    ) -> Option<InjectedFault> {
         let (kind, _) = self.rng.pick(&self.kinds).copied()?;
         let rng = &mut self.rng;
         let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
@@ -103,7 +108,7 @@ impl Faults {
                 only(drawn.of_messages(kind, rng)?)
             }
         };
-        Some(Strike { now, later, length })
+        Some(InjectedFault { now, later, length })
     }
 }
 
@@ -166,8 +171,8 @@ impl Drawn {
         let gain = Time::from_millis(1 + rng.below(50));
         let (change, ends) = match (self.few, self.coin) {
             (0..3, true) if machine.clock_behind_until() > now => return None,
-            (0..3, true) => (ClockChange::Back(jump(MOST_BACK_MS)), false),
-            (0..3, false) => (ClockChange::Forward(jump(MOST_FORWARD_MS)), false),
+            (0..3, true) => (ClockChange::Back(jump(MAX_BACK_MS)), false),
+            (0..3, false) => (ClockChange::Forward(jump(MAX_FORWARD_MS)), false),
             (_, true) => (ClockChange::Gains(gain), true),
             (_, false) => (ClockChange::Loses(gain), true),
         };

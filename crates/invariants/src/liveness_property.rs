@@ -1,7 +1,7 @@
 /// An invariant that no single event can violate. It requires that something happens within a certain time, and an
 /// agent that waits for this checks it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Judged {
+pub struct LivenessProperty {
     pub id: &'static str,
     /// Description of the rule in one sentence.
     pub sentence: &'static str,
@@ -10,14 +10,14 @@ pub struct Judged {
 }
 
 /// The invariants that are checked by waiting, such as `run until … within … else LIVE-1`.
-pub const JUDGED: [Judged; 2] = [
-    Judged {
+pub const LIVENESS_PROPERTIES: [LivenessProperty; 2] = [
+    LivenessProperty {
         id: "LDR-3",
         sentence: "If the release has pre-vote, a leader that can reach a majority of the voters stays leader \
                 (KIP-996).",
         source: "KIP-996; StableLeadership in the public TLA+ specification of KRaft",
     },
-    Judged {
+    LivenessProperty {
         id: "LIVE-1",
         sentence: "Within 60 simulated seconds after the last fault, a controller is active, the committed log \
                 contains a metadata.version, the high watermark increases, and a repeated request to change the \

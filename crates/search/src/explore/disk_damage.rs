@@ -25,7 +25,7 @@ const FIRST_CHECKED_BIT: u64 = 8 * 21;
 
 /// What happens to the disk of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Mishap {
+enum DiskDamage {
     /// It is gone. An empty one is formatted.
     Lost,
     /// It is as it was when the faults began.
@@ -42,14 +42,14 @@ enum Mishap {
     LostName,
 }
 
-const MISHAPS: [(Mishap, &str); 7] = [
-    (Mishap::Lost, "a lost disk"),
-    (Mishap::Old, "an old disk"),
-    (Mishap::Swapped, "swapped disks"),
-    (Mishap::Cloned, "a cloned disk"),
-    (Mishap::Foreign, "a disk of another cluster"),
-    (Mishap::WrongBit, "a wrong bit in the log"),
-    (Mishap::LostName, "a lost file name"),
+const MISHAPS: [(DiskDamage, &str); 7] = [
+    (DiskDamage::Lost, "a lost disk"),
+    (DiskDamage::Old, "an old disk"),
+    (DiskDamage::Swapped, "swapped disks"),
+    (DiskDamage::Cloned, "a cloned disk"),
+    (DiskDamage::Foreign, "a disk of another cluster"),
+    (DiskDamage::WrongBit, "a wrong bit in the log"),
+    (DiskDamage::LostName, "a lost file name"),
 ];
 
 /// The files without which a process starts nevertheless.
@@ -62,7 +62,7 @@ const NOT_NEEDED: [&str; 3] = [
 /// A mishap that will happen at the end of a run.
 #[derive(Clone, Debug)]
 pub(super) struct PlannedMishap {
-    kind: Mishap,
+    kind: DiskDamage,
     pub(super) words: &'static str,
     victim: NodeId,
     rng: Rng,
@@ -88,7 +88,7 @@ impl PlannedMishap {
 
     /// Keeps the disk as it is now, if it will come back.
     pub(super) fn prepare(&self, cluster: &mut Cluster) {
-        if self.kind == Mishap::Old {
+        if self.kind == DiskDamage::Old {
             cluster.act(back_up(self.victim));
         }
     }
@@ -98,12 +98,12 @@ impl PlannedMishap {
         cluster.wait(Fact::InStep, LIVENESS_BOUND, Some(LIVES))?;
         let (victim, held) = (self.victim, cluster.run.high_watermark());
         match self.kind {
-            Mishap::Lost => lose_disk(cluster, victim),
-            Mishap::Old => {
+            DiskDamage::Lost => lose_disk(cluster, victim),
+            DiskDamage::Old => {
                 cluster.hold_down(victim);
                 cluster.act(restore(victim));
             }
-            Mishap::Swapped => {
+            DiskDamage::Swapped => {
                 let other = self.rng.pick(&cluster.others(victim)).copied()?;
                 let swap = || DiskAction::Swap(Spanned::made(victim), Spanned::made(other));
                 cluster.hold_down(victim);
@@ -113,7 +113,7 @@ impl PlannedMishap {
                 cluster.act(swap());
                 cluster.let_go(other, Time::from_millis(self.rng.range(0, 3_000)));
             }
-            Mishap::Cloned => {
+            DiskDamage::Cloned => {
                 let other = self.rng.pick(&cluster.others(victim)).copied()?;
                 cluster.hold_down(victim);
                 cluster.act(back_up(victim));
@@ -124,14 +124,14 @@ impl PlannedMishap {
                 run_for_a_while(cluster, &[victim], A_MOMENT);
                 cluster.act(restore(victim));
             }
-            Mishap::Foreign => {
+            DiskDamage::Foreign => {
                 cluster.hold_down(victim);
                 cluster.act(back_up(victim));
                 cluster.act(new_disk(cluster, victim, Some(OTHER_CLUSTER)));
                 run_for_a_while(cluster, &[victim], AMONG_STRANGERS);
                 cluster.act(restore(victim));
             }
-            Mishap::WrongBit => {
+            DiskDamage::WrongBit => {
                 cluster.hold_down(victim);
                 cluster.act(ProcessAction::Flip {
                     nodes: Nodes::one(victim),
@@ -142,7 +142,7 @@ impl PlannedMishap {
                     bit: FIRST_CHECKED_BIT + self.rng.below(300),
                 });
             }
-            Mishap::LostName => {
+            DiskDamage::LostName => {
                 cluster.hold_down(victim);
                 cluster.run_for(Time::ZERO);
                 let machine = cluster.machine(victim);

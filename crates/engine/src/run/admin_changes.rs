@@ -9,8 +9,8 @@ use records::{NodeId, ReplicaKey};
 use super::Run;
 use super::answers::{failure_in, kind};
 use invariants::Observed;
-use invariants::observation::{Answer, Wish};
-use world::{AdministratorAnswer, Question};
+use invariants::observation::{AdminChange, Answer};
+use world::{AdminRequest, AdminResponse};
 
 /// Errors after which a change of the voters may still come about.
 const SAY_NOTHING: [Errors; 5] = [
@@ -29,17 +29,17 @@ pub(super) enum Purpose {
 }
 
 /// The single change for which a request asks; `None` if there are several, or if no invariant knows such a change.
-pub(super) fn wish(question: &Question) -> Option<(Wish, Purpose)> {
+pub(super) fn wish(question: &AdminRequest) -> Option<(AdminChange, Purpose)> {
     match question {
-        Question::Raft(Request::AddRaftVoter(add)) if add.ack_when_committed => {
+        AdminRequest::Raft(Request::AddRaftVoter(add)) if add.ack_when_committed => {
             let key = ReplicaKey::new(NodeId(add.voter_id), add.voter_directory_id);
-            Some((Wish::AddVoter(key), Purpose::Change))
+            Some((AdminChange::AddVoter(key), Purpose::Change))
         }
-        Question::Raft(Request::RemoveRaftVoter(remove)) => {
+        AdminRequest::Raft(Request::RemoveRaftVoter(remove)) => {
             let key = ReplicaKey::new(NodeId(remove.voter_id), remove.voter_directory_id);
-            Some((Wish::RemoveVoter(key), Purpose::Change))
+            Some((AdminChange::RemoveVoter(key), Purpose::Change))
         }
-        Question::UpdateFeatures(UpdateFeatures { updates, execution }) => {
+        AdminRequest::UpdateFeatures(UpdateFeatures { updates, execution }) => {
             let [update] = updates.as_slice() else {
                 return None;
             };
@@ -49,22 +49,22 @@ pub(super) fn wish(question: &Question) -> Option<(Wish, Purpose)> {
                 Execution::ValidateOnly => Purpose::CheckOnly,
             };
             let is_known = ![KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
-            is_known.then_some((Wish::SetFeature(name, update.level), purpose))
+            is_known.then_some((AdminChange::SetFeature(name, update.level), purpose))
         }
-        Question::Controller(request) => {
+        AdminRequest::Controller(request) => {
             let wish = match request {
                 ControllerRequest::CreateTopics(topics) => match topics.as_slice() {
-                    [topic] => Wish::CreateTopic(topic.name.clone()),
+                    [topic] => AdminChange::CreateTopic(topic.name.clone()),
                     _ => return None,
                 },
                 ControllerRequest::DeleteTopics(names) => match names.as_slice() {
-                    [name] => Wish::DeleteTopic(name.clone()),
+                    [name] => AdminChange::DeleteTopic(name.clone()),
                     _ => return None,
                 },
                 ControllerRequest::SetConfigs(change) => match change.values.as_slice() {
                     [(key, value)] if change.resource.kind == ResourceKind::Topic => {
                         let topic = change.resource.name.clone();
-                        Wish::SetTopicConfig(topic, key.clone(), value.clone())
+                        AdminChange::SetTopicConfig(topic, key.clone(), value.clone())
                     }
                     _ => return None,
                 },
@@ -78,7 +78,7 @@ pub(super) fn wish(question: &Question) -> Option<(Wish, Purpose)> {
 
 impl Run {
     /// Sends a request to a node. The journal will contain the response, together with `command`.
-    pub fn ask(&mut self, node: NodeId, question: Question, command: String) {
+    pub fn ask(&mut self, node: NodeId, question: AdminRequest, command: String) {
         let (wish, kind) = (wish(&question), kind(&question));
         let number = self.world.ask(node, question);
         self.asked.insert(number, (node, command, kind));
@@ -91,7 +91,7 @@ impl Run {
         &mut self,
         number: u32,
         node: NodeId,
-        wish: Option<&(Wish, Purpose)>,
+        wish: Option<&(AdminChange, Purpose)>,
     ) {
         let Some((wish, purpose)) = wish else { return };
         let now = self.now();
@@ -105,8 +105,8 @@ impl Run {
     }
 
     /// Reports an answer to the invariants.
-    pub(super) fn report_answer(&mut self, number: u32, node: NodeId, told: &AdministratorAnswer) {
-        if let AdministratorAnswer::Told(features) = told {
+    pub(super) fn report_answer(&mut self, number: u32, node: NodeId, told: &AdminResponse) {
+        if let AdminResponse::Told(features) = told {
             let (epoch, levels) = (features.epoch, &features.levels);
             let told = Observed::ToldFeatures { epoch, levels };
             let now = self.now();
@@ -125,39 +125,37 @@ impl Run {
 }
 
 /// The meaning of an answer for the requested change.
-fn meaning(answer: &AdministratorAnswer) -> Answer {
+fn meaning(answer: &AdminResponse) -> Answer {
     match answer {
-        AdministratorAnswer::Raft(
+        AdminResponse::Raft(
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
         ) => match changed.error_code {
             Errors::NONE => Answer::Confirmed,
             error if SAY_NOTHING.contains(&error) => Answer::SaysNothing,
             _ => Answer::Refused,
         },
-        AdministratorAnswer::Features(outcome) | AdministratorAnswer::Controller(outcome) => {
-            match outcome {
-                Ok(ControllerResponse::Features(results)) => {
-                    let refused = results.values().any(Result::is_err);
-                    if refused {
-                        Answer::Refused
-                    } else {
-                        Answer::Confirmed
-                    }
+        AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => match outcome {
+            Ok(ControllerResponse::Features(results)) => {
+                let refused = results.values().any(Result::is_err);
+                if refused {
+                    Answer::Refused
+                } else {
+                    Answer::Confirmed
                 }
-                Ok(response) => match failure_in(response) {
-                    Some(_) => Answer::Refused,
-                    None => Answer::Confirmed,
-                },
-                Err(
-                    RequestError::NotController { .. }
-                    | RequestError::TimedOut
-                    | RequestError::Unknown(_),
-                ) => Answer::SaysNothing,
-                Err(_) => Answer::Refused,
             }
+            Ok(response) => match failure_in(response) {
+                Some(_) => Answer::Refused,
+                None => Answer::Confirmed,
+            },
+            Err(
+                RequestError::NotController { .. }
+                | RequestError::TimedOut
+                | RequestError::Unknown(_),
+            ) => Answer::SaysNothing,
+            Err(_) => Answer::Refused,
+        },
+        AdminResponse::Raft(_) | AdminResponse::Told(_) | AdminResponse::Disconnected => {
+            Answer::SaysNothing
         }
-        AdministratorAnswer::Raft(_)
-        | AdministratorAnswer::Told(_)
-        | AdministratorAnswer::Disconnected => Answer::SaysNothing,
     }
 }
