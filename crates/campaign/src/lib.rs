@@ -1,4 +1,42 @@
-//! Runs many seeds of any profile, and merges their results.
+//! Runs many seeds of any profile, and merges their results. It prints nothing.
+//!
+//! Reading order: [`SeedKind`] (the profiles), [`Campaign`] (what a seed runs), [`SeedResult`], [`Summary`] (any set of seeds;
+//! merging is associative and commutative, so the result does not depend on threads or machines), [`Runner`] (threads and time
+//! limits), [`Ledger`] (the files of `--resume` and `--coverage`).
+//!
+//! ```
+//! use campaign::{Campaign, Summary};
+//! use releases::Release;
+//! use search::explore::{Exploration, Profile, Quirks};
+//!
+//! let campaign = Campaign::of_faults(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], Quirks::default())?, false);
+//! let mut summary = Summary::of(&campaign.seed(2, &[]));
+//! summary.merge(Summary::of(&campaign.seed(1, &[])))?;
+//! assert_eq!((summary.ran(), summary.failed), (2, 0));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
+mod campaign;
+mod counts;
+pub mod coverage;
 pub mod jobs;
+mod ledger;
+mod profile;
+mod profile_file;
+mod result;
+mod resume;
+mod runner;
 pub mod runs_hash;
+mod seeds;
+mod summary;
+#[cfg(test)]
+mod tests;
+
+pub use self::campaign::{Campaign, Replay};
+pub use counts::{Count, Counts};
+pub use ledger::{Ledger, LedgerFiles};
+pub use profile::{SeedKind, shipped};
+pub use result::{PathEnd, PathResult, Point, SeedResult, Transition, ViolationRecord};
+pub use runner::{Ended, Runner};
+pub use seeds::{NoSeeds, Seeds, WITHOUT_END};
+pub use summary::{DistinctFailure, Overlap, Summary};

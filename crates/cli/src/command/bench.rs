@@ -10,8 +10,8 @@ use releases::Release;
 use search::explore::{Exploration, Measured, Quirks, USUAL_VOTERS, Workload};
 use serde_json::{Value, json};
 
-use crate::command::explore::profile::shipped;
 use crate::output_args::{OutputArgs, OutputForm};
+use campaign::shipped;
 use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim bench`.

@@ -1,38 +1,28 @@
-//! Seeds in, violations out.
+//! `kraftsim explore`: runs a campaign, and prints its results.
 
 mod arguments;
 mod as_scenario;
-mod counts;
 mod coverage;
 mod document;
 mod failures;
 mod page;
-pub(crate) mod profile;
-mod profile_file;
+mod profile_parser;
 mod releases_of;
-mod resume;
-mod runner;
-mod seeds;
-mod summary;
 mod table;
 mod upgrade;
 
-use releases::Release;
-use search::explore::{Exploration, Profile, Reached, SeedOutcome};
+use campaign::coverage::AllRuns;
+use campaign::{Campaign, Ended, Ledger, LedgerFiles, Runner, Seeds, Summary};
+pub use campaign::{SeedKind, shipped};
+use files::new_folder::{check_different, check_folder, check_new_file};
+use search::explore::{Profile, Reached};
 use serde_json::json;
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
-use self::counts::Counts;
-use self::coverage::AllRuns;
 use self::failures::KeptFailure;
-pub use self::profile::{SeedKind, shipped};
-use self::runner::Runner;
-use self::seeds::Seeds;
-use self::summary::FailingSeeds;
 use crate::command::run;
 use crate::output_args::OutputForm;
-use files::new_folder::{check_different, check_folder, check_new_file};
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Refuses options that do not fit together, and files that cannot be written later.
 fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
@@ -62,16 +52,18 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         let what = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(what).advice("leave out --resume"));
     }
-    if args.writes_failures() && !args.table && args.profile != SeedKind::UpgradePath {
+    if args.writes_failures() {
         check_folder(&args.failures, "--failures").map_err(|told| {
             told.advice("name another folder, or write no failures with --no-failures")
         })?;
     }
-    let counts =
-        args.counting.until_saturated || args.counting.resume || args.counting.coverage.is_some();
-    if counts && args.profile == SeedKind::UpgradePath {
-        let what = "--until-saturated, --resume and --coverage are not for --profile upgrade";
-        return Err(Diagnosis::new(what));
+    let is_upgrade = args.profile == SeedKind::UpgradePath;
+    if is_upgrade && (args.voters.is_some() || args.quorum.is_some() || args.counting.rules) {
+        let what = "--voters, --quorum and --rules are not for --profile upgrade";
+        return Err(Diagnosis::new(what).advice("each path generates its own cluster"));
+    }
+    if args.beyond && !is_upgrade {
+        return Err(Diagnosis::new("--beyond is for --profile upgrade"));
     }
     let files = [("--write", &args.write), ("--report", &args.report)];
     check_different(&[
@@ -91,108 +83,141 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
 /// Runs the command.
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check(args)?;
+    let args = &args.with_default_release();
     let mut runner = Runner::new(args.jobs, args.length)?;
-    runner.new_only = args.new_only;
-    if args.writes_failures() && !args.table && args.profile != SeedKind::UpgradePath {
+    if args.writes_failures() {
         runner.for_shrinking = args.length.unwrap_or_default() / 4;
     }
     runner.until_saturated = args.counting.until_saturated;
     if args.table {
         return table::run(args, &runner, console);
     }
-    let releases = args.kafka.iter().flat_map(|set| set.0.iter().copied());
-    let releases: Vec<Release> = releases.collect();
-    if args.profile == SeedKind::UpgradePath {
-        return upgrade::run(args, &releases, &runner, console);
-    }
-    if args.beyond {
-        return Err(Diagnosis::new("--beyond is for --profile upgrade").into());
-    }
-    if releases.is_empty() {
-        let what = format!("profile {} needs the releases of the nodes", args.profile);
-        return Err(Diagnosis::new(what)
-            .advice("name them with --kafka, such as --kafka 4.4.0")
-            .into());
-    }
-    let exploration = args.exploration(&releases, args.selection())?;
+    let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
+    let campaign = args.campaign(&releases, args.selection())?;
     if args.counting.rules
         && let Some(path) = &args.counting.coverage
     {
         let earlier = AllRuns::read(path)?;
-        runner.rules = exploration.rules_in_force();
+        runner.rules = campaign.rules();
         runner
             .rules
-            .retain(|rule| !earlier.has(&Reached::from(*rule)));
+            .retain(|rule| !earlier.has(&Reached::from(*rule).into()));
     }
-    explore(args, &exploration, &runner, console)
+    let mut to_reach = campaign.to_reach();
+    to_reach.extend(runner.rules.iter().map(|rule| Reached::from(*rule).into()));
+    let mut files = LedgerFiles::default();
+    files.resume = args
+        .counting
+        .resume
+        .then(|| (args.failures.clone(), args.kind_of_runs()));
+    files.coverage.clone_from(&args.counting.coverage);
+    files.writes_failures = args.writes_failures();
+    explore(
+        args,
+        &campaign,
+        &runner,
+        Ledger::begin(files, to_reach)?,
+        console,
+    )
 }
 
 /// Runs the seeds, keeps their failures, and prints the result.
 fn explore(
     args: &ExploreArgs,
-    exploration: &Exploration,
+    campaign: &Campaign,
     runner: &Runner,
+    mut ledger: Ledger,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let mut to_reach = exploration.to_reach();
-    to_reach.extend(runner.rules.iter().copied().map(Reached::from));
-    let mut counts = Counts::begin(args, to_reach)?;
-    let seeds = counts.rest_of(args.seeds);
-    let earlier = counts.failed_before(args.seeds);
+    let seeds = ledger.rest_of(args.seeds);
+    let earlier = ledger.failed_before(args.seeds);
     print_resumed(console, args, &seeds, &earlier)?;
     let earlier = Exit::failed_if(earlier.len() as u64);
     if seeds.is_empty() && args.output.form() == OutputForm::Text {
         return Ok(earlier);
     }
-    let progress = runner.progress(seeds.iter().map(|range| range.count()).sum());
-    let count = |outcome: &SeedOutcome, first_found: &[&FailingSeeds]| {
-        counts.take(outcome);
-        for first in first_found.iter().filter(|_| args.seeds.count() > 1) {
+    let progress = page::progress(runner, seeds.iter().map(|range| range.count()).sum());
+    let (summary, ended) = runner.run(campaign, &seeds, |result, before| {
+        ledger.take(result);
+        page::advance(&progress, result, before);
+        for line in page::news(args, result, before) {
             // If the stream stays broken, printing the summary fails.
-            let _ = progress.suspend(|| page::at_once(console, args, &page::found(first)));
+            let _ = progress.suspend(|| page::at_once(console, args, &line));
         }
-    };
-    let summary = runner.run(exploration, &seeds, &progress, count);
+    });
     progress.finish_and_clear();
     // If something cannot be written, the results are printed first.
-    let kept = failures::keep(args, &summary, runner);
+    let kept = failures::keep(args, campaign, &summary, runner);
     let is_written =
         |all: &Vec<KeptFailure>| !args.writes_failures() || all.iter().all(KeptFailure::has_folder);
-    let noted = counts.finish(kept.as_ref().is_ok_and(is_written));
-    let report = match &summary.last {
-        Some(outcome) if args.shows_one_seed() => {
-            Some(as_scenario::report(args, outcome, &console.typed)?)
-        }
-        _ => None,
-    };
-    let traced = report.as_ref().filter(|_| args.trace.is_on());
-    match args.output.form() {
-        OutputForm::Json => {
-            let mut document = document::document(args, &summary);
-            document["distinct"] = kept.iter().flatten().map(KeptFailure::document).collect();
-            document["coverage"] = summary.coverage.document(counts.to_reach());
-            if let Some(report) = traced {
-                document["trace"] = json!(run::document::journal(&report.outcome));
-            }
-            files::json::print(console, &document)?;
-        }
-        OutputForm::Text => {
-            if let Some(report) = traced {
-                run::page::trace_of(console, report)?;
-            }
-            page::print(console, args, &summary)?;
-            counts.print(console, &summary.coverage)?;
-            failures::print(console, kept.as_deref().unwrap_or_default())?;
-        }
-    }
+    let noted = ledger.finish(kept.as_ref().is_ok_and(is_written));
+    let failures = kept.as_deref().unwrap_or_default();
+    print(
+        args,
+        campaign,
+        (&summary, ended),
+        &ledger,
+        failures,
+        console,
+    )?;
     let kept = kept?;
     noted?;
     if let Some(path) = args.report_of_several() {
-        let runs = failures::runs_to_show(args, &summary, kept, runner)?;
+        let runs = failures::runs_to_show(args, campaign, &summary, kept, runner)?;
         as_scenario::save_page(path, &runs, console)?;
     }
     let exit = Exit::failed_if(summary.failed).max(earlier);
-    Ok(exit.max(Exit::interrupted_if(summary.is_interrupted())))
+    Ok(exit.max(Exit::interrupted_if(ended == Ended::Interrupted)))
+}
+
+fn print(
+    args: &ExploreArgs,
+    campaign: &Campaign,
+    (summary, ended): (&Summary, Ended),
+    ledger: &Ledger,
+    failures: &[KeptFailure],
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let is_text = args.output.form() == OutputForm::Text;
+    let is_shown = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
+    let one = summary
+        .last_seed()
+        .filter(|_| is_shown)
+        .map(|seed| campaign.replay(seed));
+    let report = one.as_ref().filter(|_| args.shows_one_seed());
+    let report = report
+        .map(|replay| as_scenario::report(args, replay, &console.typed))
+        .transpose()?;
+    let traced = report.as_ref().filter(|_| args.trace.is_on());
+    let is_upgrade = args.profile == SeedKind::UpgradePath;
+    if !is_text {
+        let mut document = if is_upgrade {
+            upgrade::document(args, summary, ended)
+        } else {
+            document::document(args, summary, ended)
+        };
+        document["distinct"] = failures.iter().map(KeptFailure::document).collect();
+        document["coverage"] = coverage::document(summary, ledger.to_reach());
+        if let Some(report) = traced {
+            document["trace"] = json!(run::document::journal(&report.outcome));
+        }
+        return files::json::print(console, &document);
+    }
+    if let Some(report) = traced {
+        run::page::trace_of(console, report)?;
+    }
+    page::failures(console, args, summary)?;
+    if let Some(replay) = &one {
+        writeln!(console.out, "{}", replay.description)?;
+    }
+    if is_upgrade {
+        upgrade::print(console, args, summary, ended)?;
+    } else {
+        page::sum(console, args, summary, ended)?;
+    }
+    page::notes(console, args, summary)?;
+    coverage::print(console, summary, ledger)?;
+    Ok(failures::print(console, failures)?)
 }
 
 /// Says what earlier runs with `--resume` have done. `seeds` are left to run, and `earlier` failed.

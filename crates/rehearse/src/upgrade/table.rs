@@ -31,6 +31,17 @@ impl Table {
     }
 }
 
+impl FromIterator<(Option<Beyond>, Ending, u64)> for Table {
+    fn from_iter<I: IntoIterator<Item = (Option<Beyond>, Ending, u64)>>(cells: I) -> Self {
+        Table(
+            cells
+                .into_iter()
+                .map(|(beyond, ending, count)| ((beyond, ending), count))
+                .collect(),
+        )
+    }
+}
+
 /// As Markdown. A cell without a number is no ending of such a path; one with a 0 is, and did not come.
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

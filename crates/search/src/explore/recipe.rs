@@ -93,7 +93,7 @@ impl Recipe {
                 100,
             ),
             (
-                "most-observers",
+                "max-observers",
                 "the largest number of observers",
                 self.most_observers,
                 0,
@@ -128,7 +128,7 @@ impl Recipe {
                 MAX_MS,
             ),
             (
-                "longest-pause",
+                "max-pause",
                 "the longest pause between faults, in ms,",
                 self.longest_pause_ms,
                 100,

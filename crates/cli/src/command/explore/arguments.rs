@@ -10,15 +10,16 @@ use engine::run::Quirks;
 use releases::Release;
 use search::explore::{Exploration, QuorumKind, Selection, Situation};
 
-use super::profile::{ProfileParser, SeedKind};
+use super::profile_parser::ProfileParser;
 use super::releases_of::ReleaseSet;
-use super::seeds::{Seeds, WITHOUT_END};
 use crate::command::shrink::EffortArgs;
 use crate::log_args::LogArgs;
 use crate::output_args::OutputArgs;
 use crate::release_args::QuirkArgs;
 use crate::trace_args::TraceArgs;
 use campaign::jobs::MAX_JOBS;
+use campaign::{Campaign, SeedKind, Seeds, WITHOUT_END};
+use rehearse::upgrade::{Scope, published};
 use terminal::Diagnosis;
 
 const AFTER_HELP: &str = "\
@@ -65,9 +66,9 @@ pub struct CountingArgs {
 )]
 pub struct ExploreArgs {
     /// The kind of runs: a name, or a .toml file
-    #[arg(long, value_name = "PROFILE|FILE", value_parser = ProfileParser)]
+    #[arg(long, value_name = "PROFILE|FILE", value_parser = ProfileParser, default_value = "bootstrap")]
     pub profile: SeedKind,
-    /// The seeds: from A up to B, without B; or one seed
+    /// The seeds: A..B without B, A..=B with it, or a number, which is one seed and not a count
     #[arg(
         long,
         value_name = "A..B",
@@ -88,9 +89,9 @@ pub struct ExploreArgs {
     /// How many seeds run at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
-    /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node draws one. Profile upgrade
-    /// uses these releases for its paths, or all
-    #[arg(long, value_name = "RELEASE,…")]
+    /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
+    /// default is the newest release, and all releases for profile upgrade
+    #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
     /// The situations into which the quorum may be brought; by default all of them
     #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = situation_parser())]
@@ -161,15 +162,30 @@ impl ExploreArgs {
 
     /// Whether distinct failures are written to folders.
     pub(super) fn writes_failures(&self) -> bool {
-        !self.no_failures && !self.shows_one_seed()
+        !self.no_failures
+            && !self.shows_one_seed()
+            && !self.table
+            && self.profile != SeedKind::UpgradePath
+    }
+
+    /// The same with the newest release, if none is named and the profile does not use all of them.
+    pub(super) fn with_default_release(&self) -> Self {
+        let mut args = self.clone();
+        if args.kafka.is_empty() && !args.table && args.profile != SeedKind::UpgradePath {
+            args.kafka
+                .push(ReleaseSet(published().pop().into_iter().collect()));
+        }
+        args
     }
 
     /// What is explored on `releases`, with what was chosen instead of drawn.
-    pub(super) fn exploration(
+    pub(super) fn campaign(
         &self,
         releases: &[Release],
         selection: Selection,
-    ) -> Result<Exploration, Diagnosis> {
+    ) -> Result<Campaign, Diagnosis> {
+        let all = published();
+        let releases = if releases.is_empty() { &all } else { releases };
         let quirks = self.quirks_on(releases)?;
         let exploration = match &self.profile {
             SeedKind::Faults(profile) => {
@@ -179,16 +195,24 @@ impl ExploreArgs {
                 let exploration = Exploration::of_recipe(recipe.clone(), releases, quirks);
                 exploration.map_err(|error| error.to_string())
             }
-            SeedKind::UpgradePath => unreachable!("paths are no faults"),
+            SeedKind::UpgradePath => {
+                let scope = if self.beyond {
+                    Scope::Beyond
+                } else {
+                    Scope::Supported
+                };
+                return Ok(Campaign::of_paths(releases.to_vec(), scope, quirks));
+            }
         };
         exploration
             .map_err(Diagnosis::new)?
             .with(selection)
+            .map(|exploration| Campaign::of_faults(exploration, self.new_only))
             .map_err(|error| Diagnosis::new(error.to_string()))
     }
 
     /// The bugs that are added to these releases, and removed from them.
-    pub(super) fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
+    fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
         let quirks = self.quirks.quirks()?;
         Ok(if self.new_only {
             quirks.without_known_bugs(releases)

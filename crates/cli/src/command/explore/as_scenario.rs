@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
+use campaign::Replay;
 use engine::describe::visible;
 use engine::playback::Options;
 use scenario::action::Declaration;
-use search::explore::SeedOutcome;
 
 use super::arguments::ExploreArgs;
 use crate::command::run::report::RunReport;
@@ -16,7 +16,7 @@ use terminal::{CommandError, Console, Diagnosis};
 /// Runs a seed once more, as a scenario, and writes and keeps what was asked for.
 pub(super) fn report(
     args: &ExploreArgs,
-    outcome: &SeedOutcome,
+    outcome: &Replay,
     typed: &[String],
 ) -> Result<RunReport, Diagnosis> {
     let report = run_as_scenario(args, outcome)?;
@@ -49,7 +49,7 @@ pub(super) fn save_page(
 /// Runs a seed as the scenario that it is.
 pub(super) fn run_as_scenario(
     args: &ExploreArgs,
-    outcome: &SeedOutcome,
+    outcome: &Replay,
 ) -> Result<RunReport, Diagnosis> {
     let seed = outcome.seed;
     let mut title = format!("Seed {seed} of profile {}", args.profile);
@@ -64,7 +64,7 @@ pub(super) fn run_as_scenario(
         text: format!(
             "{}\n{}",
             Declaration::Title(visible(&title).into_owned()),
-            outcome.scenario()
+            outcome.scenario
         ),
     };
     let text = source.text.clone();
@@ -87,7 +87,7 @@ pub(super) fn run_as_scenario(
 }
 
 /// What a seed did and what its scenario does are the same, or this program is at fault.
-fn defect(outcome: &SeedOutcome, why: &str) -> Diagnosis {
+fn defect(outcome: &Replay, why: &str) -> Diagnosis {
     let seed = outcome.seed;
     Diagnosis::new(format!("seed {seed} cannot be shown as a scenario: {why}"))
         .expected(format!("hash {:016x}", outcome.hash))

@@ -1,12 +1,12 @@
 use serde_json::{Value, json};
 
 use super::arguments::ExploreArgs;
-use super::summary::{Summary, TriagedSeed};
-use files::json;
+use campaign::{Ended, SeedResult, Summary};
 use scenario::action::QuorumKind;
+use std::collections::BTreeMap;
 
 /// The whole exploration.
-pub(super) fn document(args: &ExploreArgs, summary: &Summary) -> Value {
+pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> Value {
     let releases = args.kafka.iter().flat_map(|set| &set.0);
     let releases: Vec<&str> = releases.map(|one| one.name()).collect();
     let failures: Vec<Value> = summary
@@ -23,32 +23,40 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary) -> Value {
         "with": args.quirks.planted,
         "without": args.quirks.mended,
         "seeds": { "from": args.seeds.from, "to": args.seeds.to },
-        "ran": summary.ran,
-        "interrupted": summary.is_interrupted(),
-        "ended": summary.ended.name(),
-        "held": summary.ran - summary.failed,
+        "ran": summary.ran(),
+        "interrupted": ended == Ended::Interrupted,
+        "ended": ended,
+        "held": summary.ran() - summary.failed,
         "failed": summary.failed,
         "new": summary.new,
         "new_only": args.new_only,
-        "violations": summary.by_invariant,
+        "violations": by_invariant(summary),
         "events": summary.events,
         "messages": summary.messages,
         "faults": summary.faults,
         "simulated_us": summary.simulated_us,
-        "slowest_recovery": summary.slowest.map(|(took, seed)| json!({ "us": took.as_micros(), "seed": seed })),
+        "slowest_recovery": summary.slowest.map(|(took, seed)| json!({ "us": took, "seed": seed })),
         "hash": format!("{:016x}", summary.hash()),
         "failures": failures,
     })
 }
 
-fn failure(args: &ExploreArgs, seed: &TriagedSeed) -> Value {
-    let outcome = &seed.outcome;
+fn failure(args: &ExploreArgs, outcome: &SeedResult) -> Value {
     json!({
         "seed": outcome.seed,
         "hash": format!("{:016x}", outcome.hash),
         "drawn": outcome.drawn,
-        "violations": seed.violations().map(|(one, bugs)| json::attributed(one, bugs)).collect::<Vec<Value>>(),
+        "violations": outcome.violations,
         "faults": outcome.faults,
         "command": args.again(&args.releases(), &args.selection(), outcome.seed),
     })
+}
+
+/// The number of seeds in which each invariant was violated.
+pub(super) fn by_invariant(summary: &Summary) -> BTreeMap<&str, u64> {
+    summary
+        .by_invariant
+        .each()
+        .map(|(id, count)| (id.as_str(), count.times))
+        .collect()
 }

@@ -6,20 +6,21 @@ use std::time::Instant;
 
 use engine::describe::counted;
 use scenario::versioned;
-use search::{Failure, Given, Shrunk};
+use search::{Given, Shrunk};
 use serde_json::{Value, json};
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
-use super::runner::Runner;
-use super::summary::{FailingSeeds, Summary};
+use super::page::MAX_PRINTED;
 use crate::command::run::report::{RunReport, cause_words};
 use crate::command::run::viewed::{PAGE_NAME, page};
 use crate::command::shrink::{Shrinking, report_of};
+use campaign::{Campaign, DistinctFailure, Runner, Summary};
 use engine::describe::shell;
 use files::format_version;
 use files::limits::MAX_CONFIG_BYTES;
 use files::new_folder::{NewFolder, WriteError};
+use std::collections::BTreeSet;
 use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
@@ -31,8 +32,7 @@ const MAX_NAME: usize = 60;
 
 /// A failure, and what was found out about it.
 pub(super) struct KeptFailure {
-    failure: Failure,
-    seeds: FailingSeeds,
+    seeds: DistinctFailure,
     /// `None` if no failures are written.
     folder: Option<PathBuf>,
     /// `None` if the folder exists already: it is not changed.
@@ -51,13 +51,13 @@ struct WrittenFailure {
 /// written as they are. After the end of `--for`, only the first one is.
 pub(super) fn keep(
     args: &ExploreArgs,
+    campaign: &Campaign,
     summary: &Summary,
     runner: &Runner,
 ) -> Result<Vec<KeptFailure>, Diagnosis> {
     let mut kept: Vec<KeptFailure> = Vec::new();
     let count = summary.distinct.len();
-    for (at, seeds) in summary.distinct.values().enumerate() {
-        let failure = Failure::of(&seeds.violation);
+    for (at, seeds) in summary.distinct.iter().enumerate() {
         let (mut folder, mut written) = (None, None);
         // Writing a failure runs it several times.
         let is_late = runner.until.is_some_and(|until| Instant::now() >= until)
@@ -68,10 +68,11 @@ pub(super) fn keep(
                 let what = format!(
                     "failure {} of {count}, {}: looking for a shorter scenario",
                     at + 1,
-                    failure.id
+                    seeds.violation.id
                 );
                 written = Some(write(
                     args,
+                    campaign,
                     seeds,
                     &name,
                     &shrinking(args, runner, what, count - at),
@@ -80,7 +81,6 @@ pub(super) fn keep(
             folder = Some(args.failures.join(name));
         }
         kept.push(KeptFailure {
-            failure,
             seeds: seeds.clone(),
             folder,
             written,
@@ -109,11 +109,11 @@ fn shrinking<'a>(
 /// The name of a failure's folder, and whether an earlier run wrote it. The folder of a known bug never stands for a new failure.
 fn folder_for(
     args: &ExploreArgs,
-    seeds: &FailingSeeds,
+    seeds: &DistinctFailure,
     kept: &[KeptFailure],
 ) -> Result<(String, bool), Diagnosis> {
-    let plain = name_of(&Failure::of(&seeds.violation));
-    let seed = seeds.earliest.seed;
+    let plain = name_of(&seeds.violation.id, &seeds.violation.place);
+    let seed = seeds.earliest;
     let names = [plain.clone(), format!("{plain}-{seed}")].into_iter();
     for name in names.chain((2..u32::MAX).map(|number| format!("{plain}-{seed}-{number}"))) {
         let folder = args.failures.join(&name);
@@ -129,7 +129,7 @@ fn folder_for(
 }
 
 /// Whether a folder has this failure, with the same cause.
-fn holds(folder: &Path, seeds: &FailingSeeds) -> Result<bool, Diagnosis> {
+fn holds(folder: &Path, seeds: &DistinctFailure) -> Result<bool, Diagnosis> {
     let file = folder.join(SUMMARY_NAME);
     let bytes = disk::regular::read(&file, MAX_CONFIG_BYTES).unwrap_or_default();
     let Ok(stored) = serde_json::from_slice::<Value>(&bytes) else {
@@ -138,15 +138,15 @@ fn holds(folder: &Path, seeds: &FailingSeeds) -> Result<bool, Diagnosis> {
     format_version::of_json(&stored).map_err(|newer| newer.at(&file))?;
     let symptom = stored["violation"]["symptom"].as_str();
     Ok(folder.join(SHRUNK_NAME).is_file()
-        && stored["known_bugs"] == json!(seeds.bugs)
-        && symptom.is_none_or(|name| name == seeds.violation.breach.symptom().name()))
+        && stored["known_bugs"] == json!(seeds.violation.known_bugs)
+        && symptom.is_none_or(|name| name == seeds.violation.symptom))
 }
 
 /// The invariant, and the words of the place: `Q-1-the-voter-set-at-offset-has-new-members`.
-fn name_of(failure: &Failure) -> String {
-    let place = failure.place.to_ascii_lowercase();
+fn name_of(id: &str, place: &str) -> String {
+    let place = place.to_ascii_lowercase();
     let words = place.split(|c: char| !c.is_ascii_alphanumeric());
-    let mut name = failure.id.to_owned();
+    let mut name = id.to_owned();
     for word in words.filter(|word| !word.is_empty()) {
         if name.len() + 1 + word.len() > MAX_NAME {
             break;
@@ -159,17 +159,28 @@ fn name_of(failure: &Failure) -> String {
 /// The run of the earliest seed, its shortest scenario, and the run of this scenario.
 fn shortened(
     args: &ExploreArgs,
-    seeds: &FailingSeeds,
+    campaign: &Campaign,
+    seeds: &DistinctFailure,
     search: &Shrinking<'_>,
 ) -> Result<(RunReport, Shrunk, RunReport), Diagnosis> {
-    let outcome = &seeds.earliest;
+    let outcome = &campaign.replay(seeds.earliest);
+    let bugs: Vec<&str> = seeds
+        .violation
+        .known_bugs
+        .iter()
+        .map(String::as_str)
+        .collect();
     let original = as_scenario::run_as_scenario(args, outcome)?;
-    let shrunk = search.run(
-        &outcome.scenario(),
-        &Given::new(),
-        (seeds.violation.id, &seeds.bugs),
-    );
-    let shrunk = shrunk.ok().flatten().ok_or_else(|| {
+    let violation = outcome
+        .violations
+        .iter()
+        .find(|one| one.id == seeds.violation.id);
+    let shrunk = violation.and_then(|one| {
+        search
+            .run(&outcome.scenario, &Given::new(), (one.id, &bugs))
+            .ok()
+    });
+    let shrunk = shrunk.flatten().ok_or_else(|| {
         Diagnosis::new(format!("seed {} does not fail as a scenario", outcome.seed))
             .advice("this is a defect of kraftsim: please report it with the command that you ran")
     })?;
@@ -177,28 +188,40 @@ fn shortened(
     Ok((original, shrunk, report))
 }
 
-/// The runs for a page: the shortest scenario of each distinct failure, or the last seed if all held.
+/// The runs for a page: the shortest scenario of each distinct failure, or the paths that the summary names, or else the last seed.
 pub(super) fn runs_to_show(
     args: &ExploreArgs,
+    campaign: &Campaign,
     summary: &Summary,
     kept: Vec<KeptFailure>,
     runner: &Runner,
 ) -> Result<Vec<RunReport>, Diagnosis> {
     if summary.distinct.is_empty() {
-        let last = summary.last.iter();
-        return last
-            .map(|outcome| as_scenario::run_as_scenario(args, outcome))
+        let failed = summary
+            .failures
+            .iter()
+            .take(MAX_PRINTED)
+            .map(|one| one.seed);
+        let mut seeds: BTreeSet<u64> = failed
+            .chain(summary.causes.each().map(|(_, count)| count.first_seed))
+            .collect();
+        if seeds.is_empty() {
+            seeds.extend(summary.last_seed());
+        }
+        return seeds
+            .into_iter()
+            .map(|seed| as_scenario::run_as_scenario(args, &campaign.replay(seed)))
             .collect();
     }
     // `keep` has returned the failures in the same order.
     let mut known = kept.into_iter().map(|one| one.written?.run);
     let left = (1..=summary.distinct.len()).rev();
-    let runs = summary.distinct.values().zip(left).map(|(seeds, left)| {
-        let (id, seed) = (seeds.violation.id, seeds.earliest.seed);
+    let runs = summary.distinct.iter().zip(left).map(|(seeds, left)| {
+        let (id, seed) = (&seeds.violation.id, seeds.earliest);
         let what = format!("{id}: looking for a shorter scenario");
         let mut run = match known.next().flatten() {
             Some(run) => run,
-            None => shortened(args, seeds, &shrinking(args, runner, what, left))?.2,
+            None => shortened(args, campaign, seeds, &shrinking(args, runner, what, left))?.2,
         };
         let count = counted(seeds.count, "seed");
         run.outcome.title = Some(format!(
@@ -212,11 +235,12 @@ pub(super) fn runs_to_show(
 
 fn write(
     args: &ExploreArgs,
-    seeds: &FailingSeeds,
+    campaign: &Campaign,
+    seeds: &DistinctFailure,
     name: &str,
     search: &Shrinking<'_>,
 ) -> Result<WrittenFailure, Diagnosis> {
-    let (original, shrunk, mut report) = shortened(args, seeds, search)?;
+    let (original, shrunk, mut report) = shortened(args, campaign, seeds, search)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
     let mut written = WrittenFailure {
         commands: shrunk.commands,
@@ -255,17 +279,17 @@ fn events(shrunk: &RunReport) -> String {
     lines.map(|line| line + "\n").collect()
 }
 
-fn document(args: &ExploreArgs, seeds: &FailingSeeds, shrunk: &Shrunk) -> Value {
+fn document(args: &ExploreArgs, seeds: &DistinctFailure, shrunk: &Shrunk) -> Value {
     let again = |seed: &u64| args.again(&args.releases(), &args.selection(), *seed);
     json!({
         "version": format_version::CURRENT,
         "violation": files::json::violation(&shrunk.violation),
-        "known_bugs": seeds.bugs,
+        "known_bugs": seeds.violation.known_bugs,
         "profile": args.profile.name(),
         "kafka": args.releases(),
         "failing_seeds": seeds.count,
         "seeds": seeds.seeds,
-        "original_seed": seeds.earliest.seed,
+        "original_seed": seeds.earliest,
         "commands_before": shrunk.commands_before,
         "commands": shrunk.commands,
         "again": seeds.seeds.iter().map(again).collect::<Vec<_>>(),
@@ -275,15 +299,15 @@ fn document(args: &ExploreArgs, seeds: &FailingSeeds, shrunk: &Shrunk) -> Value 
 impl KeptFailure {
     pub(super) fn document(&self) -> Value {
         json!({
-            "id": self.failure.id,
-            "place": self.failure.place,
+            "id": self.seeds.violation.id,
+            "place": self.seeds.violation.place,
             "seeds": self.seeds.count,
-            "symptom": self.failure.symptom.name(),
+            "symptom": self.seeds.violation.symptom,
             "first_seeds": self.seeds.seeds,
             "folder": self.folder.as_ref().map(|folder| folder.display().to_string()),
             "existed": self.folder.is_some() && self.written.is_none(),
             "commands": self.written.as_ref().map(|written| written.commands),
-            "known_bugs": self.seeds.bugs,
+            "known_bugs": self.seeds.violation.known_bugs,
         })
     }
 
@@ -293,14 +317,13 @@ impl KeptFailure {
 
     fn print(&self, console: &mut Console) -> io::Result<()> {
         let count = counted(self.seeds.count, "seed");
-        let heading = console.paint(Tone::Bad, &format!("{}, {count}", self.failure.id));
-        let cause = cause_words(&self.seeds.bugs);
+        let heading = console.paint(Tone::Bad, &format!("{}, {count}", self.seeds.violation.id));
+        let cause = cause_words(&self.seeds.violation.known_bugs);
         let Some(folder) = &self.folder else {
             return writeln!(
                 console.out,
                 "{heading}: {cause}, for example seed {} ({})",
-                self.seeds.earliest.seed,
-                self.failure.symptom.name()
+                self.seeds.earliest, self.seeds.violation.symptom
             );
         };
         let state = match &self.written {
@@ -336,19 +359,14 @@ pub(super) fn print(console: &mut Console, kept: &[KeptFailure]) -> io::Result<(
 
 #[cfg(test)]
 mod tests {
-    use super::{Failure, name_of};
+    use super::name_of;
 
     #[test]
     fn a_folder_has_the_words_of_the_place() {
-        let failure = Failure {
-            id: "Q-1",
-            symptom: invariants::Symptom::SeveralVoterChanges,
-            exit: None,
-            place: "the voter set at offset # has # new members and lacks # of the one at offset #"
-                .to_owned(),
-        };
+        let place =
+            "the voter set at offset # has # new members and lacks # of the one at offset #";
         assert_eq!(
-            name_of(&failure),
+            name_of("Q-1", place),
             "Q-1-the-voter-set-at-offset-has-new-members-and-lacks-of-the"
         );
     }

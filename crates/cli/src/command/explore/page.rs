@@ -1,42 +1,63 @@
 use std::io;
 
+use campaign::{Ended, Runner, SeedResult, Summary};
+use determinism::Time;
 use engine::describe::counted;
-use search::explore::SeedOutcome;
+use indicatif::ProgressBar;
+use terminal::console::Tone;
+use terminal::{Console, progress_bar};
 
 use super::arguments::ExploreArgs;
-use super::summary::{FailingSeeds, Summary, TriagedSeed};
+use super::coverage::saturation;
+use super::document::by_invariant;
 use crate::command::run::report::cause_words;
 use crate::output_args::OutputForm;
-use terminal::Console;
-use terminal::console::Tone;
 
-/// How many failing seeds are told in full.
-const TOLD: usize = 10;
+/// How many failing seeds are printed in full.
+pub(super) const MAX_PRINTED: usize = 10;
 
-/// Prints the failing seeds and the sum of all.
-pub(super) fn print(
-    console: &mut Console,
-    args: &ExploreArgs,
-    summary: &Summary,
-) -> io::Result<()> {
-    for outcome in summary.failures.iter().take(TOLD) {
-        failure(console, args, outcome)?;
+/// A bar on standard error, if that is a terminal. If nobody knows how many seeds will run, it only counts them.
+pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
+    let template = if runner.until.is_some() || runner.until_saturated {
+        "{pos} seeds, {per_sec}, {elapsed} {wide_msg}"
+    } else {
+        "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left {wide_msg}"
+    };
+    progress_bar(seeds, template)
+}
+
+/// Call it on the thread that holds standard error: another one would wait for that forever.
+pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, before: &Summary) {
+    progress.inc(1);
+    if result.has_failed() {
+        progress.set_message(format!("{} failed", before.failed + 1));
     }
-    let more: Vec<String> = summary
-        .failures
-        .iter()
-        .skip(TOLD)
-        .map(|one| one.outcome.seed.to_string())
+}
+
+/// A line for each failure and each cause that no earlier seed had.
+pub(super) fn news(args: &ExploreArgs, result: &SeedResult, before: &Summary) -> Vec<String> {
+    if args.seeds.count() == 1 {
+        return Vec::new();
+    }
+    let found = format!("found with seed {}", result.seed);
+    let violations = result.violations.iter().filter(|one| !before.has(one));
+    let mut lines: Vec<String> = violations
+        .map(|one| format!("{found} ({}): {one}", cause_words(&one.known_bugs)))
         .collect();
-    if !more.is_empty() {
-        writeln!(console.out, "… and of seeds {}\n", more.join(" "))?;
+    if let Some(path) = &result.path {
+        let first = path
+            .outcome
+            .lines()
+            .next()
+            .filter(|_| result.is_new() && before.failures.len() < MAX_PRINTED);
+        lines.extend(first.map(|line| format!("{found} (no known bug): {line}")));
+        let causes = path
+            .causes
+            .iter()
+            .filter(|cause| !args.new_only && before.causes.times(cause) == 0);
+        lines.extend(causes.map(|cause| format!("{found} (this is {cause})")));
     }
-    if args.seeds.count() == 1
-        && let Some(outcome) = &summary.last
-    {
-        one(console, outcome)?;
-    }
-    sum(console, args, summary)
+    lines
 }
 
 /// Prints a line at once, while seeds still run: on standard output, unless that is for a JSON document.
@@ -49,52 +70,78 @@ pub(super) fn at_once(console: &mut Console, args: &ExploreArgs, line: &str) -> 
     stream.flush()
 }
 
-/// The line for a failure that no earlier seed had.
-pub(super) fn found(first: &FailingSeeds) -> String {
-    let (seed, cause) = (first.earliest.seed, cause_words(&first.bugs));
-    format!("found with seed {seed} ({cause}): {}", first.violation)
+/// Prints the failing seeds.
+pub(super) fn failures(
+    console: &mut Console,
+    args: &ExploreArgs,
+    summary: &Summary,
+) -> io::Result<()> {
+    for result in summary.failures.iter().take(MAX_PRINTED) {
+        let bad = console.paint(Tone::Bad, &format!("seed {}", result.seed));
+        for violation in &result.violations {
+            writeln!(console.out, "{bad}: {violation}")?;
+            let context = format!(
+                "  at {}: {}",
+                Time::from_micros(violation.at_us),
+                violation.says
+            );
+            writeln!(console.out, "{}", console.paint(Tone::Faint, &context))?;
+            writeln!(console.out, "  {}", cause_words(&violation.known_bugs))?;
+        }
+        match &result.path {
+            Some(path) => write!(console.out, "{bad}: {}", path.outcome)?,
+            None => writeln!(
+                console.out,
+                "  drawn: {}\n  hash {:016x}",
+                result.drawn, result.hash
+            )?,
+        }
+        let again = args.again(&args.releases(), &args.selection(), result.seed);
+        writeln!(console.out, "  again: {again}\n")?;
+    }
+    let more = summary.failures.iter().skip(MAX_PRINTED);
+    let more: Vec<String> = more.map(|one| one.seed.to_string()).collect();
+    if !more.is_empty() {
+        writeln!(console.out, "… and of seeds {}\n", more.join(" "))?;
+    }
+    Ok(())
 }
 
-fn failure(console: &mut Console, args: &ExploreArgs, seed: &TriagedSeed) -> io::Result<()> {
-    let outcome = &seed.outcome;
-    let bad = console.paint(Tone::Bad, &format!("seed {}", outcome.seed));
-    for (violation, bugs) in seed.violations() {
-        writeln!(console.out, "{bad}: {violation}")?;
-        let context = format!("  at {}: {}", violation.at, violation.sentence);
-        writeln!(console.out, "{}", console.paint(Tone::Faint, &context))?;
-        writeln!(console.out, "  {}", cause_words(bugs))?;
+/// What the sum does not say about the number of seeds.
+pub(super) fn notes(
+    console: &mut Console,
+    args: &ExploreArgs,
+    summary: &Summary,
+) -> io::Result<()> {
+    if args.counting.until_saturated {
+        writeln!(console.out, "{}", saturation(summary))?;
     }
-    writeln!(console.out, "  drawn: {}", outcome.drawn)?;
-    writeln!(console.out, "  hash {:016x}", outcome.hash)?;
-    writeln!(
-        console.out,
-        "  again: {}\n",
-        args.again(&args.releases(), &args.selection(), outcome.seed)
-    )
+    let seed = args.seeds.from;
+    if args.seeds.count() == 1 && seed > 1 {
+        let note = format!(
+            "--seeds {seed} runs one seed, number {seed}; for {seed} seeds, write --seeds 1..={seed}"
+        );
+        writeln!(console.out, "{}", console.paint(Tone::Faint, &note))?;
+    }
+    Ok(())
 }
 
-/// What happened in a single seed.
-fn one(console: &mut Console, outcome: &SeedOutcome) -> io::Result<()> {
-    writeln!(console.out, "seed {}: {}", outcome.seed, outcome.drawn)?;
-    for command in &outcome.script {
-        writeln!(console.out, "  {command}")?;
-    }
-    if let Some(took) = outcome.recovered_in {
-        writeln!(console.out, "  works again {took} after the last fault")?;
-    }
-    writeln!(console.out)
-}
-
-fn sum(console: &mut Console, args: &ExploreArgs, summary: &Summary) -> io::Result<()> {
+/// The sum of all seeds of a profile with faults.
+pub(super) fn sum(
+    console: &mut Console,
+    args: &ExploreArgs,
+    summary: &Summary,
+    ended: Ended,
+) -> io::Result<()> {
     let failed = summary.failed;
-    let verdict = if summary.ran == 0 {
+    let verdict = if summary.ran() == 0 {
         "nothing was checked".to_owned()
     } else if failed == 0 && args.new_only {
         console.paint(Tone::Good, "no new failure")
     } else if failed == 0 {
         console.paint(Tone::Good, "all held")
     } else {
-        let counts = summary.by_invariant.iter();
+        let counts = by_invariant(summary).into_iter();
         let counts: Vec<String> = counts.map(|(id, count)| format!("{id}: {count}")).collect();
         let text = format!(
             "{failed} failed ({}), {} of them in a new way",
@@ -103,13 +150,13 @@ fn sum(console: &mut Console, args: &ExploreArgs, summary: &Summary) -> io::Resu
         );
         console.paint(Tone::Bad, &text)
     };
-    let ran = counted(summary.ran, "seed");
-    let seeds = match summary.is_interrupted() {
+    let ran = counted(summary.ran(), "seed");
+    let seeds = match ended == Ended::Interrupted {
         false => ran,
         true if args.seeds.are_without_end() => format!("{ran}, then interrupted"),
         true => {
             let all = counted(args.seeds.count(), "seed");
-            format!("{} of {all}, then interrupted", summary.ran)
+            format!("{} of {all}, then interrupted", summary.ran())
         }
     };
     let (profile, releases) = (&args.profile, args.releases());
@@ -119,9 +166,6 @@ fn sum(console: &mut Console, args: &ExploreArgs, summary: &Summary) -> io::Resu
             console.out,
             "outside of the fault contract, so only safety was judged"
         )?;
-    }
-    if args.counting.until_saturated {
-        writeln!(console.out, "{}", summary.coverage.saturation())?;
     }
     writeln!(
         console.out,
@@ -133,6 +177,7 @@ fn sum(console: &mut Console, args: &ExploreArgs, summary: &Summary) -> io::Resu
         summary.hash()
     )?;
     if let Some((took, seed)) = summary.slowest {
+        let took = Time::from_micros(took);
         writeln!(console.out, "the slowest recovery took {took}: seed {seed}")?;
     }
     Ok(())

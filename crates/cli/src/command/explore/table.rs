@@ -2,15 +2,16 @@ use std::io;
 use std::time::{Duration, Instant};
 
 use engine::describe::counted;
-use search::explore::{Exploration, QuorumKind, Selection, Situation};
+use search::explore::{QuorumKind, Selection, Situation};
 use serde_json::{Value, json};
 
 use super::arguments::ExploreArgs;
+use super::document::by_invariant;
+use super::page;
 use super::releases_of::ReleaseSet;
-use super::runner::Runner;
-use super::summary::Summary;
 use crate::command::run::report::cause_words;
 use crate::output_args::OutputForm;
+use campaign::{Campaign, Ended, Runner, Summary};
 use files::json;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Exit};
@@ -24,13 +25,14 @@ const TOLD: usize = 3;
 struct Cell {
     releases: ReleaseSet,
     selection: Selection,
-    exploration: Exploration,
+    campaign: Campaign,
 }
 
 /// A cell, run.
 struct Row {
     cell: Cell,
     summary: Summary,
+    ended: Ended,
     took: Duration,
 }
 
@@ -41,7 +43,7 @@ pub(super) fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let cells = cells(args)?;
-    let progress = runner.progress(args.seeds.count() * cells.len() as u64);
+    let progress = page::progress(runner, args.seeds.count() * cells.len() as u64);
     let began = Instant::now();
     let mut lines: Vec<Row> = Vec::new();
     let mut cut_short = false;
@@ -54,16 +56,19 @@ pub(super) fn run(
             break;
         }
         let began = Instant::now();
-        let summary = runner.run(&cell.exploration, &[args.seeds], &progress, |_, _| {});
+        let (summary, ended) = runner.run(&cell.campaign, &[args.seeds], |result, before| {
+            page::advance(&progress, result, before)
+        });
         let line = Row {
             cell,
             summary,
+            ended,
             took: began.elapsed(),
         };
-        if args.output.form() == OutputForm::Text && line.summary.ran > 0 {
+        if args.output.form() == OutputForm::Text && line.summary.ran() > 0 {
             progress.suspend(|| tell(console, args, &line))?;
         }
-        cut_short = line.summary.is_interrupted();
+        cut_short = line.ended == Ended::Interrupted;
         lines.push(line);
         if cut_short {
             break;
@@ -103,7 +108,7 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
                 };
                 cells.push(Cell {
                     releases: releases.clone(),
-                    exploration: args.exploration(&releases.0, selection.clone())?,
+                    campaign: args.campaign(&releases.0, selection.clone())?,
                     selection,
                 });
             }
@@ -155,12 +160,12 @@ impl Total {
         Total {
             cells: lines.len(),
             planned,
-            ran: sum(|one| one.ran),
+            ran: sum(Summary::ran),
             failed: sum(|one| one.failed),
             events: sum(|one| one.events),
             simulated_us: sum(|one| one.simulated_us),
             took,
-            interrupted: lines.iter().any(|line| line.summary.is_interrupted()),
+            interrupted: lines.iter().any(|line| line.ended == Ended::Interrupted),
         }
     }
 
@@ -198,6 +203,7 @@ fn tell(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Result<()>
         cell,
         summary,
         took,
+        ..
     } = line;
     let failed = format!("{:>7}", summary.failed);
     let failed = if summary.failed == 0 {
@@ -212,15 +218,15 @@ fn tell(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Result<()>
         cell.voters(),
         cell.quorum(),
         cell.situation(),
-        summary.ran,
+        summary.ran(),
         summary.events,
         seconds(*took)
     )?;
-    for seed in summary.failures.iter().take(TOLD) {
-        let outcome = &seed.outcome;
-        let ids: Vec<String> = seed
-            .violations()
-            .map(|(one, bugs)| format!("{} ({})", one.id, cause_words(bugs)))
+    for outcome in summary.failures.iter().take(TOLD) {
+        let ids: Vec<String> = outcome
+            .violations
+            .iter()
+            .map(|one| format!("{} ({})", one.id, cause_words(&one.known_bugs)))
             .collect();
         writeln!(
             console.out,
@@ -245,10 +251,14 @@ fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> Value {
             cell,
             summary,
             took,
+            ..
         } = line;
-        let failing = summary.failures.iter().map(|seed| {
-            let outcome = &seed.outcome;
-            let ids: Vec<&str> = outcome.violations.iter().map(|one| one.id).collect();
+        let failing = summary.failures.iter().map(|outcome| {
+            let ids: Vec<&str> = outcome
+                .violations
+                .iter()
+                .map(|one| one.id.as_str())
+                .collect();
             let command = args.again(&cell.releases.to_string(), &cell.selection, outcome.seed);
             json!({ "seed": outcome.seed, "violations": ids, "command": command })
         });
@@ -257,9 +267,9 @@ fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> Value {
             "voters": cell.voters(),
             "quorum": cell.quorum(),
             "situation": cell.situation(),
-            "ran": summary.ran,
+            "ran": summary.ran(),
             "failed": summary.failed,
-            "violations": summary.by_invariant,
+            "violations": by_invariant(summary),
             "events": summary.events,
             "simulated_us": summary.simulated_us,
             "hash": format!("{:016x}", summary.hash()),

@@ -6,6 +6,8 @@ use engine::observer::JournalEntry;
 use engine::playback::{Files, Options, ScenarioOutcome, Verdict};
 use scenario::Scenario;
 
+use std::borrow::Borrow;
+
 use campaign::runs_hash::RunsHash;
 use files::scenarios::ScenarioText;
 
@@ -74,7 +76,7 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
 }
 
 /// The verdict of an attribution in words.
-pub(crate) fn cause_words(bugs: &[&str]) -> String {
+pub(crate) fn cause_words<S: Borrow<str>>(bugs: &[S]) -> String {
     match bugs {
         [] => "no known bug".to_owned(),
         bugs => format!("this is {}", bugs.join(", ")),

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use rehearse::upgrade::{Coverage, STEPS, troubles};
-use releases::Release;
+use campaign::{Counts, Transition};
+use rehearse::upgrade::{STEPS, troubles};
 
 use terminal::Console;
 use terminal::console::Tone;
@@ -12,19 +12,19 @@ use terminal::console::Tone;
 /// The kinds of steps that lead from one release to another.
 const EXCHANGES: usize = 3;
 
-pub(super) fn print(console: &mut Console, coverage: &Coverage) -> io::Result<()> {
+pub(super) fn print(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     between_releases(console, coverage)?;
     by_trouble(console, coverage)
 }
 
 /// From release × to release: how many combinations of a step and of what went wrong were reached.
-fn between_releases(console: &mut Console, coverage: &Coverage) -> io::Result<()> {
-    let mut reached: BTreeMap<(Release, Release), u64> = BTreeMap::new();
+fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
+    let mut reached: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     let mut releases = BTreeSet::new();
-    for (passage, _) in coverage.passages() {
-        releases.extend([passage.from, passage.to]);
-        if STEPS[..EXCHANGES].contains(&passage.step) {
-            *reached.entry((passage.from, passage.to)).or_default() += 1;
+    for (passage, _) in coverage.each() {
+        releases.extend([&*passage.from, &*passage.to]);
+        if STEPS[..EXCHANGES].contains(&&*passage.step) {
+            *reached.entry((&*passage.from, &*passage.to)).or_default() += 1;
         }
     }
     let all = EXCHANGES * (troubles().len() + 1);
@@ -33,7 +33,7 @@ fn between_releases(console: &mut Console, coverage: &Coverage) -> io::Result<()
         "reached from release (down) to release, of {all} combinations of {steps} with what goes wrong"
     );
     writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
-    let names = releases.iter().map(|to| format!("{:>6}", to.name()));
+    let names = releases.iter().map(|to| format!("{to:>6}"));
     let names = names.collect::<Vec<_>>().concat();
     writeln!(console.out, "{:8}{names}", "")?;
     for from in &releases {
@@ -43,8 +43,7 @@ fn between_releases(console: &mut Console, coverage: &Coverage) -> io::Result<()
         });
         writeln!(
             console.out,
-            "{:8}{}",
-            from.name(),
+            "{from:8}{}",
             cells.collect::<Vec<_>>().concat()
         )?;
     }
@@ -52,11 +51,11 @@ fn between_releases(console: &mut Console, coverage: &Coverage) -> io::Result<()
 }
 
 /// What went wrong × step: in how many paths.
-fn by_trouble(console: &mut Console, coverage: &Coverage) -> io::Result<()> {
+fn by_trouble(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     let mut counts: BTreeMap<(Option<&str>, &str), u64> = BTreeMap::new();
-    for (passage, count) in coverage.passages() {
-        let cell = (passage.trouble.as_deref(), passage.step);
-        *counts.entry(cell).or_default() += count;
+    for (passage, count) in coverage.each() {
+        let cell = (passage.fault.as_deref(), &*passage.step);
+        *counts.entry(cell).or_default() += count.times;
     }
     let names = STEPS.join("  ");
     let heading = format!("{:44}{names}", "what goes wrong meanwhile");

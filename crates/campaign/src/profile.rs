@@ -3,8 +3,6 @@
 use std::fmt;
 use std::path::Path;
 
-use clap::builder::{PossibleValue, TypedValueParser};
-use clap::error::ErrorKind;
 use scenario::nearest;
 use search::explore::{FaultContract, Profile, Recipe};
 
@@ -13,12 +11,12 @@ use files::limits::MAX_CONFIG_BYTES;
 
 /// The files that come with the program.
 const FILES: [(&str, &str); 6] = [
-    ("chaos3", include_str!("../../../profiles/chaos3.toml")),
-    ("swarm", include_str!("../../../profiles/swarm.toml")),
-    ("disk", include_str!("../../../profiles/disk.toml")),
-    ("snapshot", include_str!("../../../profiles/snapshot.toml")),
-    ("tiny", include_str!("../../../profiles/tiny.toml")),
-    ("calm", include_str!("../../../profiles/calm.toml")),
+    ("chaos3", include_str!("../profiles/chaos3.toml")),
+    ("swarm", include_str!("../profiles/swarm.toml")),
+    ("disk", include_str!("../profiles/disk.toml")),
+    ("snapshot", include_str!("../profiles/snapshot.toml")),
+    ("tiny", include_str!("../profiles/tiny.toml")),
+    ("calm", include_str!("../profiles/calm.toml")),
 ];
 
 /// What a seed draws.
@@ -46,24 +44,25 @@ impl SeedKind {
     }
 
     /// Whether more nodes may lose data than Kafka survives.
-    pub(super) fn leaves_contract(&self) -> bool {
+    pub fn leaves_contract(&self) -> bool {
         matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::Left)
     }
 
     /// The name without its folder and its suffix.
-    pub(super) fn stem(&self) -> &str {
+    pub fn stem(&self) -> &str {
         let stem = Path::new(self.name()).file_stem();
         stem.and_then(|stem| stem.to_str()).unwrap_or("seed")
     }
 
     /// The names of all profiles that come with the program.
-    pub(super) fn names() -> impl Iterator<Item = &'static str> {
+    pub fn names() -> impl Iterator<Item = &'static str> {
         let simulators = Profile::ALL.into_iter().map(Profile::name);
         let files = FILES.iter().map(|(name, _)| *name);
         simulators.chain(["upgrade"]).chain(files)
     }
 
-    fn of(name: &str) -> Result<Self, String> {
+    /// The profile with this name, or the one in this `.toml` file.
+    pub fn named(name: &str) -> Result<Self, String> {
         if name == "upgrade" {
             return Ok(SeedKind::UpgradePath);
         }
@@ -110,35 +109,9 @@ impl fmt::Display for SeedKind {
 ///
 /// Panics if there is no such file.
 pub fn shipped(name: &str) -> Recipe {
-    match SeedKind::of(name) {
+    match SeedKind::named(name) {
         Ok(SeedKind::Recipe { recipe, .. }) => recipe,
         other => panic!("{name} comes with the program: {other:?}"),
-    }
-}
-
-/// Reads a name or a path, and lists the names in completions.
-#[derive(Clone)]
-pub(super) struct ProfileParser;
-
-impl TypedValueParser for ProfileParser {
-    type Value = SeedKind;
-
-    fn parse_ref(
-        &self,
-        command: &clap::Command,
-        argument: Option<&clap::Arg>,
-        value: &std::ffi::OsStr,
-    ) -> Result<SeedKind, clap::Error> {
-        let text = value.to_string_lossy();
-        SeedKind::of(&text).map_err(|why| {
-            let argument = argument.map(ToString::to_string).unwrap_or_default();
-            let what = format!("invalid value '{text}' for '{argument}': {why}\n");
-            clap::Error::raw(ErrorKind::ValueValidation, what).with_cmd(command)
-        })
-    }
-
-    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new(SeedKind::names().map(PossibleValue::new)))
     }
 }
 
@@ -168,7 +141,7 @@ mod tests {
 
     #[test]
     fn an_unknown_name_is_told_with_the_nearest_one() {
-        let error = SeedKind::of("chaos").unwrap_err();
+        let error = SeedKind::named("chaos").unwrap_err();
         assert!(error.contains("`chaos3`"), "{error}");
     }
 }

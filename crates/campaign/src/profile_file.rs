@@ -14,17 +14,23 @@ type Entries = BTreeMap<String, Spanned<Value>>;
 const KEYS: [&str; 13] = [
     "version",
     "voters",
-    "most-observers",
+    "max-observers",
     "quorum",
     "small-checkpoints",
     "disk-mishaps",
     "faults-for",
-    "longest-pause",
+    "max-pause",
     "at-activations",
     "changes",
     "clients",
     "power-fails-everywhere",
     "faults",
+];
+
+/// Earlier names of keys.
+const ALIASES: [(&str, &str); 2] = [
+    ("most-observers", "max-observers"),
+    ("longest-pause", "max-pause"),
 ];
 
 /// The longest part of a wrong value that is shown.
@@ -49,7 +55,7 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         format!("line {line}: {}", visible(error.message()))
     })?;
     let faults = toml::from_str::<FaultsOnly>(text).map(|only| only.faults);
-    let file = ProfileFile {
+    let mut file = ProfileFile {
         text,
         entries,
         faults: faults.unwrap_or_default(),
@@ -59,10 +65,20 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         files::format_version::check(version)
             .map_err(|newer| file.at(&file.entries["version"], &newer.to_string()))?;
     }
+    for (old, new) in ALIASES {
+        if let Some(value) = file.entries.remove(old)
+            && let Some(other) = file.entries.insert(new.to_owned(), value)
+        {
+            return Err(file.at(
+                &other,
+                &format!("`{old}` is an earlier name of `{new}`; remove one of them"),
+            ));
+        }
+    }
     file.known_keys()?;
     let recipe = Recipe {
         voters: file.required("voters", "a list of numbers, such as [3, 5]", numbers)?,
-        most_observers: file.number("most-observers")?,
+        most_observers: file.number("max-observers")?,
         quorum: file.optional("quorum", "\"static\" or \"dynamic\"", quorum)?,
         small_checkpoints: file.number("small-checkpoints")?,
         disk_mishaps: file.number("disk-mishaps")?,
@@ -71,7 +87,7 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
             "two times, such as [\"20s\", \"60s\"]",
             times,
         )?,
-        longest_pause_ms: file.required("longest-pause", "a time, such as \"3s\"", ms)?,
+        longest_pause_ms: file.required("max-pause", "a time, such as \"3s\"", ms)?,
         at_activations: file.flag("at-activations")?,
         changes: file.flag("changes")?,
         clients: file.flag("clients")?,
@@ -216,8 +232,13 @@ mod tests {
 
     #[test]
     fn mistakes_are_told_with_their_line_and_key() {
-        let text = include_str!("../../../profiles/tiny.toml");
+        let text = include_str!("../profiles/tiny.toml");
         assert!(recipe(text).is_ok());
+        assert_eq!(
+            recipe(&text.replace("max-pause", "longest-pause")),
+            recipe(text)
+        );
+        assert!(recipe(&format!("longest-pause = \"1s\"\n{text}")).is_err());
         let line = |key: &str| {
             let at = text.lines().position(|line| line.starts_with(key));
             at.unwrap_or_else(|| panic!("{key}")) + 1
@@ -251,9 +272,9 @@ mod tests {
                 "`faults-for` is [\"1s\"], and must be two times",
             ),
             (
-                "longest-pause =",
-                "longest-pause = \"500\"",
-                "`longest-pause` is \"500\", and must be a time",
+                "max-pause =",
+                "max-pause = \"500\"",
+                "`max-pause` is \"500\", and must be a time",
             ),
         ] {
             let lines = text

@@ -4,26 +4,36 @@
 //! that a run that is killed loses little.
 
 use std::collections::BTreeSet;
-use std::io;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use search::explore::{Reached, SeedOutcome};
+use terminal::Diagnosis;
 
-use super::arguments::ExploreArgs;
-use super::coverage::{AllRuns, Coverage};
-use super::resume::{RanSeeds, add_seed};
-use super::seeds::Seeds;
-use terminal::{Console, Diagnosis};
+use crate::counts::Counts;
+use crate::coverage::AllRuns;
+use crate::result::{Point, SeedResult};
+use crate::resume::{RanSeeds, add_seed};
+use crate::seeds::Seeds;
 
 /// The time between two writes.
 const PAUSE: Duration = Duration::from_secs(5);
 
+/// The files that a [`Ledger`] keeps.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct LedgerFiles {
+    /// The folder of the list of seeds, and the name of this campaign in it.
+    pub resume: Option<(PathBuf, String)>,
+    pub coverage: Option<PathBuf>,
+    /// Whether a failing seed counts only after its failure was written.
+    pub writes_failures: bool,
+}
+
 /// The files, and what they do not contain yet.
-pub(super) struct Counts {
+pub struct Ledger {
     ran: Option<RanSeeds>,
     coverage: Option<(PathBuf, AllRuns)>,
-    to_reach: BTreeSet<Reached>,
+    to_reach: BTreeSet<Point>,
     new: NewCounts,
     /// The seeds that failed. A later run must run them again if their failures are not written.
     failed: NewCounts,
@@ -36,23 +46,21 @@ struct NewCounts {
     seeds: Vec<Seeds>,
     /// Those of them that failed.
     failing: Vec<Seeds>,
-    reached: Coverage,
+    reached: Counts<Point>,
 }
 
-impl Counts {
-    /// Reads the files that the options name, and writes them.
-    pub(super) fn begin(
-        args: &ExploreArgs,
-        to_reach: BTreeSet<Reached>,
-    ) -> Result<Self, Diagnosis> {
-        let ran = args
-            .counting
+impl Ledger {
+    /// Reads the files, and writes them.
+    pub fn begin(files: LedgerFiles, to_reach: BTreeSet<Point>) -> Result<Self, Diagnosis> {
+        let withholds_failed = files.resume.is_some() && files.writes_failures;
+        let ran = files
             .resume
-            .then(|| RanSeeds::read(&args.failures, args.kind_of_runs()));
-        let coverage = args.counting.coverage.as_ref();
-        let coverage = coverage.map(|path| Ok((path.clone(), AllRuns::read(path)?)));
-        let mut counts = Counts {
-            withholds_failed: args.counting.resume && args.writes_failures(),
+            .map(|(folder, what)| RanSeeds::read(&folder, what));
+        let coverage = files
+            .coverage
+            .map(|path| AllRuns::read(&path).map(|all| (path, all)));
+        let mut counts = Ledger {
+            withholds_failed,
             ran: ran.transpose()?,
             coverage: coverage.transpose()?,
             to_reach,
@@ -65,7 +73,7 @@ impl Counts {
     }
 
     /// The seeds that no earlier run with `--resume` ran.
-    pub(super) fn rest_of(&self, seeds: Seeds) -> Vec<Seeds> {
+    pub fn rest_of(&self, seeds: Seeds) -> Vec<Seeds> {
         match &self.ran {
             Some(ran) => ran.rest_of(seeds),
             None => vec![seeds],
@@ -73,24 +81,26 @@ impl Counts {
     }
 
     /// The seeds that failed in an earlier run with `--resume`.
-    pub(super) fn failed_before(&self, seeds: Seeds) -> Vec<Seeds> {
+    pub fn failed_before(&self, seeds: Seeds) -> Vec<Seeds> {
         let ran = self.ran.as_ref();
         ran.map_or(Vec::new(), |ran| ran.failed_of(seeds))
     }
 
     /// Counts a seed. If the files cannot be written now, the next time writes more.
-    pub(super) fn take(&mut self, outcome: &SeedOutcome) {
-        let is_withheld = self.withholds_failed && !outcome.violations.is_empty();
+    pub fn take(&mut self, result: &SeedResult) {
+        let is_withheld = self.withholds_failed && result.has_failed();
         let counts = if is_withheld {
             &mut self.failed
         } else {
             &mut self.new
         };
-        add_seed(&mut counts.seeds, outcome.seed);
-        if !outcome.violations.is_empty() {
-            add_seed(&mut counts.failing, outcome.seed);
+        add_seed(&mut counts.seeds, result.seed);
+        if result.has_failed() {
+            add_seed(&mut counts.failing, result.seed);
         }
-        counts.reached.take(&outcome.reached);
+        counts
+            .reached
+            .merge(Counts::of(result.seed, result.reached.iter().cloned()));
         if self.written.elapsed() >= PAUSE {
             // `finish` reports a problem that stays.
             let _ = self.write();
@@ -98,7 +108,7 @@ impl Counts {
     }
 
     /// Writes the last counts. The seeds that failed are a part of them if their failures are written.
-    pub(super) fn finish(&mut self, failures_are_written: bool) -> Result<(), Diagnosis> {
+    pub fn finish(&mut self, failures_are_written: bool) -> Result<(), Diagnosis> {
         if failures_are_written {
             let failed = std::mem::take(&mut self.failed);
             self.new.seeds.extend(failed.seeds);
@@ -119,19 +129,16 @@ impl Counts {
         if let Some((path, all)) = &mut self.coverage {
             all.add(path, &self.new.reached, &self.to_reach)?;
         }
-        self.new.reached = Coverage::default();
+        self.new.reached = Counts::default();
         Ok(())
     }
 
-    /// Prints what was reached, and what was not.
-    pub(super) fn print(&self, console: &mut Console, run: &Coverage) -> io::Result<()> {
-        match &self.coverage {
-            Some((_, all)) => all.print(console, run),
-            None => run.print(console, &self.to_reach),
-        }
+    /// The content of the coverage file.
+    pub fn coverage(&self) -> Option<&AllRuns> {
+        self.coverage.as_ref().map(|(_, all)| all)
     }
 
-    pub(super) fn to_reach(&self) -> &BTreeSet<Reached> {
+    pub fn to_reach(&self) -> &BTreeSet<Point> {
         &self.to_reach
     }
 }

@@ -12,9 +12,10 @@ pub struct Seeds {
 
 /// What is no range of seeds.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
 pub enum NoSeeds {
     /// Neither a number nor two.
-    #[error("expected A..B or one number")]
+    #[error("expected A..B (without B), A..=B or one number")]
     Form,
     /// The number is too large.
     #[error("the last seed is {}", u64::MAX - 1)]
@@ -25,7 +26,7 @@ pub enum NoSeeds {
 }
 
 /// The seeds of an exploration that ends for another reason.
-pub(super) const WITHOUT_END: &str = "1..1000000000000";
+pub const WITHOUT_END: &str = "1..1000000000000";
 
 impl fmt::Display for Seeds {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -38,16 +39,16 @@ impl fmt::Display for Seeds {
 
 impl Seeds {
     /// Whether these are the seeds of [`WITHOUT_END`].
-    pub(super) fn are_without_end(self) -> bool {
+    pub fn are_without_end(self) -> bool {
         Ok(self) == WITHOUT_END.parse()
     }
 
-    pub(super) fn count(self) -> u64 {
+    pub fn count(self) -> u64 {
         self.to - self.from
     }
 
     /// The seeds in ranges of 1, 2, 4 and so on up to `most` seeds, in order.
-    pub(super) fn growing(self, most: u64) -> impl Iterator<Item = Seeds> {
+    pub fn growing(self, most: u64) -> impl Iterator<Item = Seeds> {
         let range = move |from: u64| {
             let size = (from - self.from).saturating_add(1).min(most);
             let to = from.saturating_add(size).min(self.to);
@@ -71,11 +72,11 @@ impl FromStr for Seeds {
             };
             text.parse::<u64>().map_err(|_| refused)
         };
-        let (from, to) = if let Some((from, to)) = text.split_once("..") {
-            (number(from)?, number(to)?)
-        } else {
-            let one = number(text)?;
-            (one, one.checked_add(1).ok_or(NoSeeds::TooLarge)?)
+        let after = |text: &str| number(text)?.checked_add(1).ok_or(NoSeeds::TooLarge);
+        let (from, to) = match (text.split_once("..="), text.split_once("..")) {
+            (Some((from, last)), _) => (number(from)?, after(last)?),
+            (None, Some((from, to))) => (number(from)?, number(to)?),
+            (None, None) => (number(text)?, after(text)?),
         };
         if from >= to {
             return Err(NoSeeds::Empty { to });
@@ -91,6 +92,7 @@ mod tests {
     #[test]
     fn ranges_and_single_seeds_are_read() {
         assert_eq!("3..7".parse(), Ok(Seeds { from: 3, to: 7 }));
+        assert_eq!("3..=6".parse(), Ok(Seeds { from: 3, to: 7 }));
         assert_eq!("5".parse(), Ok(Seeds { from: 5, to: 6 }));
         assert_eq!("7..7".parse::<Seeds>(), Err(NoSeeds::Empty { to: 7 }));
         assert_eq!("a..7".parse::<Seeds>(), Err(NoSeeds::Form));

@@ -1,0 +1,74 @@
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+/// How often something happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Count {
+    pub times: u64,
+    /// The lowest seed in which it happened.
+    pub first_seed: u64,
+}
+
+/// A [`Count`] for each key. It is stored as a list, because JSON has only strings as keys.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Vec<(K, Count)>", into = "Vec<(K, Count)>")]
+pub struct Counts<K: Ord + Clone>(BTreeMap<K, Count>);
+
+impl<K: Ord + Clone> Counts<K> {
+    /// Each of these keys happened once in this seed.
+    pub(crate) fn of(seed: u64, keys: impl IntoIterator<Item = K>) -> Self {
+        let mut counts = Counts::default();
+        for key in keys {
+            counts.add(
+                key,
+                Count {
+                    times: 1,
+                    first_seed: seed,
+                },
+            );
+        }
+        counts
+    }
+
+    fn add(&mut self, key: K, more: Count) {
+        let count = self.0.entry(key).or_insert(Count { times: 0, ..more });
+        count.times += more.times;
+        count.first_seed = count.first_seed.min(more.first_seed);
+    }
+
+    pub(crate) fn merge(&mut self, other: Self) {
+        for (key, count) in other.0 {
+            self.add(key, count);
+        }
+    }
+
+    /// How often this happened.
+    pub fn times(&self, key: &K) -> u64 {
+        self.0.get(key).map_or(0, |count| count.times)
+    }
+
+    /// In the order of the keys.
+    pub fn each(&self) -> impl Iterator<Item = (&K, Count)> {
+        self.0.iter().map(|(key, count)| (key, *count))
+    }
+}
+
+impl<K: Ord + Clone> Default for Counts<K> {
+    fn default() -> Self {
+        Counts(BTreeMap::new())
+    }
+}
+
+impl<K: Ord + Clone> From<Vec<(K, Count)>> for Counts<K> {
+    fn from(list: Vec<(K, Count)>) -> Self {
+        Counts(list.into_iter().collect())
+    }
+}
+
+impl<K: Ord + Clone> From<Counts<K>> for Vec<(K, Count)> {
+    fn from(counts: Counts<K>) -> Self {
+        counts.0.into_iter().collect()
+    }
+}

@@ -1,0 +1,116 @@
+//! When more seeds are unlikely to reach anything new, and the file of `--coverage`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::Path;
+
+use disk::regular;
+use engine::describe::visible;
+use files::format_version;
+use files::limits::MAX_COVERAGE_BYTES;
+use files::new_folder::replace_file;
+use terminal::Diagnosis;
+
+use crate::counts::Counts;
+use crate::result::Point;
+use crate::summary::Summary;
+
+/// So many seeds must run before they can be saturated.
+pub const MIN_SEEDS: u64 = 500;
+
+impl Summary {
+    /// How many seeds had run when something new was reached for the last time.
+    pub fn seeds_until_last_new(&self) -> u64 {
+        let last = self
+            .coverage
+            .each()
+            .map(|(_, count)| count.first_seed)
+            .max();
+        last.map_or(0, |seed| self.ran_up_to(seed))
+    }
+
+    /// Whether the second half of the seeds reached nothing new.
+    pub fn is_saturated(&self) -> bool {
+        self.ran() >= MIN_SEEDS && 2 * self.seeds_until_last_new() <= self.ran()
+    }
+}
+
+/// The text of a file that earlier runs wrote; empty if there is no such file. `option` names the file.
+pub(super) fn text_of_earlier_runs(path: &Path, option: &str) -> Result<String, Diagnosis> {
+    let unreadable = |why: String| {
+        Diagnosis::new(format!("the file of earlier runs cannot be read: {why}"))
+            .at(path.display().to_string())
+            .advice(format!("name a file that you can read with {option}"))
+    };
+    match regular::read(path, MAX_COVERAGE_BYTES) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+        Err(error) => Err(unreadable(error.to_string())),
+        Ok(bytes) => String::from_utf8(bytes.into()).map_err(|error| unreadable(error.to_string())),
+    }
+}
+
+/// The numbers of all runs that were added to one file: a line for each thing, with its kind and its number of seeds.
+#[derive(Debug)]
+pub struct AllRuns(BTreeMap<Point, u64>);
+
+impl AllRuns {
+    /// Reads the file. If it does not exist, there were no runs yet.
+    pub fn read(path: &Path) -> Result<Self, Diagnosis> {
+        let unreadable = |found: String| {
+            Diagnosis::new("the coverage of earlier runs cannot be read")
+                .at(path.display().to_string())
+                .expected("a file that `explore --coverage` wrote")
+                .found(found)
+                .advice("name another file, or remove this one to begin again")
+        };
+        let text = text_of_earlier_runs(path, "--coverage")?;
+        let lines = format_version::lines_of(&text).map_err(|newer| newer.at(path))?;
+        let line = |line: &str| {
+            let mut fields = line.split('\t');
+            let (seeds, kind, what) = (fields.next()?, fields.next()?, fields.next()?);
+            let key = Point {
+                kind: kind.to_owned(),
+                what: what.to_owned(),
+            };
+            Some((key, seeds.parse().ok().filter(|_| fields.next().is_none())?))
+        };
+        let lines = lines.map(|(at, text)| {
+            line(text).ok_or_else(|| unreadable(format!("line {}: {}", at + 1, visible(text))))
+        });
+        lines.collect::<Result<_, _>>().map(AllRuns)
+    }
+
+    /// Whether some run reached this.
+    pub fn has(&self, one: &Point) -> bool {
+        let seeds = self.0.get(one);
+        seeds.is_some_and(|seeds| *seeds > 0)
+    }
+
+    /// Adds a run, and writes the file. It is read again first: another exploration may have added its runs meanwhile.
+    pub(super) fn add(
+        &mut self,
+        path: &Path,
+        run: &Counts<Point>,
+        to_reach: &BTreeSet<Point>,
+    ) -> Result<(), Diagnosis> {
+        *self = AllRuns::read(path)?;
+        let wanted = to_reach.iter().map(|one| (one, 0));
+        let reached = run.each().map(|(one, count)| (one, count.times));
+        for (one, seeds) in wanted.chain(reached) {
+            let all = self.0.entry(one.clone()).or_default();
+            *all = all.saturating_add(seeds);
+        }
+        let lines = self.0.iter();
+        let lines = lines.map(|(Point { kind, what }, seeds)| format!("{seeds}\t{kind}\t{what}\n"));
+        replace_file(path, &format_version::with_header(lines)).map_err(|error| {
+            Diagnosis::new(format!("the coverage cannot be written: {error}"))
+                .at(path.display().to_string())
+                .advice("--coverage needs a file in an existing folder; you must be allowed to write to both")
+        })
+    }
+
+    /// Everything in the file, with the number of seeds that reached it.
+    pub fn each(&self) -> impl Iterator<Item = (&Point, u64)> {
+        self.0.iter().map(|(point, seeds)| (point, *seeds))
+    }
+}

@@ -1,0 +1,156 @@
+//! What is kept of one seed. The run itself is not: [`Campaign::replay`](crate::Campaign::replay) repeats it.
+
+use std::fmt;
+
+use invariants::Violation;
+use search::Failure;
+use search::explore::Reached;
+use serde::{Deserialize, Serialize};
+
+/// The result of one seed of any profile.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SeedResult {
+    pub seed: u64,
+    pub hash: u64,
+    /// What the seed generated, in words.
+    pub drawn: String,
+    /// Of a profile with faults.
+    pub violations: Vec<ViolationRecord>,
+    /// Of the upgrade profile.
+    pub path: Option<PathResult>,
+    pub reached: Vec<Point>,
+    pub events: u64,
+    pub messages: u64,
+    pub faults: u64,
+    pub simulated_us: u64,
+    /// From the last fault to an active controller.
+    pub recovery_us: Option<u64>,
+}
+
+impl SeedResult {
+    /// A violation is a failure even if a known bug causes it. An upgrade path with a known cause is none.
+    pub fn has_failed(&self) -> bool {
+        !self.violations.is_empty() || self.is_new()
+    }
+
+    /// Whether it has a failure that nothing known explains.
+    pub fn is_new(&self) -> bool {
+        self.violations.iter().any(|one| one.known_bugs.is_empty())
+            || self
+                .path
+                .as_ref()
+                .is_some_and(|path| path.end == PathEnd::Unknown)
+    }
+}
+
+/// A violation with its cause.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ViolationRecord {
+    /// The id of the invariant.
+    pub id: String,
+    pub node: Option<i32>,
+    pub at_us: u64,
+    pub symptom: String,
+    /// What was observed.
+    pub what: String,
+    /// The rule in one sentence.
+    pub says: String,
+    /// The known bugs that cause it; none if it is new.
+    pub known_bugs: Vec<String>,
+    /// The reason, if the symptom is the exit of a process.
+    pub exit: Option<String>,
+    /// [`Self::what`] without its numbers.
+    pub place: String,
+}
+
+impl ViolationRecord {
+    pub(crate) fn of(violation: &Violation, known_bugs: Vec<String>) -> Self {
+        let failure = Failure::of(violation);
+        ViolationRecord {
+            id: violation.id.to_owned(),
+            node: violation.node.map(|node| node.0),
+            at_us: violation.at.as_micros(),
+            symptom: failure.symptom.name().to_owned(),
+            what: violation.what.clone(),
+            says: violation.sentence.to_owned(),
+            known_bugs,
+            exit: failure.exit.map(|reason| format!("{reason:?}")),
+            place: failure.place,
+        }
+    }
+
+    /// What violations of the same failure have in common. New failures sort first.
+    pub(crate) fn identity(&self) -> (&[String], &str, &str, &Option<String>) {
+        (&self.known_bugs, &self.id, &self.symptom, &self.exit)
+    }
+}
+
+impl fmt::Display for ViolationRecord {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let node = self.node.map(|node| format!(" on node {node}"));
+        write!(
+            f,
+            "{} violated{}: {}",
+            self.id,
+            node.unwrap_or_default(),
+            self.what
+        )
+    }
+}
+
+/// Something that happened at least once in a run.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Point {
+    /// Such as `role` or `lost message`.
+    pub kind: String,
+    pub what: String,
+}
+
+impl From<Reached> for Point {
+    fn from(Reached { kind, what }: Reached) -> Self {
+        Point {
+            kind: kind.to_owned(),
+            what,
+        }
+    }
+}
+
+/// How an upgrade path ended.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PathResult {
+    pub end: PathEnd,
+    /// The known bugs and findings of [`PathEnd::KnownCause`].
+    pub causes: Vec<String>,
+    /// The unsupported step, if there is one, and the ending; `None` if something else than that step decided the ending.
+    pub ending: Option<(Option<String>, String)>,
+    pub transitions: Vec<Transition>,
+    /// The whole outcome in words.
+    pub outcome: String,
+}
+
+/// How far the ending of a path is understood, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum PathEnd {
+    AsAsked,
+    /// One of the endings that are stated for its unsupported step.
+    Stated,
+    KnownCause,
+    Unknown,
+}
+
+/// One phase of an upgrade path: a step between two releases, and the fault during it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Transition {
+    pub from: String,
+    pub to: String,
+    pub step: String,
+    #[serde(rename = "trouble")]
+    pub fault: Option<String>,
+}

@@ -1,0 +1,211 @@
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use files::limits::MAX_FAILURES_KEPT;
+use serde::{Deserialize, Serialize};
+
+use crate::counts::Counts;
+use crate::result::{PathEnd, Point, SeedResult, Transition, ViolationRecord};
+use crate::runs_hash::RunsHash;
+
+/// How many seeds of a distinct failure are named.
+const MAX_NAMED: usize = 10;
+
+/// The results of a set of seeds of one campaign.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Summary {
+    /// The hashes of consecutive seeds, by the first seed. All are kept, because their digest depends on their order.
+    hashes: BTreeMap<u64, Vec<u64>>,
+    /// How many seeds [failed](SeedResult::has_failed).
+    pub failed: u64,
+    /// How many of them in a [new](SeedResult::is_new) way.
+    pub new: u64,
+    /// The lowest failing seeds, the new failures first; at most [`MAX_FAILURES_KEPT`].
+    pub failures: Vec<SeedResult>,
+    /// The new failures first.
+    pub distinct: Vec<DistinctFailure>,
+    pub by_invariant: Counts<String>,
+    pub coverage: Counts<Point>,
+    pub events: u64,
+    pub messages: u64,
+    pub faults: u64,
+    pub simulated_us: u64,
+    /// The longest recovery in µs, and its seed.
+    pub slowest: Option<(u64, u64)>,
+    /// This and the following are the sums of the fields of [`PathResult`](crate::PathResult).
+    pub ends: Counts<PathEnd>,
+    pub causes: Counts<String>,
+    pub endings: Counts<(Option<String>, String)>,
+    pub transitions: Counts<Transition>,
+}
+
+/// The seeds that violate an invariant in the same way, for the same cause.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DistinctFailure {
+    pub count: u64,
+    /// The lowest ones.
+    pub seeds: Vec<u64>,
+    /// The seed that fails earliest, so its run is the shortest.
+    pub earliest: u64,
+    /// The violation in that run.
+    pub violation: ViolationRecord,
+}
+
+/// Two summaries have a seed in common, which a merge would count twice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("seed {0} is in both summaries")]
+#[non_exhaustive]
+pub struct Overlap(pub u64);
+
+impl Summary {
+    /// The summary of one seed.
+    pub fn of(result: &SeedResult) -> Self {
+        let (seed, path) = (result.seed, result.path.as_ref());
+        let distinct = result.violations.iter().map(|violation| DistinctFailure {
+            count: 1,
+            seeds: vec![seed],
+            earliest: seed,
+            violation: violation.clone(),
+        });
+        let mut distinct: Vec<_> = distinct.collect();
+        distinct.sort_by(|one, other| one.violation.identity().cmp(&other.violation.identity()));
+        Summary {
+            hashes: [(seed, vec![result.hash])].into(),
+            failed: result.has_failed().into(),
+            new: result.is_new().into(),
+            failures: result
+                .has_failed()
+                .then(|| SeedResult {
+                    reached: Vec::new(),
+                    ..result.clone()
+                })
+                .into_iter()
+                .collect(),
+            distinct,
+            by_invariant: Counts::of(seed, result.violations.iter().map(|one| one.id.clone())),
+            coverage: Counts::of(seed, result.reached.iter().cloned()),
+            events: result.events,
+            messages: result.messages,
+            faults: result.faults,
+            simulated_us: result.simulated_us,
+            slowest: result.recovery_us.map(|took| (took, seed)),
+            ends: Counts::of(seed, path.map(|path| path.end)),
+            causes: Counts::of(seed, path.iter().flat_map(|path| path.causes.clone())),
+            endings: Counts::of(seed, path.and_then(|path| path.ending.clone())),
+            transitions: Counts::of(seed, path.iter().flat_map(|path| path.transitions.clone())),
+        }
+    }
+
+    /// Adds other seeds of the same campaign. The result is the same for any order and grouping. After an error, nothing has
+    /// changed.
+    pub fn merge(&mut self, other: Summary) -> Result<(), Overlap> {
+        for (from, hashes) in &other.hashes {
+            let before = self.hashes.range(..from + hashes.len() as u64).next_back();
+            if let Some((start, _)) =
+                before.filter(|(start, own)| *start + own.len() as u64 > *from)
+            {
+                return Err(Overlap(*start.max(from)));
+            }
+        }
+        for (from, hashes) in other.hashes {
+            self.add_hashes(from, hashes);
+        }
+        self.failed += other.failed;
+        self.new += other.new;
+        for failure in other.failures {
+            let rank = |one: &SeedResult| (!one.is_new(), one.seed);
+            let at = self
+                .failures
+                .partition_point(|one| rank(one) < rank(&failure));
+            self.failures.insert(at, failure);
+            self.failures.truncate(MAX_FAILURES_KEPT);
+        }
+        for failure in other.distinct {
+            match self.find(&failure.violation) {
+                Ok(at) => self.distinct[at].merge(failure),
+                Err(at) => self.distinct.insert(at, failure),
+            }
+        }
+        self.by_invariant.merge(other.by_invariant);
+        self.coverage.merge(other.coverage);
+        self.events += other.events;
+        self.messages += other.messages;
+        self.faults += other.faults;
+        self.simulated_us += other.simulated_us;
+        self.slowest = self
+            .slowest
+            .into_iter()
+            .chain(other.slowest)
+            .max_by_key(|(took, seed)| (*took, Reverse(*seed)));
+        self.ends.merge(other.ends);
+        self.causes.merge(other.causes);
+        self.endings.merge(other.endings);
+        self.transitions.merge(other.transitions);
+        Ok(())
+    }
+
+    /// Joins ranges that touch, so that equal sets of seeds are equal values.
+    fn add_hashes(&mut self, from: u64, mut hashes: Vec<u64>) {
+        hashes.extend(
+            self.hashes
+                .remove(&(from + hashes.len() as u64))
+                .unwrap_or_default(),
+        );
+        match self.hashes.range_mut(..from).next_back() {
+            Some((start, before)) if start + before.len() as u64 == from => before.extend(hashes),
+            _ => drop(self.hashes.insert(from, hashes)),
+        }
+    }
+
+    fn find(&self, violation: &ViolationRecord) -> Result<usize, usize> {
+        self.distinct
+            .binary_search_by(|one| one.violation.identity().cmp(&violation.identity()))
+    }
+
+    /// Whether a seed has failed in this way.
+    pub fn has(&self, violation: &ViolationRecord) -> bool {
+        self.find(violation).is_ok()
+    }
+
+    /// The number of seeds.
+    pub fn ran(&self) -> u64 {
+        self.hashes.values().map(|hashes| hashes.len() as u64).sum()
+    }
+
+    /// The number of seeds that are not greater than this one.
+    pub(crate) fn ran_up_to(&self, seed: u64) -> u64 {
+        let ranges = self.hashes.range(..=seed);
+        ranges
+            .map(|(from, hashes)| (seed - from + 1).min(hashes.len() as u64))
+            .sum()
+    }
+
+    /// The highest seed.
+    pub fn last_seed(&self) -> Option<u64> {
+        let (from, hashes) = self.hashes.last_key_value()?;
+        Some(from + hashes.len() as u64 - 1)
+    }
+
+    /// One number for all runs, in seed order.
+    pub fn hash(&self) -> u64 {
+        let mut all = RunsHash::default();
+        for hash in self.hashes.values().flatten() {
+            all.take(*hash);
+        }
+        all.value()
+    }
+}
+
+impl DistinctFailure {
+    fn merge(&mut self, other: DistinctFailure) {
+        self.count += other.count;
+        self.seeds.extend(other.seeds);
+        self.seeds.sort_unstable();
+        self.seeds.truncate(MAX_NAMED);
+        if (other.violation.at_us, other.earliest) < (self.violation.at_us, self.earliest) {
+            (self.earliest, self.violation) = (other.earliest, other.violation);
+        }
+    }
+}

@@ -1,0 +1,75 @@
+use rehearse::upgrade::{Scope, published};
+use releases::Release;
+use search::explore::{Exploration, Profile, Quirks};
+
+use crate::{Campaign, Overlap, Point, SeedResult, Summary};
+
+fn merged(parts: impl IntoIterator<Item = Summary>) -> Summary {
+    let mut all = Summary::default();
+    for part in parts {
+        all.merge(part).unwrap();
+    }
+    all
+}
+
+#[test]
+fn any_order_and_grouping_of_stored_summaries_gives_the_same() {
+    let quirks = Quirks {
+        with: vec!["MUTANT-BOOTSTRAP-LACKS-A-RECORD".to_owned()],
+        without: Vec::new(),
+    };
+    let exploration =
+        Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], quirks.clone()).unwrap();
+    for campaign in [
+        Campaign::of_faults(exploration, false),
+        Campaign::of_paths(published(), Scope::Supported, quirks),
+    ] {
+        let seeds: Vec<Summary> = (1..=6)
+            .map(|seed| Summary::of(&campaign.seed(seed, &[])))
+            .collect();
+        let whole = merged(seeds.clone());
+        assert!(whole.failed > 1, "failures must be merged too");
+        let shard = |indexes: &[usize]| {
+            let stored =
+                serde_json::to_string(&merged(indexes.iter().map(|at| seeds[*at].clone())));
+            serde_json::from_str(&stored.unwrap()).unwrap()
+        };
+        assert_eq!(
+            merged([shard(&[5, 1]), shard(&[3]), shard(&[4, 0, 2])]),
+            whole
+        );
+        assert_ne!(
+            merged([shard(&[0, 1, 2]), shard(&[4, 5])]).hash(),
+            whole.hash()
+        );
+
+        let mut twice = whole.clone();
+        assert_eq!(twice.merge(shard(&[2, 3])), Err(Overlap(3)));
+        assert_eq!(twice, whole);
+    }
+}
+
+#[test]
+fn seeds_are_saturated_when_their_second_half_reached_nothing_new() {
+    let mut summary = Summary::default();
+    for seed in 1..=1_001 {
+        let what = ["a", "b", "c"][usize::from(seed >= 400) + usize::from(seed > 1_000)].to_owned();
+        let reached = vec![Point {
+            kind: "role".to_owned(),
+            what,
+        }];
+        summary
+            .merge(Summary::of(&SeedResult {
+                seed,
+                reached,
+                ..SeedResult::default()
+            }))
+            .unwrap();
+        assert_eq!(
+            summary.is_saturated(),
+            (800..=1_000).contains(&seed),
+            "{seed}"
+        );
+    }
+    assert_eq!(summary.seeds_until_last_new(), 1_001);
+}

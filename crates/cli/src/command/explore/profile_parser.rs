@@ -1,0 +1,29 @@
+use campaign::SeedKind;
+use clap::builder::{PossibleValue, TypedValueParser};
+use clap::error::ErrorKind;
+
+/// Reads a name or a path, and lists the names in completions.
+#[derive(Clone)]
+pub(super) struct ProfileParser;
+
+impl TypedValueParser for ProfileParser {
+    type Value = SeedKind;
+
+    fn parse_ref(
+        &self,
+        command: &clap::Command,
+        argument: Option<&clap::Arg>,
+        value: &std::ffi::OsStr,
+    ) -> Result<SeedKind, clap::Error> {
+        let text = value.to_string_lossy();
+        SeedKind::named(&text).map_err(|why| {
+            let argument = argument.map(ToString::to_string).unwrap_or_default();
+            let what = format!("invalid value '{text}' for '{argument}': {why}\n");
+            clap::Error::raw(ErrorKind::ValueValidation, what).with_cmd(command)
+        })
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        Some(Box::new(SeedKind::names().map(PossibleValue::new)))
+    }
+}
