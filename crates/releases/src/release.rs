@@ -264,23 +264,8 @@ pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> &'a
             .take_while(|(a, b)| a == b)
             .count()
     };
-    let closeness = |name: &&str| (Reverse(edit_distance(given, name)), agreement(name));
+    let closeness = |name: &&str| (Reverse(strsim::levenshtein(given, name)), agreement(name));
     names.into_iter().max_by_key(closeness).unwrap_or("")
-}
-
-fn edit_distance(a: &str, b: &str) -> usize {
-    let b: Vec<char> = b.chars().collect();
-    let mut row: Vec<usize> = (0..=b.len()).collect();
-    for (i, from) in a.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = i + 1;
-        for (j, to) in b.iter().enumerate() {
-            let substitute = diagonal + usize::from(from != *to);
-            diagonal = row[j + 1];
-            row[j + 1] = substitute.min(row[j] + 1).min(row[j + 1] + 1);
-        }
-    }
-    row[b.len()]
 }
 
 #[cfg(test)]

@@ -101,19 +101,10 @@ fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
 
 /// Breaks long lines between words. Columns in short lines stay as they are.
 fn wrapped<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<'static>> {
-    let width = usize::from(width) - 1;
-    let mut out = Vec::new();
-    for line in lines {
-        let mut rest = line.as_str();
-        while let Some((end, _)) = rest.char_indices().nth(width) {
-            let space = rest[..end].trim_end().rfind(' ').filter(|at| *at > 0);
-            let (part, after) = rest.split_at(space.unwrap_or(end));
-            out.push(Line::from(format!(" {part}")));
-            rest = after.trim_start();
-        }
-        out.push(Line::from(format!(" {rest}")));
-    }
-    out
+    let options = textwrap::Options::new(usize::from(width) - 1)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let parts = lines.flat_map(|line| textwrap::wrap(line, &options));
+    parts.map(|part| Line::from(format!(" {part}"))).collect()
 }
 
 fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) {

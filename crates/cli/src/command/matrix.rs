@@ -36,7 +36,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
         report::save(path, &matrix, &console.typed)?;
     }
     match args.output.form() {
-        _ if args.csv => console.out.write_all(table::csv(&matrix).as_bytes())?,
+        _ if args.csv => table::csv(&matrix, console.out)?,
         OutputForm::Json => files::json::print(console, &document::document(&matrix))?,
         OutputForm::Text => table::print(console, &matrix)?,
     }

@@ -5,11 +5,15 @@ use std::path::Path;
 /// A file name as one argument, which no command takes for an option.
 pub fn path(path: impl AsRef<Path>) -> String {
     let text = path.as_ref().to_string_lossy();
-    let text = if text.starts_with('-') {
-        format!("./{text}").into()
+    if text.starts_with('-') {
+        word(&format!("./{text}"))
     } else {
-        text
-    };
-    let quoted = shlex::Quoter::new().allow_nul(true).quote(&text);
+        word(&text)
+    }
+}
+
+/// Any text as one argument.
+pub fn word(text: &str) -> String {
+    let quoted = shlex::Quoter::new().allow_nul(true).quote(text);
     quoted.expect("only NUL is refused").into_owned()
 }

@@ -9,6 +9,7 @@ mod tools;
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::ServerConfig;
+use engine::describe::shell::{path as operand, word as quoted};
 use records::NodeId;
 use rehearse::diagnose::{NodeFacts, RecoveryProcedure};
 use rehearse::{Edit, Plan, Step};
@@ -252,23 +253,5 @@ impl<'a> Script<'a> {
         }
         self.releases.extend(&exchange.releases);
         self.start(&[]);
-    }
-}
-
-/// One word of a POSIX shell.
-fn quoted(text: &str) -> String {
-    let quoter = shlex::Quoter::new().allow_nul(true);
-    quoter
-        .quote(text)
-        .expect("only a NUL cannot be quoted")
-        .into_owned()
-}
-
-/// A path that no command takes for an option.
-fn operand(path: &str) -> String {
-    if path.starts_with('-') {
-        quoted(&format!("./{path}"))
-    } else {
-        quoted(path)
     }
 }

@@ -1,6 +1,5 @@
 //! Prints the matrix as tables or as comma-separated values.
 
-use std::fmt::Write as _;
 use std::io;
 
 use comfy_table::{Cell as TableCell, CellAlignment, Color, Table, presets};
@@ -92,70 +91,39 @@ fn coloured(outcome: &CellOutcome) -> TableCell {
 }
 
 /// Both tables below each other, with one line for each cell.
-pub fn csv(matrix: &Matrix) -> String {
-    let mut text = String::from(
-        "table,row,quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal\n",
-    );
+pub fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
+    let mut writer = csv::Writer::from_writer(out);
+    writer.write_record("table,row,quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal".split(','))?;
+    let mut line =
+        |[table, row]: [&str; 2], quorum: QuorumKind, server: Release, outcome: &CellOutcome| {
+            writer.write_record([
+                table,
+                row,
+                quorum.name(),
+                server.name(),
+                outcome.verdict.name(),
+                outcome.source_name(),
+                &outcome.records.to_string(),
+                outcome.write.map_or("", super::cell::Write::name),
+                outcome.metadata_version.unwrap_or(""),
+                outcome.refusal.as_deref().unwrap_or(""),
+            ])
+        };
     for cell in &matrix.formatters {
         line(
-            &mut text,
             ["formatter", cell.row.name()],
             cell.quorum,
             cell.server,
             &cell.outcome,
-        );
+        )?;
     }
     for cell in &matrix.states {
-        let number = cell.row.number().to_string();
         line(
-            &mut text,
-            ["state", &number],
+            ["state", &cell.row.number().to_string()],
             cell.quorum,
             cell.server,
             &cell.outcome,
-        );
+        )?;
     }
-    text
-}
-
-fn line(
-    text: &mut String,
-    row: [&str; 2],
-    quorum: QuorumKind,
-    server: Release,
-    outcome: &CellOutcome,
-) {
-    let fields = [
-        row[0],
-        row[1],
-        quorum.name(),
-        server.name(),
-        outcome.verdict.name(),
-        outcome.source_name(),
-        &outcome.records.to_string(),
-        outcome.write.map_or("", super::cell::Write::name),
-        outcome.metadata_version.unwrap_or(""),
-        &quoted(outcome.refusal.as_deref().unwrap_or("")),
-    ];
-    writeln!(text, "{}", fields.join(",")).expect("text takes any writing");
-}
-
-/// A field in quotation marks, if it contains commas, quotation marks or line ends.
-fn quoted(field: &str) -> String {
-    if field.contains([',', '"', '\n']) {
-        format!("\"{}\"", field.replace('"', "\"\""))
-    } else {
-        field.to_owned()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn fields_that_would_be_misread_are_quoted() {
-        assert_eq!(quoted("plain"), "plain");
-        assert_eq!(quoted("a, \"b\""), "\"a, \"\"b\"\"\"");
-    }
+    writer.flush()
 }
