@@ -16,13 +16,20 @@ const CANDIDATES_A_JOB: usize = 4;
 /// Threads that run simulations.
 pub struct Jobs {
     pool: ThreadPool,
-    interrupt: Interrupt,
+    interrupt: Option<Interrupt>,
 }
 
 impl Jobs {
     /// So many at once, or as many as there are processors. From now on Ctrl-C ends their runs instead of the program.
     pub fn new(count: Option<u16>) -> Result<Self, Diagnosis> {
-        let interrupt = Interrupt::awaited();
+        Ok(Jobs {
+            interrupt: Some(Interrupt::awaited()),
+            ..Jobs::uninterrupted(count)?
+        })
+    }
+
+    /// The same for work without a partial result: Ctrl-C still ends the program.
+    pub fn uninterrupted(count: Option<u16>) -> Result<Self, Diagnosis> {
         let mut pool = rayon::ThreadPoolBuilder::new();
         if let Some(count) = count {
             pool = pool.num_threads(usize::from(count));
@@ -30,7 +37,10 @@ impl Jobs {
         let pool = pool
             .build()
             .map_err(|error| Diagnosis::new(format!("the jobs cannot be started: {error}")))?;
-        Ok(Jobs { pool, interrupt })
+        Ok(Jobs {
+            pool,
+            interrupt: None,
+        })
     }
 
     pub fn count(&self) -> usize {
@@ -39,7 +49,7 @@ impl Jobs {
 
     /// Whether Ctrl-C was pressed.
     pub fn interrupted(&self) -> bool {
-        self.interrupt.came()
+        self.interrupt.is_some_and(Interrupt::came)
     }
 
     /// What a function gives for each item, in their order; nothing for those that Ctrl-C ended or came before.
@@ -101,9 +111,11 @@ impl Jobs {
         })
     }
 
+    /// Runs `work`, whose parallel iterators use these threads.
+    ///
     /// While a worker of another pool waits for this one, it takes up its own pool's next job on the same stack. A caller that
     /// runs hundreds of commands in parallel would overflow that stack, so a plain thread waits instead.
-    fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
+    pub fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
         if rayon::current_thread_index().is_none() || self.pool.current_thread_index().is_some() {
             return self.pool.install(work);
         }

@@ -3,9 +3,9 @@
 use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::command::{
-    bench, completions, diagnose, drive, explain, explore, feature_dependencies, format, info,
-    inspect, man, matrix, migrate, playground, random_uuid, rehearse, replay, run, shrink, step,
-    sweep, version_mapping,
+    bench, completions, diagnose, drive, examples, explain, explore, feature_dependencies, format,
+    info, inspect, man, matrix, migrate, playground, random_uuid, rehearse, replay, run, shrink,
+    step, sweep, version_mapping,
 };
 use terminal::{CommandError, Console, Exit};
 
@@ -31,11 +31,13 @@ pub struct Cli {
 /// One subcommand and its arguments.
 #[derive(Debug, Subcommand)]
 pub enum CliCommand {
+    /// List, run or write out the shipped scenarios and the sample cluster
+    Examples(examples::ExamplesArgs),
     /// Run scenario files and print a table of verdicts
     Run(run::RunArgs),
     /// Start copies of real controller directories on a release, and show the result
     Rehearse(rehearse::RehearseArgs),
-    /// Tell why copies of real controllers have no leader, and try ways out on them
+    /// Explain why a quorum is unhealthy, and try recovery procedures on copies
     Diagnose(diagnose::DiagnoseArgs),
     /// Run random clusters with random faults, one for each seed, and report violated invariants
     Explore(explore::ExploreArgs),
@@ -67,7 +69,7 @@ pub enum CliCommand {
     VersionMapping(version_mapping::VersionMappingArgs),
     /// Show the dependencies of a feature level
     FeatureDependencies(feature_dependencies::FeatureDependenciesArgs),
-    /// Explain a release, a rule or a quirk in plain words
+    /// Explain a release, a rule, a known bug or an invariant
     Explain(explain::ExplainArgs),
     /// Measure the speed of the simulator on this machine
     Bench(bench::BenchArgs),
@@ -81,6 +83,7 @@ impl CliCommand {
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
         match self {
+            CliCommand::Examples(args) => examples::run(args, console),
             CliCommand::Run(args) => run::run(args, console),
             CliCommand::Rehearse(args) => rehearse::run(args, console),
             CliCommand::Diagnose(args) => diagnose::run(args, console),

@@ -2,9 +2,9 @@
 
 use std::ffi::OsString;
 
-use clap::Parser as _;
+use clap::{CommandFactory as _, FromArgMatches as _};
 
-use crate::{cli, command};
+use crate::{cli, command, help};
 use terminal::guard::{Guard, Stream};
 use terminal::{CommandError, Console, Diagnosis, Exit, Style};
 
@@ -29,10 +29,20 @@ where
     let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
     let typed = args.iter().map(|word| word.to_string_lossy().into_owned());
     guarded.typed = typed.collect();
-    let args = match command::rehearse::path_file::expanded(args) {
+    let mut unused = Vec::new();
+    let args = match command::rehearse::path_file::expanded(args, &mut unused) {
         Ok(args) => args,
         Err(diagnosis) => return finish(Err(diagnosis.into()), &mut guarded),
     };
+    if !unused.is_empty() {
+        unused.dedup();
+        // If standard error is closed, nobody can read the note.
+        let _ = writeln!(
+            guarded.err,
+            "note: diagnose examines the nodes as they are, and ignores these lines of the path: {}",
+            unused.join(", ")
+        );
+    }
     let args = match command::format::canonical(args) {
         Ok(args) => args,
         Err(usage) => {
@@ -41,7 +51,8 @@ where
             return finish(told, &mut guarded);
         }
     };
-    match cli::Cli::try_parse_from(args) {
+    let matches = help::grouped(cli::Cli::command()).try_get_matches_from(args);
+    match matches.and_then(|matches| cli::Cli::from_arg_matches(&matches)) {
         Ok(cli) => finish(cli.command.run(&mut guarded), &mut guarded),
         Err(error) => told_by_clap(&error, &mut guarded),
     }

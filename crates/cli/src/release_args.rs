@@ -14,7 +14,7 @@ use terminal::{CommandError, Diagnosis};
 #[derive(Clone, Debug, Args)]
 pub struct ReleaseArgs {
     /// The release whose rules are followed
-    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Release,
     /// The known bugs.
     #[command(flatten)]
@@ -32,7 +32,7 @@ impl ReleaseArgs {
 /// The options that add or remove known bugs.
 #[derive(Clone, Debug, Default, Args)]
 pub struct QuirkArgs {
-    /// Plant a known bug into every release that does not have it (kraftsim explain lists them)
+    /// Inject a known bug into every release that does not have it (kraftsim explain lists them)
     #[arg(long = "with", value_name = "QUIRK", value_parser = QuirkParser, hide_possible_values = true)]
     pub planted: Vec<&'static str>,
     /// Fix a known bug in every release that has it

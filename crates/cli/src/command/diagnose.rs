@@ -7,6 +7,8 @@ mod remedy;
 mod report;
 mod script;
 
+use std::path::PathBuf;
+
 use clap::Args;
 use rehearse::diagnose;
 use rehearse::diagnose::{NodeFacts, Trial};
@@ -34,6 +36,9 @@ pub struct DiagnoseArgs {
     /// The nodes that are there, and what they run.
     #[command(flatten)]
     pub copies: CopiesArgs,
+    /// Read the nodes and their release from a path file of rehearse; its steps are not run
+    #[arg(long = "path", value_name = "FILE")]
+    pub path_file: Option<PathBuf>,
     /// Show every recovery procedure, where each fact stands, and what Kafka's tools would print
     #[arg(short, long)]
     pub verbose: bool,

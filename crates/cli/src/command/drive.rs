@@ -19,7 +19,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 )]
 pub struct DriveArgs {
     /// The release that all nodes run
-    #[arg(long, value_name = "RELEASE")]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE")]
     pub kafka: Release,
     /// What the crates of the model say.
     #[command(flatten)]

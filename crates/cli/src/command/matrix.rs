@@ -9,6 +9,7 @@ mod table;
 
 use std::path::PathBuf;
 
+use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 
 use self::cells::Matrix;
@@ -24,6 +25,9 @@ pub struct MatrixArgs {
     /// Write the matrix as an interactive page, too: each cell opens its run
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
+    /// How many cases run at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
+    pub jobs: Option<u16>,
     /// How it is printed.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -31,9 +35,10 @@ pub struct MatrixArgs {
 
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let matrix = Matrix::compute();
+    let (jobs, typed) = (Jobs::uninterrupted(args.jobs)?, &console.typed);
+    let matrix = jobs.install(Matrix::compute);
     if let Some(path) = &args.report {
-        report::save(path, &matrix, &console.typed)?;
+        jobs.install(|| report::save(path, &matrix, typed))?;
     }
     match args.output.form() {
         _ if args.csv => table::csv(&matrix, console.out)?,

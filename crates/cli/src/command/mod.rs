@@ -1,7 +1,7 @@
 //! The subcommands. Each has its own module with its arguments (a clap struct) and
 //! `fn run(&Args, &mut Console) -> Result<Exit, CommandError>`.
 //!
-//! Main commands: [`rehearse`], [`diagnose`], [`run`], [`explore`], [`shrink`], [`sweep`], [`replay`]. Step by step: [`step`], [`playground`], [`drive`]. Speed: [`mod@bench`].
+//! Main commands: [`examples`], [`rehearse`], [`diagnose`], [`run`], [`explore`], [`shrink`], [`sweep`], [`replay`]. Step by step: [`step`], [`playground`], [`drive`]. Speed: [`mod@bench`].
 //! Showing data: [`matrix`], [`inspect`], [`explain`]. Commands of kafka-storage: [`mod@format`], [`info`],
 //! [`random_uuid`], [`version_mapping`], [`feature_dependencies`]. For shells: [`completions`], [`man`].
 
@@ -9,6 +9,7 @@ pub mod bench;
 pub mod completions;
 pub mod diagnose;
 pub mod drive;
+pub mod examples;
 pub mod explain;
 pub mod explore;
 pub mod feature_dependencies;

@@ -45,7 +45,7 @@ pub struct ReplayArgs {
     #[arg(long, value_name = "RUN.json")]
     pub recorded: Option<PathBuf>,
     /// Let every process run this release the second time
-    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The known bugs of the second run.
     #[command(flatten)]

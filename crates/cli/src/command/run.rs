@@ -9,6 +9,8 @@ pub(crate) mod viewed;
 
 use std::path::PathBuf;
 
+use campaign::Seeds;
+use campaign::jobs::MAX_JOBS;
 use clap::Args;
 use engine::observer::JournalEntry;
 use engine::playback as simulated;
@@ -42,14 +44,17 @@ pub struct RunArgs {
     /// Write what the commands print into the scenarios as their expected output
     #[arg(long, conflicts_with_all = ["kafka", "planted", "mended"])]
     pub bless: bool,
-    /// Also check the expectations under N other schedules: the seeds 1 to N, each with random delays
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
-    pub seeds: Option<u32>,
+    /// Also check the expectations under other schedules, each with random delays: the seeds 1 to N, A..B without B, or A..=B
+    #[arg(long, value_name = "N|A..B", value_parser = schedules::seeds)]
+    pub seeds: Option<Seeds>,
+    /// How many schedules of --seeds run at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
+    pub jobs: Option<u16>,
     /// Run under this one of the schedules of --seeds; the output is not compared then
     #[arg(long, value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,
     /// Let every process run this release, whatever the scenarios say; their output is not compared then
-    #[arg(long, value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The known bugs; with any, output is not compared.
     #[command(flatten)]
@@ -88,6 +93,15 @@ fn wire(text: &str) -> Result<Wire, String> {
 
 /// Runs the command.
 pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    run_sources(args, scenarios::find(&args.paths)?, console)
+}
+
+/// Runs these scenarios instead of those that `args` names.
+pub(crate) fn run_sources(
+    args: &RunArgs,
+    sources: Vec<ScenarioText>,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
     let for_output = match args.report {
         Some(_) => viewer::options(),
@@ -101,7 +115,6 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
         ..for_output
     };
     check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
-    let sources = scenarios::find(&args.paths)?;
     if let Some(dir) = &args.keep {
         keep::check(&sources, dir)?;
     }
@@ -121,7 +134,7 @@ pub fn run(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> 
         }
     }
     let is_interrupted = match args.seeds {
-        Some(count) => schedules::check(&mut reports, count)?,
+        Some(seeds) => schedules::check(&mut reports, seeds, args.jobs)?,
         None => false,
     };
     if args.bless {

@@ -53,8 +53,9 @@ const fn first_voters(long: &'static str, short: char, value: Value) -> ToolOpti
 }
 
 /// Options that only kraftsim has: those with a value, and those without one.
-const OWN: [&str; 5] = [
+const OWN: [&str; 6] = [
     "--kafka",
+    "--on",
     "--with",
     "--without",
     "--directory-id",

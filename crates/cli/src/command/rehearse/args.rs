@@ -29,7 +29,12 @@ pub struct CopiesArgs {
     #[command(flatten)]
     pub nodes: NodesArgs,
     /// The release that the nodes run: RELEASE for all of them, ID=RELEASE for one
-    #[arg(long, value_name = "[ID=]RELEASE", required = true)]
+    #[arg(
+        long,
+        visible_alias = "kafka",
+        value_name = "[ID=]RELEASE",
+        required = true
+    )]
     pub on: Vec<Assignment>,
     /// The known bugs.
     #[command(flatten)]
@@ -37,8 +42,8 @@ pub struct CopiesArgs {
     /// The first seed: it decides delays, elections and pauses between starts
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// How many seeds are tried, one after the other
-    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
+    /// How many seeds are tried, beginning with --seed; or a range: A..B without B, A..=B with it
+    #[arg(long, value_name = "N|A..B", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     pub seeds: u64,
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
@@ -143,6 +148,7 @@ pub enum Requirement {
     /// A controller is active at the end, and has everything that the given directories hold
     NoLoss,
     /// After every phase the cluster can go back to the releases before
+    #[value(alias = "rollback")]
     WayBack,
     /// After every phase all nodes run and follow an active controller, and no request is refused
     Healthy,

@@ -3,10 +3,11 @@
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
-use clap::{Args as _, Command};
+use campaign::Seeds;
+use clap::{Arg, Args as _, Command};
 use scenario::nearest;
 
-use super::args::RehearseArgs;
+use super::args::{CopiesArgs, RehearseArgs};
 use files::limits::MAX_CONFIG_BYTES;
 use files::text_file;
 use terminal::Diagnosis;
@@ -16,11 +17,17 @@ const NAMES_A_FILE: [&str; 3] = ["config", "then-config", "data"];
 /// Options with two values, of which the second may be left out.
 const TWO_VALUES: [&str; 1] = ["roll"];
 
-/// The arguments with the lines of each `--path FILE` in its place.
-pub(crate) fn expanded(args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> {
-    if args.get(1).is_none_or(|command| command != "rehearse") {
-        return Ok(args);
-    }
+/// The arguments of `rehearse` or `diagnose` with the lines of each `--path FILE` in its place, and with a range of seeds as
+/// `--seed` and a count. Options of a file that `diagnose` has no use for are added to `unused`.
+pub(crate) fn expanded(
+    args: Vec<OsString>,
+    unused: &mut Vec<String>,
+) -> Result<Vec<OsString>, Diagnosis> {
+    let mut unused = match args.get(1).and_then(|command| command.to_str()) {
+        Some("rehearse") => None,
+        Some("diagnose") => Some(unused),
+        _ => return Ok(args),
+    };
     let mut expanded = Vec::with_capacity(args.len());
     let mut args = args.into_iter();
     while let Some(arg) = args.next() {
@@ -31,26 +38,67 @@ pub(crate) fn expanded(args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> 
             None => None,
         };
         match file {
-            Some(file) => expanded.extend(options_in(Path::new(&file))?),
+            Some(file) => expanded.extend(options_in(Path::new(&file), unused.as_deref_mut())?),
             // A --path without a file is refused as every other option without its value.
             None => expanded.push(arg),
         }
     }
-    Ok(expanded)
+    with_seed_counts(expanded)
 }
 
-fn options_in(file: &Path) -> Result<Vec<OsString>, Diagnosis> {
+fn with_seed_counts(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis> {
+    let text = |at: usize| {
+        args.get(at)
+            .and_then(|arg| arg.to_str())
+            .unwrap_or_default()
+    };
+    let range = (0..args.len()).find_map(|at| {
+        let (value, end) = match text(at).strip_prefix("--seeds=") {
+            None if text(at) == "--seeds" => (text(at + 1), at + 2),
+            joined => (joined?, at + 1),
+        };
+        value.contains("..").then_some((value, at..end))
+    });
+    let Some((value, words)) = range else {
+        return Ok(args);
+    };
+    let refused = |why: String| Diagnosis::new(why).at(format!("--seeds {value}"));
+    let seeds = value
+        .parse::<Seeds>()
+        .map_err(|error| refused(error.to_string()))?;
+    if (0..args.len()).any(|at| text(at).split('=').next() == Some("--seed")) {
+        return Err(
+            refused("a range of seeds names the first seed already".to_owned())
+                .advice("leave out --seed"),
+        );
+    }
+    let options = [
+        format!("--seed={}", seeds.from),
+        format!("--seeds={}", seeds.count()),
+    ];
+    args.splice(words, options.map(OsString::from));
+    Ok(args)
+}
+
+fn long_names(command: &Command) -> Vec<&str> {
+    let names = command
+        .get_arguments()
+        .filter_map(Arg::get_long_and_visible_aliases);
+    names.flatten().filter(|name| *name != "path").collect()
+}
+
+fn options_in(
+    file: &Path,
+    mut unused: Option<&mut Vec<String>>,
+) -> Result<Vec<OsString>, Diagnosis> {
     let shown = file.display().to_string();
     let cannot = |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&shown);
     let text = text_file::read(file, MAX_CONFIG_BYTES).map_err(cannot)?;
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let lines = files::format_version::lines_of(&text).map_err(|newer| newer.at(file))?;
     let command = RehearseArgs::augment_args(Command::new("rehearse"));
-    let known: Vec<&str> = command
-        .get_arguments()
-        .filter_map(|arg| arg.get_long())
-        .filter(|name| *name != "path")
-        .collect();
+    let of_nodes = CopiesArgs::augment_args(Command::new("diagnose"));
+    let (known, of_nodes) = (long_names(&command), long_names(&of_nodes));
     let folder = file.parent().unwrap_or(Path::new(""));
     let mut options = Vec::new();
     for (at, line) in lines {
@@ -67,6 +115,10 @@ fn options_in(file: &Path) -> Result<Vec<OsString>, Diagnosis> {
                 Some(near) => told.advice(format!("did you mean `{near}`?")),
                 None => told.expected("an option without its dashes, such as: roll 4.4.0"),
             });
+        }
+        if let Some(unused) = unused.as_mut().filter(|_| !of_nodes.contains(&name)) {
+            unused.push(name.to_owned());
+            continue;
         }
         options.push(OsString::from(format!("--{name}")));
         options.extend(values(name, value.trim(), folder));

@@ -5,17 +5,40 @@ use std::ops::ControlFlow;
 use engine::playback::{Options, run};
 
 use super::report::{RunReport, Schedules};
+use campaign::Seeds;
 use campaign::jobs::Jobs;
 use terminal::Diagnosis;
 
-/// Runs each scenario under so many schedules. Returns whether Ctrl-C came first.
-pub(super) fn check(reports: &mut [RunReport], count: u32) -> Result<bool, Diagnosis> {
-    let jobs = Jobs::new(None)?;
+const MAX_SCHEDULES: u64 = 1_000_000;
+
+/// Reads a count or a range.
+pub(super) fn seeds(text: &str) -> Result<Seeds, String> {
+    let range = if text.contains("..") {
+        text.to_owned()
+    } else {
+        format!("1..={text}")
+    };
+    let seeds = range
+        .parse::<Seeds>()
+        .ok()
+        .filter(|seeds| seeds.count() <= MAX_SCHEDULES);
+    seeds.ok_or_else(|| {
+        format!("expected 1 to {MAX_SCHEDULES} seeds: their number, A..B without B, or A..=B")
+    })
+}
+
+/// Runs each scenario under these schedules. Returns whether Ctrl-C came first.
+pub(super) fn check(
+    reports: &mut [RunReport],
+    seeds: Seeds,
+    jobs: Option<u16>,
+) -> Result<bool, Diagnosis> {
+    let jobs = Jobs::new(jobs)?;
     for report in reports {
         let mut schedules = Schedules::default();
         let run = |seed| (seed, first_failure(report, seed));
         schedules.ran = jobs.stream(
-            1..u64::from(count) + 1,
+            seeds.from..seeds.to,
             || true,
             run,
             |(seed, failure)| {

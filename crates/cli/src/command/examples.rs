@@ -1,0 +1,251 @@
+//! The shipped scenarios and the sample cluster, for a program that was installed without the repository.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand};
+use config::properties::Properties;
+use engine::describe::{counted, shell};
+use files::new_folder::NewFolder;
+use files::scenarios;
+use scenario::nearest;
+use serde_json::json;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+use super::run::{RunArgs, run_sources};
+use crate::output_args::{OutputArgs, OutputForm};
+
+type File = (&'static str, &'static [u8]);
+
+const SAMPLE_CLUSTER: &str = "upgrades";
+
+/// Arguments of `kraftsim examples`.
+#[derive(Clone, Debug, Args)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    after_help = "Examples:\n  kraftsim examples\n  kraftsim examples run kip-1170\n  kraftsim examples write demo"
+)]
+#[non_exhaustive]
+pub struct ExamplesArgs {
+    #[command(subcommand)]
+    action: Option<Action>,
+    #[command(flatten)]
+    list: ListArgs,
+}
+
+#[derive(Clone, Debug, Args)]
+struct ListArgs {
+    /// List only these folders or files
+    #[arg(value_name = "NAME")]
+    names: Vec<String>,
+    #[command(flatten)]
+    output: OutputArgs,
+}
+
+#[derive(Clone, Debug, Subcommand)]
+enum Action {
+    /// List the examples (the default)
+    List(ListArgs),
+    /// Run scenarios, with the options of `kraftsim run`
+    #[command(mut_arg("paths", |arg| arg.required(false).value_name("NAME").help("Folders or scenarios of the list; all unless given")))]
+    #[command(mut_arg("bless", |arg| arg.hide(true)))]
+    Run(RunArgs),
+    /// Write examples into a new folder
+    Write {
+        /// The new folder
+        dir: PathBuf,
+        /// Folders or files of the list; all unless given
+        #[arg(value_name = "NAME")]
+        names: Vec<String>,
+    },
+}
+
+/// Runs the command.
+pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    match &args.action {
+        None => list(&args.list, console),
+        Some(Action::List(args)) => list(args, console),
+        Some(Action::Run(args)) => run_scenarios(args, console),
+        Some(Action::Write { dir, names }) => {
+            let files = with_inputs(&chosen(names)?);
+            write(dir, &files)?;
+            writeln!(console.out, "wrote {}", counted(files.len() as u64, "file"))?;
+            if files.iter().any(|(name, _)| is_scenario(name)) {
+                writeln!(console.out, "  kraftsim run {}", shell::path(dir))?;
+            }
+            for (name, _) in files.iter().filter(|(name, _)| is_path(name)) {
+                writeln!(
+                    console.out,
+                    "  kraftsim rehearse --path {}",
+                    shell::path(dir.join(name))
+                )?;
+            }
+            Ok(Exit::Held)
+        }
+    }
+}
+
+fn is_scenario(name: &str) -> bool {
+    Path::new(name)
+        .extension()
+        .is_some_and(|it| it == "scenario")
+}
+
+fn is_path(name: &str) -> bool {
+    Path::new(name).extension().is_some_and(|it| it == "path")
+}
+
+fn folder(name: &str) -> &str {
+    name.split('/').next().unwrap_or_default()
+}
+
+/// The files with these names, with or without their extension, and those in folders with these names.
+fn chosen(names: &[String]) -> Result<Vec<File>, Diagnosis> {
+    let is_meant = |name: &str, file: &str| {
+        !name.is_empty()
+            && (Path::new(file).starts_with(name)
+                || Path::new(file).with_extension("") == Path::new(name))
+    };
+    let all = || simulations::FILES.iter().copied();
+    if let Some(name) = names
+        .iter()
+        .find(|name| !all().any(|(file, _)| is_meant(name, file)))
+    {
+        let near = nearest(name, all().flat_map(|(file, _)| [folder(file), file]));
+        let advice = near.map_or("`kraftsim examples` lists them".to_owned(), |near| {
+            format!("did you mean `{near}`?")
+        });
+        return Err(Diagnosis::new("there is no such example")
+            .found(name)
+            .advice(advice));
+    }
+    Ok(all()
+        .filter(|(file, _)| names.is_empty() || names.iter().any(|name| is_meant(name, file)))
+        .collect())
+}
+
+/// Adds the directories and archives that these scenarios and paths may read.
+fn with_inputs(files: &[File]) -> Vec<File> {
+    let all = simulations::FILES.iter().copied();
+    all.filter(|(name, _)| {
+        let is_input = !is_scenario(name) && !is_path(name);
+        files
+            .iter()
+            .any(|(one, _)| one == name || (is_input && folder(one) == folder(name)))
+    })
+    .collect()
+}
+
+/// The title of a scenario, or the first comment of a path.
+fn title(content: &[u8]) -> String {
+    let text = String::from_utf8_lossy(content);
+    let first = |mark: &str| text.lines().find_map(|line| line.strip_prefix(mark));
+    let title = first("title ").map(|title| title.trim_matches('"'));
+    title.or_else(|| first("# ")).unwrap_or_default().to_owned()
+}
+
+fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let mut files = chosen(&args.names)?;
+    files.retain(|(name, _)| is_scenario(name) || is_path(name));
+    if args.output.form() == OutputForm::Json {
+        let rows = files
+            .iter()
+            .map(|(name, content)| json!({ "name": name, "title": title(content) }));
+        files::json::print(console, &json!({ "examples": rows.collect::<Vec<_>>() }))?;
+        return Ok(Exit::Held);
+    }
+    for group in files.chunk_by(|one, other| folder(one.0) == folder(other.0)) {
+        let width = group
+            .iter()
+            .map(|(name, _)| name.len())
+            .max()
+            .unwrap_or_default();
+        for (name, content) in group {
+            writeln!(console.out, "{name:width$}  {}", title(content))?;
+        }
+        writeln!(console.out)?;
+    }
+    writeln!(
+        console.out,
+        "run a folder or a scenario: kraftsim examples run kip-1170\n\
+         write all, with the sample cluster in {SAMPLE_CLUSTER}/three-controllers: kraftsim examples write DIR"
+    )?;
+    Ok(Exit::Held)
+}
+
+fn not_written(error: &io::Error) -> Diagnosis {
+    Diagnosis::new(format!("the examples cannot be written: {error}"))
+}
+
+fn write(dir: &Path, files: &[File]) -> Result<(), Diagnosis> {
+    const OPTION: &str = "examples write";
+    NewFolder::for_option(dir, OPTION, |new| {
+        let root = std::path::absolute(dir).map_err(|error| not_written(&error))?;
+        files.iter().try_for_each(|(name, content)| {
+            let moved = moved_config(name, content, &root);
+            new.file(name, moved.as_deref().unwrap_or(content))
+                .map_err(|error| error.of_option(OPTION))
+        })
+    })
+}
+
+/// A configuration of the sample cluster that points to the written directory. A comma would split `log.dirs`; then it stays,
+/// and only the path files find the directory.
+fn moved_config(name: &str, content: &'static [u8], root: &Path) -> Option<bytes::Bytes> {
+    let data = root
+        .join(name.strip_suffix("server.properties")?)
+        .join("data");
+    let mut properties = Properties::parse(name, &content.into()).ok()?;
+    properties.set(
+        "log.dirs",
+        data.to_str().filter(|path| !path.contains(','))?,
+    );
+    Some(properties.to_bytes())
+}
+
+/// Scenarios load files beside them, so they run in a temporary folder.
+fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let write_first = "write it out first: kraftsim examples write DIR";
+    if args.bless {
+        return Err(Diagnosis::new("--bless cannot change a shipped scenario")
+            .advice(write_first)
+            .into());
+    }
+    let names: Vec<String> = args
+        .paths
+        .iter()
+        .map(|path| path.display().to_string())
+        .collect();
+    for name in &names {
+        if !chosen(std::slice::from_ref(name))?
+            .iter()
+            .any(|(file, _)| is_scenario(file))
+        {
+            let advice = format!(
+                "{write_first}; then: kraftsim rehearse --path DIR/{SAMPLE_CLUSTER}/to-4.4.path"
+            );
+            return Err(Diagnosis::new("this example has no scenario")
+                .found(name)
+                .advice(advice)
+                .into());
+        }
+    }
+    let mut files = chosen(&names)?;
+    files.retain(|(name, _)| is_scenario(name));
+    let temporary = tempfile::tempdir().map_err(|error| not_written(&error))?;
+    let root = temporary.path().join("examples");
+    write(&root, &with_inputs(&files))?;
+    let paths: Vec<PathBuf> = files.iter().map(|(name, _)| root.join(name)).collect();
+    let mut sources = scenarios::find(&paths)?;
+    for (source, (name, _)) in sources.iter_mut().zip(&files) {
+        (*name).clone_into(&mut source.name);
+    }
+    let exit = run_sources(args, sources, console)?;
+    if exit == Exit::Failed {
+        writeln!(
+            console.err,
+            "the temporary copy is removed; to repeat a scenario, {write_first}"
+        )?;
+    }
+    Ok(exit)
+}
