@@ -83,7 +83,7 @@ fn the_documentation_shows_the_picture() {
     let mut stepper = opened("tours/05-an-interrupted-activation.scenario");
     answer(&mut stepper, 'u', "down 1");
     let picture = picture(&stepper, 80, 24);
-    let path = "../../docs/step.md";
+    let path = "../../docs/debugging.md";
     let mut page = std::fs::read_to_string(path).unwrap();
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         let shown = page.find(" 05-an-interrupted").unwrap();
@@ -93,7 +93,7 @@ fn the_documentation_shows_the_picture() {
     }
     assert!(
         page.contains(&picture),
-        "docs/step.md does not show this:\n{picture}"
+        "docs/debugging.md does not show this:\n{picture}"
     );
 }
 
