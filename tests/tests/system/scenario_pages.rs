@@ -1,4 +1,4 @@
-//! Runs all examples on the pages of `docs/` that contain scenarios or command lines. The output must match.
+//! Runs all examples in `README.md` and on the pages of `docs/`. The output must match.
 //!
 //! A ```` ```scenario ```` block is a scenario with its output below the commands. A ```` ```console ```` block
 //! contains command lines after `$ kraftsim`, each with its standard output. They run in the root of the repository.
@@ -7,24 +7,15 @@
 //! `UPDATE_EXPECT=1 cargo test -p kraftsim-tests --test system -- scenario_pages` writes the output again, except for blocks
 //! with `…`.
 
+mod cluster_example;
+
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::repository;
 
-const PAGES: [&str; 10] = [
-    "docs/scenario-language.md",
-    "docs/studying-activation.md",
-    "docs/tutorial.md",
-    "docs/how-to/from-a-bug-report-to-a-scenario.md",
-    "docs/how-to/model-a-kip.md",
-    "docs/how-to/plant-a-bug.md",
-    "docs/upgrades.md",
-    "docs/diagnose.md",
-    "docs/explore.md",
-    "README.md",
-];
+const LANGUAGE_PAGE: &str = "docs/scenarios.md";
 
 /// All commands of the language that this build executes, by their first words.
 const COMMANDS: [&str; 78] = [
@@ -226,8 +217,10 @@ fn every_example_prints_what_stands_there() {
     std::env::set_current_dir(repository::root()).expect("the repository is there");
     let update = std::env::var_os("UPDATE_EXPECT").is_some();
     let mut wrong = Vec::new();
-    for name in PAGES {
-        let path = repository::root().join(name);
+    let mut pages = repository::files(&repository::root().join("docs"), &[".md"]);
+    pages.push(repository::root().join("README.md"));
+    for path in pages {
+        let name = path.display();
         let page = fs::read_to_string(&path).unwrap();
         let mut updated = page.clone();
         for (number, block) in blocks(&page).into_iter().enumerate().rev() {
@@ -251,19 +244,26 @@ fn every_example_prints_what_stands_there() {
 }
 
 #[test]
-fn every_page_with_examples_is_checked() {
-    for path in repository::files(&repository::root().join("docs"), &[".md"]) {
-        let is_checked = PAGES
-            .iter()
-            .any(|name| path == repository::root().join(name));
-        let examples = blocks(&fs::read_to_string(&path).unwrap());
-        assert!(is_checked || examples.is_empty(), "{}", path.display());
+fn the_rust_examples_are_code_that_runs() {
+    cluster_example::main().unwrap();
+    let read = |name: &str| fs::read_to_string(repository::root().join(name)).unwrap();
+    let page = read("docs/library.md");
+    let sources = [
+        "tests/tests/system/scenario_pages/cluster_example.rs",
+        "crates/kraftsim/tests/an_upgrade_ends_as_asked.rs",
+        "crates/kraftsim/examples/upgrade_property.rs",
+    ];
+    assert_eq!(page.matches("```rust\n").count(), sources.len());
+    for name in sources {
+        let source = read(name);
+        let code = &source[source.find("use ").unwrap()..];
+        assert!(page.contains(&format!("```rust\n{code}```\n")), "{name}");
     }
 }
 
 #[test]
 fn every_command_has_an_example() {
-    let page = fs::read_to_string(repository::root().join(PAGES[0])).unwrap();
+    let page = fs::read_to_string(repository::root().join(LANGUAGE_PAGE)).unwrap();
     let examples: Vec<String> = blocks(&page).into_iter().map(|block| block.text).collect();
     let lines: Vec<&str> = examples
         .iter()
@@ -274,7 +274,7 @@ fn every_command_has_an_example() {
         let shown = lines
             .iter()
             .any(|line| format!("{line} ").starts_with(command));
-        assert!(shown, "`{command}` has no example on {}", PAGES[0]);
+        assert!(shown, "`{command}` has no example on {LANGUAGE_PAGE}");
     }
 }
 
