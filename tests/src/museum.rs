@@ -15,8 +15,8 @@ use crate::bug_search::{Bug, Searches, seeds_until_found};
 pub const RESULTS: &str = "tests/museum-seeds.jsonl";
 
 /// The table stands between this heading and the next one.
-const HEADING: &str = "## Bugs that can be added and removed\n";
-const TABLE_HEAD: &str = "\n| bug | what goes wrong | releases | shown by | seeds until `explore` finds it |\n\
+const HEADING: &str = "## Injectable bugs\n";
+const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `explore` finds it |\n\
                           |---|---|---|---|---|\n";
 
 /// The bug in the newest published release that has it, or else added to 4.4.0.
@@ -82,12 +82,15 @@ pub fn shows(bug: &Quirk, root: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// `docs/museum.md` with a new table of the bugs. All other sections stay.
+/// `docs/generated/known-bugs.md` with a new table of the bugs. All other sections stay.
 pub fn page(old: &str, searches: &Searches) -> String {
     let (before, rest) = old.split_once(HEADING).unwrap_or((old, ""));
     let after = rest.find("\n## ").map_or("", |at| &rest[at..]);
     let rows: String = QUIRKS.iter().map(|bug| row(bug, searches)).collect();
-    format!("{before}{HEADING}{TABLE_HEAD}{rows}{after}")
+    let is_found = |bug: &&Quirk| searches.get(bug.id).is_some_and(|one| one.median.is_some());
+    let (found, all) = (QUIRKS.iter().filter(is_found).count(), QUIRKS.len());
+    let total = format!("\nRandom runs find {found} of these {all} bugs. Each has a scenario.\n");
+    format!("{before}{HEADING}{total}{TABLE_HEAD}{rows}{after}")
 }
 
 fn row(bug: &Quirk, searches: &Searches) -> String {
@@ -96,7 +99,7 @@ fn row(bug: &Quirk, searches: &Searches) -> String {
         format!("`{path}`")
     });
     let found = if bug.is_outside_the_contract() {
-        "outside of the fault contract".to_owned()
+        "outside the fault model".to_owned()
     } else {
         seeds_until_found(searches.get(bug.id))
     };
@@ -104,10 +107,16 @@ fn row(bug: &Quirk, searches: &Searches) -> String {
     format!("| {id} | {summary} | {releases} | {shown} | {found} |\n")
 }
 
+/// The published releases with the bug, as ranges. A fix can reach an older line before a newer one.
 fn releases_of(bug: &Quirk) -> String {
-    match bug.affects {
-        [] => bug.source.split(':').next().unwrap_or_default().to_owned(),
-        [only] => only.name().to_owned(),
-        [first, .., last] => format!("{first} to {last}"),
+    if bug.affects.is_empty() {
+        return bug.source.split(':').next().unwrap_or_default().to_owned();
     }
+    let lacks = |release: &Release| *release > Release::V4_4_0 || !bug.affects.contains(release);
+    let ranges = Release::ALL.split(lacks).filter_map(|range| match range {
+        [] => None,
+        [only] => Some(only.name().to_owned()),
+        [first, .., last] => Some(format!("{first} to {last}")),
+    });
+    ranges.collect::<Vec<_>>().join(", ")
 }

@@ -1,4 +1,4 @@
-//! Searches planted bugs with random runs, and prints `docs/mutants.md`.
+//! Searches planted bugs with random runs, and prints `docs/generated/mutants.md`.
 
 use std::fmt::Write as _;
 
@@ -45,31 +45,31 @@ pub fn search_alone(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
 const INTRODUCTION: &str = "\
 # Mutants
 
-A mutant is a planted bug that Kafka never had. Mutants test the invariants: if a mutant is in the code, a random run must fail. No
-release has one, and `--with` adds one to every release:
+A mutant is an injected bug that Kafka never had. Mutants test the [invariants](../invariants.md): random runs must detect each one.
+No release has a mutant; `--with` [adds one](../random-testing.md#injecting-bugs):
 
     kraftsim explore --profile quorum --seeds 1..101 --kafka 4.4.0 --with MUTANT-VOTE-NOT-STORED
 
-The command `cargo run --release -p kraftsim-tests --bin mutants` prints this page from `tests/mutant-seeds.jsonl`. With `--search`, it
-first searches each mutant with random runs, and writes the results to that file. The runs use release 4.4.0 without its known bugs. A
-seed counts if it fails with the mutant and holds without it. The profile that finds a mutant first is searched in five ranges of seeds.
-The tables show the median of the ranges: the violated invariants, the number of seeds, and the seconds on one core. The last column
-has the commands without which none of the found runs fails: the faults, and the requests of administrators and clients.
+`cargo xtask mutants` generates this page from `tests/mutant-seeds.jsonl`. `--search N` first renews that file, with up to N runs per
+mutant and seed range. The runs use 4.4.0 without its known bugs. A seed counts if it fails with the mutant and passes without it. The
+first profile that detects a mutant is searched in five seed ranges.
 
-The tests repeat the run of each row, so a change that hides a mutant fails.
+*Invariant*, *seeds* and *seconds* describe the range with the median number of seeds; the time is on one core of a shared virtual
+machine. *Ranges* counts the ranges with a detection. *Requires* lists the faults and requests without which none of the detecting runs
+fails. The tests repeat the run of each row, so they fail if a change hides a mutant.
 ";
 
 const ALONE: &str = "
-## Runs that only one invariant catches
+## Runs that violate a single invariant
 
-Each of these runs violates exactly one invariant. Without this invariant, the run would hold. Other runs with the same mutant can violate
-other invariants too.
+Each run below violates exactly one invariant, which shows that this invariant is not redundant. Other runs with the same mutant can
+violate other invariants too.
 
 | invariant | mutant | profile | seed |
 |---|---|---|---|
 ";
 
-/// `docs/mutants.md`.
+/// `docs/generated/mutants.md`.
 pub fn page(searches: &Searches) -> String {
     let mut page = INTRODUCTION.to_owned();
 
@@ -100,7 +100,7 @@ pub fn page(searches: &Searches) -> String {
     page
 }
 
-const TABLE_HEAD: &str = "\n| mutant | what goes wrong | place | invariant | seeds | seconds | ranges | not found without |\n\
+const TABLE_HEAD: &str = "\n| mutant | defect | location | invariant | seeds | seconds | ranges | requires |\n\
                           |---|---|---|---|---|---|---|---|\n";
 
 fn row(mutant: Mutant, searches: &Searches) -> String {

@@ -43,14 +43,15 @@ fn main() -> ExitCode {
         .collect();
     // This test is the last one, so that all verdicts already exist.
     trials.push(Trial::test(
-        "docs/agreement.md is the output of agree --table",
+        "docs/generated/agreement.md is the output of agree --table",
         move || {
             let verdicts: Vec<(String, Verdict)> = cells
                 .iter()
                 .map(|judged| (judged.cell.id(), judged.verdict().clone()))
                 .collect();
             let expected = page(&verdicts, &Differences::known());
-            let found = fs::read_to_string(root().join("docs/agreement.md")).unwrap_or_default();
+            let found =
+                fs::read_to_string(root().join("docs/generated/agreement.md")).unwrap_or_default();
             if expected == found {
                 Ok(())
             } else {

@@ -1,4 +1,4 @@
-//! What `docs/causes.md` holds.
+//! What `docs/generated/causes.md` holds.
 
 use std::fmt::Write as _;
 
@@ -7,14 +7,14 @@ use simulator::rehearse::diagnose::Cause;
 use super::causes::Explained;
 
 const OPENING: &str = "\
-# Why nothing worked
+# Diagnosed failures
 
-`kraftsim diagnose` was asked about every moment in the recordings of real Kafka in which there was no leader, or in which a server had ended by itself. This page is the output of
+This page lists every state in the recordings of real Kafka in which there was no leader or a server had crashed, with the cause and the
+first recovery procedure that `kraftsim diagnose` reports. Each procedure was simulated on copies of the directories, and led to a leader
+in every run. The last column marks those that were also applied to real Kafka. The page is generated, and a test checks that it is
+current:
 
-    cargo run --release -p kraftsim-tests --bin agree -- --causes --table tests/golden tests/lived tests/ways-out
-
-and a test fails when it is not. What helps was tried on copies: it leads to a leader in each simulated run. Where the last column says so, real Kafka was then started again after the same was done
-to its directories, and had a leader, too.
+    cargo xtask agree --causes --table tests/golden tests/lived tests/ways-out
 ";
 
 /// The page over all such moments.
@@ -28,8 +28,8 @@ pub fn causes_page(explained: &[Explained]) -> String {
     ];
     let all = explained.len();
     let line = format!(
-        "\n{caused} of {all} moments have a cause, {helped} a way out; {real} ways out were tried on real Kafka.\n\n\
-         | cause | what is wrong | moments | with a way out |\n|---|---|--:|--:|\n"
+        "\n{caused} of {all} states have a cause, and {helped} a recovery procedure; {real} procedures were applied to real Kafka.\n\n\
+         | cause | meaning | states | with a procedure |\n|---|---|--:|--:|\n"
     );
     page.push_str(&line);
     let groups = Cause::all().map(|cause| (cause, of(explained, cause.name())));
@@ -63,8 +63,11 @@ fn section(page: &mut String, title: &str, group: &[&Explained]) {
     if group.is_empty() {
         return;
     }
-    let head = "| cell | Kafka | why | what helps | on real Kafka |\n|---|---|---|---|---|\n";
+    let head =
+        "| cases | Kafka | diagnosis | procedure | real Kafka after it |\n|---|---|---|---|---|\n";
     write!(page, "\n## {title}\n\n{head}").expect("text takes any writing");
+    // States with the same diagnosis share a row.
+    let mut rows: Vec<(Vec<String>, String)> = Vec::new();
     for one in group {
         let found = one.diagnosis.findings.first();
         let why = found.map_or("", |found| found.sentence.as_str());
@@ -80,13 +83,15 @@ fn section(page: &mut String, title: &str, group: &[&Explained]) {
             outcome,
             ..
         } = one;
-        writeln!(
-            page,
-            "| `{cell}`, {moment} | {outcome} | {} | {} | {real} |",
-            escaped(why),
-            escaped(&way)
-        )
-        .expect("text takes any writing");
+        let case = format!("`{cell}`, {moment}");
+        let rest = format!("{outcome} | {} | {} | {real}", escaped(why), escaped(&way));
+        match rows.iter_mut().find(|(_, other)| *other == rest) {
+            Some((cases, _)) => cases.push(case),
+            None => rows.push((vec![case], rest)),
+        }
+    }
+    for (cases, rest) in rows {
+        writeln!(page, "| {} | {rest} |", cases.join("; ")).expect("text takes any writing");
     }
 }
 

@@ -1,4 +1,4 @@
-//! The page `docs/agreement.md` with all verdicts.
+//! The page `docs/generated/agreement.md` with all verdicts.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -64,22 +64,22 @@ const GROUPS: [(&str, &str); 13] = [
     ),
     (
         "c",
-        "restarts, upgrades, downgrades, files that appear, go stale or vanish",
+        "restarts, upgrades, downgrades, added, stale or missing files",
     ),
     ("d", "format options; metadata.version below the minimum"),
     (
         "e",
-        "bad files, leftovers, meta.properties, re-format, roles, several directories",
+        "corrupt and leftover files, meta.properties, reformatting, roles, multiple directories",
     ),
     (
         "f",
         "three controllers: same or different content, mixed releases, rolling upgrade, auto-join",
     ),
-    ("g", "bootstrap transactions cut short, SCRAM, mixed states"),
+    ("g", "truncated bootstrap transactions, SCRAM, mixed states"),
     ("h", "patch releases"),
     (
         "x",
-        "odd directories: ends of ranges, swap files, gaps, checkpoints under another name",
+        "edge cases: boundary epochs, swap files, gaps between segments, renamed checkpoints",
     ),
 ];
 
@@ -113,7 +113,7 @@ pub fn page(verdicts: &[(String, Verdict)], differences: &Differences) -> String
     }
     let mut page = String::from(OPENING);
     page.push_str(
-        "\n| group | what | cells | agree | differ | not judged |\n|---|---|--:|--:|--:|--:|\n",
+        "\n| group | subject | cases | agree | differ | skipped |\n|---|---|--:|--:|--:|--:|\n",
     );
     for (group, count) in &groups {
         let what = GROUPS
@@ -138,28 +138,20 @@ pub fn page(verdicts: &[(String, Verdict)], differences: &Differences) -> String
             _ => None,
         },
     );
-    section(
-        &mut page,
-        "Not judged",
-        verdicts,
-        |_, verdict| match verdict {
-            Verdict::Skip(why) => Some(why.clone()),
-            _ => None,
-        },
-    );
+    section(&mut page, "Skipped", verdicts, |_, verdict| match verdict {
+        Verdict::Skip(why) => Some(why.clone()),
+        _ => None,
+    });
     page
 }
 
 const OPENING: &str = "\
-# Agreement with real Kafka
+# Agreement: golden cases
 
-Each cell of `tests/golden` is a directory state and what the published servers and tools of Kafka 3.9.1 … 4.4.0 made of
-it; `tests/golden/README.md` says what must be the same and what is free. This page is the output of
+Each case in `tests/golden` is a set of log directories, with the recorded behaviour of Kafka's servers and tools on it.
+[Validation](../validation.md#golden-cases) describes the comparison. This page is generated, and a test checks that it is current:
 
-    cargo run --release -p kraftsim-tests --bin agree -- --table tests/golden
-
-and a test fails when it is not. The same command without `--table`, on any folder of such cells, names the first
-difference of each. Whole lives of clusters: [agreement-lived.md](agreement-lived.md). The other way round, real Kafka on what simulated controllers left: [opened-by-kafka.md](opened-by-kafka.md).
+    cargo xtask agree --table tests/golden
 ";
 
 fn line(page: &mut String, group: &str, what: &str, count: Count) {

@@ -44,10 +44,10 @@ impl KnownDifferences {
     }
 }
 
-/// Makes the page `docs/agreement-lived.md` from the verdicts.
+/// Makes the page `docs/generated/agreement-lived.md` from the verdicts.
 pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> String {
     let mut text = String::from(OPENING);
-    text.push_str("\n| cell | what | actions | agree | records made here | records given | checkpoints: same / at another offset | differs in |\n");
+    text.push_str("\n| case | subject | actions | agree | generated records | injected records | checkpoints: same / at another offset | differences |\n");
     text.push_str("|---|---|--:|--:|--:|--:|--:|--:|\n");
     let mut sum = Sum::default();
     for (id, verdict) in verdicts {
@@ -66,7 +66,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
     }
     let _ = writeln!(
         text,
-        "| all {} | {} agree in everything | {} | {} | {} | {} | {} / {} | {} |",
+        "| all {} | {} agree completely | {} | {} | {} | {} | {} / {} | {} |",
         verdicts.len(),
         sum.agree,
         sum.actions,
@@ -124,47 +124,12 @@ fn differences(text: &mut String, verdicts: &[(String, LivedVerdict)], known: &K
 }
 
 const OPENING: &str = "\
-# Agreement with lived-in clusters
+# Agreement: cluster histories
 
-`tests/lived` holds whole lives of clusters of real Kafka: up to four controllers, with brokers or without, to which things were done one
-after the other, a roll through six releases among them. Each life is lived again by a simulated cluster, action by action, and compared
-after each. This page is the output of
+Each case in `tests/lived` is the recorded history of a real Kafka cluster. kraftsim replays it, and is compared after every action.
+[Validation](../validation.md#cluster-histories) describes the method. This page is generated, and a test checks that it is current:
 
-    cargo run --release -p kraftsim-tests --bin agree -- --lived --table tests/lived
+    cargo xtask agree --lived --table tests/lived
 
-and a test fails when it is not. Without `--table` the command names every difference, on any folder of such cells; `--write DIR` writes
-the scenarios that come of them: those in `simulations/lived` were made so. Each takes a tenth of a second.
-
-**Done again.** Every action is translated into commands of a scenario: `format`, `start`, `crash`, `wipe`, `add-voter`, `describe-quorum`, … Who leads is
-steered to be who led there (the others' requests for votes are lost), and a controller's registration comes when it came there (held back until
-then). What proxies withheld between controllers is `drop data-fetch-response`.
-
-**Given.** Brokers are not simulated, nor what administrators' tools change in topics, configurations, users. The records that came of those are
-written by the simulated active controller as they were recorded, one recorded batch at a time, and those which the killed leader lost are
-written while it is cut off. All of them go through its controller and its raft like any others: appended, replayed, replicated, committed, truncated,
-in checkpoints. The recordings do not keep the times of delegation tokens: the year 2100 stands for each.
-
-**Made here, and compared**, all of it at the end of the whole life as well as after each action: every record that raft or the controllers write by
-themselves, with type, version and all fields (leader changes with voters, `KRaftVersion`, `KRaftVoters` with directories, endpoints and ranges, bootstrap transactions, feature
-levels, no-ops, registrations of controllers with endpoints and features, unregistrations); the order of all records, their offsets, the size of each batch; the voters in force after each action; what was cut from the
-log of a killed leader; what the tools said: status and replication of the quorum field by field, error codes of what was refused, finalized features; from where each process bootstrapped, and how
-many records; which processes ended by themselves; the directories at every `save` and at the end: `quorum-state`, `leader-epoch-checkpoint`, `meta.properties`, `partition.metadata`,
-segments, checkpoints; every checkpoint with its header, control records and metadata.
-
-**Chance in real life, and how it is left out**
-
-* Epochs are counted, not named: the third epoch in which a leader wrote is the third here. An epoch without a leader does not count, and a `quorum-state` that
-  names one is not compared. Who granted a vote, and `votedId`, are not compared. Times are not.
-* Ids that processes draw are named by the order in which a node has them: `<dir-3.2>` is the second directory of node 3.
-* In which batch registrations come together is not compared, nor their place among other records, but for the offsets that follow from it. A process whose registration was written, and
-  whose leader died before it answered, registers again: that record does not count.
-* Each node cleans its log in its own time: of two directories the part is compared that both still have.
-* A node writes a checkpoint when enough bytes have come since the last; it counts from where its process began to publish, and publishes several batches at once if they come so. Where a checkpoint was due by the recorded
-  sizes, but came one batch later there, it counts as \"at another offset\". Whatever its offset, a recorded checkpoint must hold exactly what our image makes of the recorded log up to there.
-* Within a checkpoint, metadata records count as a set: Kafka walks through maps in the order of identity hashes.
-* Brokers among the observers of a quorum are not compared, as there are none.
-
-**Their directories.** Beyond that, a test opens every directory that a recorder saved (`controllers.tar.xz`) with every release, and finds the end of the log, the epochs and the voters that stand there; and
-lets a simulated cluster go on from each cell's last ones, on the release that left them and on 4.4.0: one controller becomes active, and every batch is still there, byte for byte. The same test holds `quorum-state` and `leader-epoch-checkpoint` of the
-golden cells of three controllers against ours (`tests/tests/system/lived_directories.rs`). That each of these files is read and written back byte for byte is another (`tests/tests/system/bytes_of_kafka.rs`).
+*Generated* records are written by the simulated controllers and compared. *Injected* records are copied from the recording.
 ";

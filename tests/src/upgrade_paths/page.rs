@@ -11,13 +11,13 @@ pub fn known_differences() -> KnownDifferences {
     KnownDifferences::parse(include_str!("../../path-differences.tsv"))
 }
 
-/// The verdicts as a page: `docs/agreement-paths.md`.
+/// The verdicts as a page: `docs/generated/agreement-paths.md`.
 pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> String {
     let agree = verdicts.iter().filter(|(_, it)| it.agrees());
     let agree = agree.count();
     let mut text = String::from(OPENING);
     let _ = writeln!(text, "**{agree} of {} paths agree.**\n", verdicts.len());
-    text.push_str("| path | steps | at the end | timing |\n|---|---|---|--:|\n");
+    text.push_str("| path | steps | outcome | schedule |\n|---|---|---|--:|\n");
     for (id, verdict) in verdicts {
         let mut end = verdict.real.phases.last().cloned().unwrap_or_default();
         if let Some(version) = verdict.real.features.get("metadata.version") {
@@ -72,31 +72,12 @@ pub fn in_words(path: &Path) -> String {
 }
 
 const OPENING: &str = "\
-# Agreement on random upgrade paths
+# Agreement: upgrade paths
 
-Three real controllers went each path below. `kraftsim rehearse` must predict how each path ends. This page is the output of
+Three real controllers ran each path below, and `kraftsim rehearse` must predict the outcome. The last column is the first simulated
+schedule that matches. [Validation](../validation.md#upgrade-paths) describes the method. This page is generated, and a test checks
+that it is current:
 
-    cargo run --release -p kraftsim-tests --bin paths -- --table tests/paths
-
-A test fails when the page is out of date.
-
-**The paths.** The number of a path is the seed that it is drawn from. A path has a formatter with a metadata.version, a static or
-a dynamic quorum, a first release, and one to three steps: restarts, rolls, changes of features or voters, and lost disks. One
-`kill -9` comes somewhere between them. Half of the paths leave what Kafka's documentation supports.
-
-**The comparison.** These must be equal:
-
-* whether a controller is active after the first start and after each step,
-* whether each change was granted,
-* which nodes had a process that ended by itself,
-* the finalized features and the voters at the end,
-* all records of the log, except no-ops, changes of the leader and registrations of controllers.
-
-Chance decides who leads. So each path is rehearsed under up to 32 timings, and then under 32 timings in which new leaders are cut
-off during the first start, as it happens to real servers on a busy machine. A path agrees when one timing is equal in all points.
-The table names the first such timing.
-
-**More paths.** `--draw A..B` runs further paths on real servers and records them, one to two minutes each. It needs Java and the
-releases 3.9.2, 4.0.2, 4.1.2, 4.2.1, 4.3.1 and 4.4.0 (`oracle/kafka-oracle fetch`).
+    cargo xtask paths --table tests/paths
 
 ";

@@ -30,10 +30,10 @@ fn the_page_names_the_cause_of_every_moment_without_a_leader() {
             one.diagnosis
         );
     }
-    let page = fs::read_to_string(root().join("docs/causes.md")).unwrap();
+    let page = fs::read_to_string(root().join("docs/generated/causes.md")).unwrap();
     assert!(
         page == causes_page(&explained),
-        "docs/causes.md is not what `agree --causes --table` prints; .ci/renew writes it anew"
+        "docs/generated/causes.md is not what `agree --causes --table` prints; .ci/renew writes it anew"
     );
 }
 

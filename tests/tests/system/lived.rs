@@ -50,9 +50,12 @@ fn lives_agree_or_differ_for_a_known_reason() {
 #[test]
 fn the_page_is_the_output_of_the_command() {
     let expected = page(verdicts(), &KnownDifferences::of_repository());
-    let path = root().join("docs/agreement-lived.md");
+    let path = root().join("docs/generated/agreement-lived.md");
     let found = fs::read_to_string(path).unwrap_or_default();
-    assert!(expected == found, "docs/agreement-lived.md is out of date");
+    assert!(
+        expected == found,
+        "docs/generated/agreement-lived.md is out of date"
+    );
 }
 
 #[test]

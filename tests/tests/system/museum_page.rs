@@ -1,4 +1,4 @@
-//! `docs/museum.md` must name all scenarios of the museum, and no others. Each scenario must show its bug.
+//! `docs/generated/known-bugs.md` must name all scenarios of the museum, and no others. Each scenario must show its bug.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -18,7 +18,7 @@ fn quoted(page: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn the_page_and_the_folder_name_the_same_scenarios() {
     let root = repository::root();
-    let page = fs::read_to_string(root.join("docs/museum.md")).unwrap();
+    let page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     let named: BTreeSet<&str> = quoted(&page)
         .filter_map(|name| name.strip_prefix("museum/"))
         .filter(|name| !name.is_empty())
@@ -34,7 +34,7 @@ fn the_page_and_the_folder_name_the_same_scenarios() {
 #[test]
 fn what_the_page_names_is_there() {
     let root = repository::root();
-    let page = fs::read_to_string(root.join("docs/museum.md")).unwrap();
+    let page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     let is_path =
         |name: &&str| name.contains('/') && name.contains('.') && !name.starts_with("museum/");
     for name in quoted(&page).filter(is_path) {
@@ -44,7 +44,7 @@ fn what_the_page_names_is_there() {
         };
         assert!(
             path.is_file(),
-            "docs/museum.md: there is no {}",
+            "docs/generated/known-bugs.md: there is no {}",
             path.display()
         );
     }
@@ -53,10 +53,10 @@ fn what_the_page_names_is_there() {
 #[test]
 fn the_page_lists_the_known_bugs() {
     let root = repository::root();
-    let old = fs::read_to_string(root.join("docs/museum.md")).unwrap();
+    let old = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     assert!(
         old == page(&old, &read_searches(RESULTS).unwrap()),
-        "docs/museum.md is not what `museum` prints; .ci/renew writes it anew"
+        "docs/generated/known-bugs.md is not what `museum` prints; .ci/renew writes it anew"
     );
 }
 

@@ -1,4 +1,4 @@
-//! Random runs must find planted bugs, and `docs/mutants.md` must name all of them.
+//! Random runs must find planted bugs, and `docs/generated/mutants.md` must name all of them.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -12,10 +12,10 @@ use simulator::invariants::Invariants;
 
 #[test]
 fn the_page_names_every_mutant() {
-    let there = fs::read_to_string(root().join("docs/mutants.md")).unwrap();
+    let there = fs::read_to_string(root().join("docs/generated/mutants.md")).unwrap();
     assert!(
         there == page(&read_searches(RESULTS).unwrap()),
-        "docs/mutants.md is not what `mutants` prints; .ci/renew writes it anew"
+        "docs/generated/mutants.md is not what `mutants` prints; .ci/renew writes it anew"
     );
 }
 

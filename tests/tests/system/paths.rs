@@ -42,11 +42,11 @@ fn paths_end_as_foreseen_or_otherwise_for_a_known_reason() {
 
 #[test]
 fn the_page_is_the_output_of_the_command() {
-    let found = fs::read_to_string(root().join("docs/agreement-paths.md")).unwrap();
+    let found = fs::read_to_string(root().join("docs/generated/agreement-paths.md")).unwrap();
     let expected = page(verdicts(), &known_differences());
     assert!(
         expected == found,
-        "docs/agreement-paths.md is out of date: .ci/renew writes it"
+        "docs/generated/agreement-paths.md is out of date: .ci/renew writes it"
     );
 }
 

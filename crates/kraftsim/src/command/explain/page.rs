@@ -1,4 +1,4 @@
-//! `docs/releases.md`: all rules, the releases with each behaviour, and the known bugs.
+//! `docs/generated/releases.md`: all rules, and the releases and known bugs with each behaviour.
 
 use std::fmt::{self, Write as _};
 
@@ -7,14 +7,16 @@ use releases::{QUIRKS, Release, RuleRow, RuleSet, Rules};
 use super::full_name;
 
 const HEAD: &str = "\
-# Releases
+# Differences between releases
 
-This page lists the differences between the releases that kraftsim simulates. `kraftsim explain --page` prints it from the data in
-`crates/releases`, and a test compares both. `kraftsim explain RULE` explains a single rule, and `kraftsim explain RELEASE` a single release.
+Each difference between the simulated releases is a *rule* with named behaviours. `kraftsim explain --page` generates this page, and a
+test checks that it is current. `kraftsim explain RULE` prints one rule, and `kraftsim explain RELEASE` one release.
 
-All patch releases of a line have the same rules. Differences between them are described by *quirks*. A quirk is a known bug of some releases, and its
-name is Kafka's number of the bug. `--with QUIRK` adds it to any other release, and `--without QUIRK` removes it. `kip-1170` follows the first drafts of
-KIP-1170. It was never released. All rules that the drafts do not mention are those of 4.4.
+The patch releases of a line share their rules, and differ only in their [known bugs](known-bugs.md), which the command line calls
+*quirks*. A known bug overrides one rule, and is listed with that rule below. `--with QUIRK` adds it to any release, and
+`--without QUIRK` removes it.
+
+`kip-1170` is not a published release. It follows the first drafts of KIP-1170, and 4.4 where the drafts are silent.
 
 Sources are paths in Kafka's source tree, on the branch of the release.
 ";
@@ -29,7 +31,7 @@ pub(super) fn page() -> String {
 fn write_page(page: &mut String) -> fmt::Result {
     writeln!(
         page,
-        "\n## Lines\n\n| rules | releases | oldest metadata.version | newest for production | newest |"
+        "\n## Release lines\n\n| line | releases | minimum metadata.version | latest production | latest testing |"
     )?;
     writeln!(page, "|---|---|---|---|---|")?;
     for rule_set in RuleSet::ALL {
@@ -54,7 +56,6 @@ fn write_page(page: &mut String) -> fmt::Result {
         .map(|rule_set| plain(*rule_set).rows())
         .collect();
     write_overview(page, &columns)?;
-    write_quirks(page)?;
     let mut room = "";
     for (at, row) in columns[0].iter().enumerate() {
         if row.room != room {
@@ -77,7 +78,7 @@ fn write_overview(page: &mut String, columns: &[Vec<RuleRow>]) -> fmt::Result {
         .collect();
     writeln!(
         page,
-        "\n## At a glance\n\nA blank means: as in the column before.\n"
+        "\n## Overview\n\nAn empty cell has the behaviour of the previous column.\n"
     )?;
     writeln!(
         page,
@@ -98,27 +99,6 @@ fn write_overview(page: &mut String, columns: &[Vec<RuleRow>]) -> fmt::Result {
     Ok(())
 }
 
-fn write_quirks(page: &mut String) -> fmt::Result {
-    writeln!(
-        page,
-        "\n## Known bugs\n\n| quirk | releases | decides | what goes wrong |\n|---|---|---|---|"
-    )?;
-    for quirk in QUIRKS {
-        let releases: Vec<&str> = quirk.affects.iter().map(|release| release.name()).collect();
-        let releases = if releases.is_empty() {
-            "none; to be planted".to_owned()
-        } else {
-            releases.join(", ")
-        };
-        writeln!(
-            page,
-            "| {} | {releases} | `{}` | {} |",
-            quirk.id, quirk.field, quirk.summary
-        )?;
-    }
-    Ok(())
-}
-
 fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Result {
     writeln!(
         page,
@@ -127,7 +107,10 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
         row.question,
         row.source
     )?;
-    writeln!(page, "| behaviour | rules | |\n|---|---|---|")?;
+    writeln!(
+        page,
+        "| behaviour | lines and bugs | description |\n|---|---|---|"
+    )?;
     for behaviour in row.behaviours {
         let followers: Vec<&str> = RuleSet::ALL
             .iter()
@@ -151,10 +134,7 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
         if !quirk.affects.is_empty() {
             let releases: Vec<&str> = quirk.affects.iter().map(|one| one.name()).collect();
             let (id, releases) = (quirk.id, releases.join(", "));
-            writeln!(
-                page,
-                "\nThese releases have {id}, and follow its row: {releases}."
-            )?;
+            writeln!(page, "\nReleases with {id}: {releases}.")?;
         }
     }
     Ok(())
@@ -202,7 +182,7 @@ fn title(room: &str) -> &str {
         "listener" => "the listener callbacks",
         "controller" => "the quorum controller",
         "loader" => "the metadata loader and the snapshot generator",
-        "safeguards" => "the steps that Kafka once lacked",
+        "safeguards" => "the safeguards added by bug fixes",
         other => other,
     }
 }
