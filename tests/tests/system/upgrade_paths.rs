@@ -1,4 +1,4 @@
-//! `docs/upgrade-paths.md` and `docs/findings` say what the library does.
+//! `docs/library.md`, `docs/random-testing.md` and `docs/findings` say what the library does.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -13,8 +13,8 @@ use simulator::upgrade::FINDINGS;
 /// Paths that a debug build tries; `.ci/long` tries 1,000 in release.
 const DRAWS: u64 = 8;
 
-fn page() -> String {
-    fs::read_to_string(root().join("docs/upgrade-paths.md")).unwrap()
+fn page(name: &str) -> String {
+    fs::read_to_string(root().join("docs").join(name)).unwrap()
 }
 
 #[test]
@@ -22,7 +22,7 @@ fn the_property_of_the_page_is_the_one_that_runs() {
     let file = "crates/kraftsim/tests/an_upgrade_ends_as_asked.rs";
     let property = fs::read_to_string(root().join(file)).unwrap();
     assert!(
-        page().contains(&format!("```rust\n{property}```\n")),
+        page("library.md").contains(&format!("```rust\n{property}```\n")),
         "{file}"
     );
 }
@@ -38,8 +38,8 @@ fn row<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
 
 #[test]
 fn the_page_states_the_endings_that_the_library_states() {
-    let page = page();
-    let columns = row(&page, "on the way, somebody");
+    let page = page("random-testing.md");
+    let columns = row(&page, "the operator");
     assert_eq!(columns, Ending::ALL.map(Ending::name));
     for beyond in Beyond::ALL {
         let cells = row(&page, beyond.words());
