@@ -41,7 +41,7 @@ function tlaAction(run, [, id, kind, a, b, facts], nodes, started, diverges) {
     case "start": return started.has(id) ? ["RestartWithState"] : ["StartNewServer"];
     case "role": return TLA_ROLES[a] && state.role !== a ? [TLA_ROLES[a]] : null;
     case "append": return state.active !== null ? ["ClientRequest"] : null;
-    case "act": case "answer": return facts ? [TLA_COMMANDS[facts.command]] : null;
+    case "act": case "answer": return facts?.command ? [TLA_COMMANDS[facts.command]] : null;
     case "send": return b === "fetch-request" ? ["SendFetchRequest", a] : null;
     case "receive": {
       // A prospective node asks for pre-votes, which do not change an epoch.

@@ -5,6 +5,10 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use simulator::Sight;
 use simulator::observer::{CommandKind, EventData, Happening, Heard, JournalEntry};
+use simulator::run::Action;
+use simulator::run::action::{ClientAction, NodeSelector, Nodes, PowerLoss, ProcessAction};
+use simulator::scenario::{Command, parse_command};
+use simulator::world::STOP_LIMIT;
 
 use crate::batches::{Batches, signed};
 
@@ -73,6 +77,8 @@ fn facts(entry: &JournalEntry) -> Option<Value> {
             "inTransaction": decision.in_transaction,
             "writes": decision.writes(),
         }),
+        (Happening::Acted(command), EventData::Command(CommandKind::Other)) => action(command)?,
+        (_, EventData::Exit(Some(reason))) => json!({ "exit": reason.name() }),
         (_, EventData::Command(kind) | EventData::Response(kind, _)) => {
             json!({ "command": match kind {
             CommandKind::Connectivity => "connectivity",
@@ -85,6 +91,42 @@ fn facts(entry: &JournalEntry) -> Option<Value> {
         (_, EventData::Violation(id, _)) => json!({ "invariant": id }),
         _ => return None,
     })
+}
+
+/// The commands from which the page finds clean stops and phases. The journal has them in the scenario language.
+fn action(command: &str) -> Option<Value> {
+    let Ok(Command::Action(action)) = parse_command(command) else {
+        return None;
+    };
+    Some(match action {
+        Action::Process(ProcessAction::Start(nodes, release)) => {
+            let release = release.map(releases::Release::name);
+            json!({ "action": "start", "nodes": numbers(&nodes), "release": release })
+        }
+        Action::Process(ProcessAction::Stop(nodes, limit)) => {
+            let limit = limit.unwrap_or(STOP_LIMIT).as_micros();
+            json!({ "action": "stop", "nodes": numbers(&nodes), "limit": limit })
+        }
+        Action::Process(
+            ProcessAction::Crash(nodes)
+            | ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, .. }),
+        ) => json!({ "action": "kill", "nodes": numbers(&nodes) }),
+        Action::Client(
+            ClientAction::UpdateFeature { .. }
+            | ClientAction::AddVoter(_)
+            | ClientAction::RemoveVoter { .. },
+        ) => json!({ "action": "reconfigure" }),
+        _ => return None,
+    })
+}
+
+/// `None` if a node is selected by its role.
+fn numbers(nodes: &Nodes) -> Option<Vec<i32>> {
+    let numbers = nodes.0.iter().map(|selector| match selector.value {
+        NodeSelector::Number(id) => Some(id.0),
+        _ => None,
+    });
+    numbers.collect()
 }
 
 /// The kind of an event and its details.

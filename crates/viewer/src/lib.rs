@@ -24,6 +24,7 @@ mod grid;
 mod recording;
 mod redact;
 mod report;
+mod saved;
 mod verdict;
 
 use std::io::{self, BufWriter, Write};
@@ -62,11 +63,12 @@ const STYLE: &str = include_str!("../page/page.css");
 /// The compressed WebAssembly module as base64; empty if the build has no module.
 const SIMULATOR: &str = include_str!(concat!(env!("OUT_DIR"), "/simulator"));
 /// The scripts of the page. Each of them uses only earlier ones.
-const SCRIPTS: [&str; 19] = [
+const SCRIPTS: [&str; 20] = [
     include_str!("../page/basics.js"),
     include_str!("../page/runs.js"),
     include_str!("../page/state.js"),
     include_str!("../page/shapes.js"),
+    include_str!("../page/annotations.js"),
     include_str!("../page/painter.js"),
     include_str!("../page/timeline.js"),
     include_str!("../page/story.js"),

@@ -17,6 +17,7 @@ use crate::batches::{Batches, signed};
 use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::Events;
+use crate::saved::{Obstacle, Saved, has_output};
 use crate::{Each, Report, Status};
 
 /// A run of a scenario, in the format that the page reads. The events are in the form of `Events`. An event refers to a batch by
@@ -96,6 +97,12 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("file", file)?;
         map.serialize_entry("title", &outcome.title)?;
         map.serialize_entry("text", text)?;
+        let saved = if loaded.is_empty() {
+            Saved::of(text, scenario, options, outcome, self.embedding)
+        } else {
+            Saved::Obstacle(Obstacle::LoadsFiles)
+        };
+        map.serialize_entry("saved", &saved)?;
         map.serialize_entry("choices", &choices(options))?;
         map.serialize_entry("held", &self.held)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
@@ -224,12 +231,6 @@ fn violations(run: Recording<'_>) -> Vec<Value> {
         })
     });
     violations.collect()
-}
-
-/// Whether the text contains the expected output of some command. Otherwise, no output can differ from it.
-fn has_output(scenario: &Scenario) -> bool {
-    let mut expected = scenario.statements().map(|one| &one.expected.value);
-    expected.any(|lines| !lines.is_empty())
 }
 
 /// The commands that printed something else than the text says, with their lines.

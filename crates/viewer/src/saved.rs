@@ -1,0 +1,187 @@
+//! The scenario file that a page offers for download. It repeats its run with `kraftsim run FILE` in an empty folder.
+
+use releases::Release;
+use serde::Serialize;
+use simulator::run::action::{Declaration, ProcessAction};
+use simulator::run::{Action, Spanned};
+use simulator::scenario::run::{Options, ScenarioOutcome, run};
+use simulator::scenario::verbs::time::Timing;
+use simulator::scenario::{Command, Scenario, ScenarioLine, Statement, parse, without_secrets};
+
+use crate::embedded::Embedding;
+
+/// The text of the file, or the reason why there is none.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Saved {
+    Text(String),
+    Obstacle(Obstacle),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Obstacle {
+    /// The scenario reads files, which an empty folder does not have.
+    LoadsFiles,
+    /// The masked text does not repeat the run.
+    Secrets,
+    /// The run depends on options that no scenario can express.
+    Options,
+}
+
+impl Saved {
+    /// For a run that loaded no files. `shown` is the text of `ran` as the page shows it.
+    pub(crate) fn of(
+        shown: &str,
+        ran: &Scenario,
+        options: &Options,
+        outcome: &ScenarioOutcome,
+        embedding: Embedding,
+    ) -> Self {
+        // `kraftsim run` compares the output, so the file needs it. A run that failed because of its output must fail again.
+        let keeps_output = has_output(ran) && !outcome.mismatches.is_empty();
+        let file = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
+            Saved::Text(if keeps_output {
+                text.to_owned()
+            } else {
+                scenario.bless(text, &outcome.printed)
+            })
+        };
+        let mut complete = with_options(ran, options);
+        if options.variation.varied.is_empty()
+            && let Ok(scenario) = parse(shown)
+            && scenario == complete
+            && scenario == *ran
+        {
+            return file(&scenario, shown, outcome);
+        }
+        if embedding == Embedding::Redacted {
+            join_secrets(&mut complete);
+        }
+        let unmasked = complete.to_string();
+        let text = match embedding {
+            Embedding::Redacted => without_secrets(&unmasked),
+            Embedding::Verbatim => unmasked.clone(),
+        };
+        match repeated(&text, outcome) {
+            Some((scenario, outcome)) => file(&scenario, &text, &outcome),
+            None if text == unmasked => Saved::Obstacle(Obstacle::Options),
+            None => Saved::Obstacle(Obstacle::Secrets),
+        }
+    }
+}
+
+/// Whether the text contains the expected output of some command. Otherwise, no output can differ from it.
+pub(crate) fn has_output(scenario: &Scenario) -> bool {
+    let mut expected = scenario.statements().map(|one| &one.expected.value);
+    expected.any(|lines| !lines.is_empty())
+}
+
+/// Makes each secret one word at the end of its line. A mask keeps blanks, and `set KEY *** **` cannot be parsed.
+fn join_secrets(scenario: &mut Scenario) {
+    for line in &mut scenario.lines {
+        let ScenarioLine::Statement(statement) = line else {
+            continue;
+        };
+        let text = statement.command.value.to_string();
+        if let Command::Declaration(Declaration::Set { value, .. }) = &mut statement.command.value
+            && without_secrets(&text) != text
+        {
+            value.retain(|letter| !letter.is_whitespace());
+            statement.comment = None;
+        }
+    }
+}
+
+/// Runs a text without options and files. `None` if the result differs from the recorded one.
+fn repeated(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, ScenarioOutcome)> {
+    let scenario = parse(text).ok()?;
+    let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new())).ok()?;
+    let result = |outcome: &ScenarioOutcome| (outcome.hash, outcome.expectations_hold());
+    (result(&outcome) == result(recorded)).then_some((scenario, outcome))
+}
+
+/// The scenario with commands in place of `--kafka`, `--with`, `--without` and `--wire`.
+fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
+    let mut lines = scenario.lines.clone();
+    override_lines(&mut lines, options);
+    let id = |id: &String| Spanned::made(id.clone());
+    let with = options.quirks.with.iter().map(id).map(Declaration::With);
+    let without = options.quirks.without.iter().map(id);
+    let added = with
+        .chain(without.map(Declaration::Without))
+        .chain(options.wire.map(Declaration::Wire))
+        .map(|one| ScenarioLine::Statement(Statement::made(Command::Declaration(one))));
+    // Options apply after the declarations at the top.
+    let mut end = 0;
+    for (at, line) in lines.iter().enumerate() {
+        if let ScenarioLine::Statement(statement) = line {
+            if !matches!(statement.command.value, Command::Declaration(_)) {
+                break;
+            }
+            end = at + 1;
+        }
+    }
+    lines.splice(end..end, added);
+    Scenario { lines }
+}
+
+fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
+    let forced = || options.quirks.with.iter().chain(&options.quirks.without);
+    lines.retain_mut(|line| {
+        let ScenarioLine::Statement(statement) = line else {
+            return true;
+        };
+        match &mut statement.command.value {
+            Command::Declaration(Declaration::With(id) | Declaration::Without(id)) => {
+                return !forced().any(|one| *one == id.value);
+            }
+            Command::Declaration(Declaration::Wire(_)) => return options.wire.is_none(),
+            Command::Timing(Timing::Repeat(_, body)) => override_lines(body, options),
+            command => {
+                if let Some(release) = options.release {
+                    start_on(command, release);
+                }
+            }
+        }
+        true
+    });
+}
+
+/// `--kafka` applies to processes and not to `format`, so a `release` line cannot replace it.
+fn start_on(command: &mut Command, release: Release) {
+    match command {
+        Command::Action(Action::Process(ProcessAction::Start(_, on)))
+        | Command::Timing(Timing::Restart(_, on)) => *on = Some(release),
+        Command::Timing(Timing::Upgrade(_, to)) => *to = release,
+        Command::Timing(
+            Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),
+        ) => {
+            start_on(later, release);
+        }
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn a_run_that_the_page_changed_is_saved_with_its_options() {
+        let text = "controllers 1 2 3\nrelease 3.9.2\nwithout KAFKA-20839\nformat all\nstart 1 2\n\
+                    at 1s start 3 on 4.0.2\nrun 4s\nrepeat 2\nrestart 1\nend\nupgrade 2 to 4.1.2\nrun 4s\n";
+        let request = json!({ "text": text, "release": "4.4.0", "with": ["KAFKA-20839"] });
+        let answer: Value =
+            serde_json::from_str(&crate::answer(&request.to_string())).expect("it is JSON");
+        let saved = answer["saved"]["text"].as_str().expect("there is a file");
+        let scenario = parse(saved).expect("it is a scenario");
+        let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+        let outcome = outcome.expect("it runs");
+        assert_eq!(answer["hash"], format!("{:016x}", outcome.hash));
+        assert_eq!(outcome.mismatches, []);
+        assert!(saved.contains("\nwith KAFKA-20839\n") && !saved.contains("without"));
+    }
+}
