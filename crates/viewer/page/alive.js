@@ -71,9 +71,9 @@ function withCommandAfter(run, place, command) {
   return withoutExpectations(`${rows.join("\n")}\n`);
 }
 
-// The request that makes this run again.
-function requestOf({ file, text, choices, files }) {
-  return { file, text: commandsOf(text), ...choices, files };
+// The request that makes this run again. Only the saved text has the effect of `--schedule` and `--wire`.
+function requestOf({ file, text, saved, choices, files }) {
+  return { file, text: commandsOf(saved?.text ?? text), ...choices, files };
 }
 
 function fillChoices() {

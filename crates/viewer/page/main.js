@@ -12,6 +12,7 @@ const KEYS = [
   ["f", "filter: everything, no fetches, no messages, or only decisions"],
   ["b B", "set a bookmark; go to the next bookmark"],
   ["+ − 0", "zoom in, zoom out, show the whole run"],
+  ["Ctrl wheel", "zoom at the pointer; with Shift, move sideways"],
   ["t", "scale: important events are wider, all events are equal, or simulated time"],
   ["w", "what if: a command after this event"],
   ["?", "show these keys and the legend"],
@@ -43,6 +44,7 @@ async function open(number) {
   showVerdict(run, go);
   showStory(run, go);
   showText(run, go);
+  showSaving(run);
   showActivations(run, go);
   showDifference([run, ...compared.filter((one) => one !== run)], visit);
   by("alive").hidden = !Simulator.isHere() || !run.files;
@@ -108,6 +110,7 @@ function render() {
   markStep(run, selected);
   const recordedBefore = statesAt(run, selected - 1), recorded = statesAt(run, selected);
   showNodes(run, before, after, recordedBefore, recorded);
+  showGlance(run, before, after);
   showLogs(run, before, after, recorded);
   showMetadata(run, selected, recordedBefore, recorded, go);
   showFiles(run, selected, recorded);
@@ -200,6 +203,8 @@ function listenTimeline() {
   // A wheel can turn faster than the screen changes.
   let moves = null;
   lanes.addEventListener("wheel", (event) => {
+    // The pinned timeline covers much of the screen, so the plain wheel must scroll the page.
+    if (!event.ctrlKey && !event.metaKey && !event.shiftKey && Math.abs(event.deltaX) <= Math.abs(event.deltaY)) return;
     event.preventDefault();
     if (moves === null) requestAnimationFrame(() => { moves.forEach((move) => move()); moves = null; drawTimeline(); });
     moves ??= [];
@@ -216,7 +221,17 @@ function listenTimeline() {
   map.onpointermove = (event) => { if (event.buttons) scroll(event); };
 }
 
+// The timeline stays at the top of the screen, unless it would leave too little room for the state below it.
+const MAX_PINNED_SHARE = 0.65;
+function pin() {
+  const height = by("time").offsetHeight, fits = height <= MAX_PINNED_SHARE * innerHeight;
+  by("time").classList.toggle("pinned", fits);
+  document.body.style.setProperty("--pinned", `${fits ? height : 0}px`);
+}
+
 function listen() {
+  new ResizeObserver(pin).observe(by("time"));
+  addEventListener("resize", pin);
   by("back").onclick = () => go(list.next(selected, -1));
   by("forth").onclick = () => go(list.next(selected, 1));
   by("whole").onclick = () => { timeline.whole(); drawTimeline(); };

@@ -18,10 +18,11 @@ function ink(name) {
   return palette[name];
 }
 
-const EPOCH_HUES = [212, 28, 140, 280, 350, 180, 55, 320];
+// Red is reserved for faults, so no epoch has a hue near it.
+const EPOCH_HUES = [212, 48, 140, 275, 182, 85, 240, 160];
 
 function epochColour(epoch, strength) {
-  return `hsl(${EPOCH_HUES[(epoch ?? 0) % EPOCH_HUES.length]} 55% ${ink("isDark") ? 20 + strength * 25 : 94 - strength * 30}%)`;
+  return `hsl(${EPOCH_HUES[(epoch ?? 0) % EPOCH_HUES.length]} 55% ${ink("isDark") ? 19 + strength * 13 : 94 - strength * 30}%)`;
 }
 
 const WIDTHS = new Map();

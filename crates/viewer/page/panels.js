@@ -26,7 +26,21 @@ function showNodes(run, before, after, recordedBefore, recorded) {
     });
     return [element("th", name), ...cells];
   });
+  by("nodes").style.setProperty("--nodes", run.nodes.length);
   by("nodes").replaceChildren(table([head, ...rows]));
+}
+
+// The main facts of each node, at the end of its lane.
+function showGlance(run, before, after) {
+  const linesOf = (node) => (node.up
+    ? [node.role ? `${node.role}, epoch ${node.epoch}` : "starts", `${node.active === null ? "standby" : "active"} controller, ${node.release}`, `high watermark ${node.committed ?? "unknown"}`]
+    : ["down", node.why]);
+  by("glance").style.setProperty("--lane", `${LANE}px`);
+  by("glance").replaceChildren(element("p", "After the selected event", "soft"), ...run.nodes.map((id) => {
+    const lane = element("div"), old = linesOf(before.get(id));
+    lane.append(...linesOf(after.get(id)).map((text, at) => element("span", text, text === old[at] ? "" : "changed")));
+    return lane;
+  }));
 }
 
 // The offsets that a node has on disk: where its log starts, and its checkpoints.

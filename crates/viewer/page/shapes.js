@@ -79,7 +79,7 @@ function bandsOf(run) {
     };
     const release = band?.release;
     if (kind === "start") follows({ role: "starts", epoch: null, release: a });
-    else if (kind === "end" || kind === "refuse") follows({ down: a });
+    else if (kind === "end" || kind === "refuse") follows({ down: a, release });
     else if (kind === "role") follows({ role: a, epoch: b, release });
     else if (band && (kind === "active" || kind === "renounce")) follows({ role: band.role, epoch: band.epoch, release, active: kind === "active" });
   }

@@ -1,7 +1,7 @@
 // The timeline has one lane for each node: its roles, its troubles, its messages and its disk. A red line is a violation. The row
-// above the lanes has the commands of the scenario, and the numbers of the steps of the story.
+// above the lanes has the commands of the scenario, and the numbers of the steps of the story. Above it are the phases.
 
-const LANE = 64, TOP = 44, LABEL = 64, BAND = 24, MOST_MARKS = 1500;
+const LANE = 64, TOP = 44, PHASES = 20, LABEL = 64, BAND = 24, MOST_MARKS = 1500, MAX_COMMAND_LENGTH = 32, NARROW = 600;
 // Colour, width and dashes of the lines by kind of message.
 const LINES = {
   election: { colour: "vote", width: 1.3, dash: [], of: /^(vote|begin-quorum|end-quorum)/ },
@@ -28,7 +28,9 @@ class Timeline {
     Object.assign(this, { violations: placesOf(run, "violation"), acts: placesOf(run, "act") });
     this.cause = new Set(run.cause);
     this.chapters = storyOf(run).chapters;
-    this.lanes = new Map(run.nodes.map((id, at) => [id, TOP + at * LANE]));
+    Object.assign(this, lifecycleOf(run.events, placesOf(run, "act", "start", "refuse", "end"), ABOUT.releases));
+    this.top = TOP + (this.phases.length ? PHASES : 0);
+    this.lanes = new Map(run.nodes.map((id, at) => [id, this.top + at * LANE]));
     this.filter();
   }
 
@@ -46,11 +48,12 @@ class Timeline {
 
   setScale(scale) {
     this.axis = new Axis(this.run, this.levels, scale);
+    if (scale === "story") widenPhases(this.axis, this.phases);
     this.overview = null;
     this.whole();
   }
   whole() { this.from = 0; this.span = this.axis.length; }
-  height() { return TOP + this.run.nodes.length * LANE; }
+  height() { return this.top + this.run.nodes.length * LANE; }
 
   zoom(factor, around) {
     const span = Math.min(Math.max(this.span * factor, this.axis.least), this.axis.length);
@@ -74,7 +77,7 @@ class Timeline {
 
   // The shown event that is nearest to a point. Above the lanes these are commands.
   hit(x, y) {
-    const id = this.run.nodes[Math.floor((y - TOP) / LANE)] ?? 0, middle = this.axis.at(this.at(x)), { events } = this.run;
+    const id = this.run.nodes[Math.floor((y - this.top) / LANE)] ?? 0, middle = this.axis.at(this.at(x)), { events } = this.run;
     const fits = (place) => events[place]?.[1] === id && (this.shown(place) || !id);
     for (let away = 0; away < events.length; away++) {
       if (fits(middle - away)) return middle - away;
@@ -104,8 +107,10 @@ class Timeline {
 
   paint(painter, selected) {
     this.paintChapter(painter, selected);
+    this.paintPhases(painter, selected);
     this.paintBands(painter);
     this.paintMessages(painter, selected);
+    this.paintReleases(painter);
     this.paintMarks(painter, selected);
     this.paintNames(painter, selected);
   }
@@ -116,6 +121,36 @@ class Timeline {
     if (!chapter) return;
     const from = Math.max(this.edge(chapter.from), LABEL), to = Math.min(this.edge(chapter.to), this.width);
     if (to > from) painter.rect(from, 16, to - from, this.height() - 16, ink("panel"));
+  }
+
+  // A line through all lanes begins each phase. A run without phases has such lines for the steps of its story.
+  paintPhases(painter, selected) {
+    for (const phase of this.phases) {
+      const room = this.clipped(phase), isHere = phase.from <= selected && selected < phase.to;
+      if (!room) continue;
+      painter.rect(room[0], 17, Math.max(room[1] - 2, 1), PHASES - 2, ink(isHere ? "ink" : "line"));
+      this.label(painter, phase.labels, room[0], 30, room[1] + 2, ink(isHere ? "ground" : "ink"));
+    }
+    const edges = (this.phases.length ? this.phases : this.chapters).slice(1).map(({ from }) => this.edge(from)).filter((x) => x > LABEL && x < this.width);
+    painter.lines(edges.flatMap((x) => [x, this.top - 7, x, this.height()]), ink(this.phases.length ? "soft" : "line"));
+    if (this.phases.length) painter.text("phase", 4, 30, ink("soft"));
+  }
+
+  // A flag below the band where a node starts on another release.
+  paintReleases(painter) {
+    const visible = this.changes.filter(({ place }) => this.edge(place) >= LABEL && this.edge(place) < this.width);
+    const free = new Map();
+    for (const { place, node, old, release } of visible) {
+      const x = this.edge(place), y = this.lanes.get(node), next = visible.find((one) => one.node === node && one.place > place);
+      const texts = [`${old} → ${release}`, `→ ${release}`, release], fitting = (room) => texts.find((one) => painter.width(one) + 10 < room);
+      const after = fitting((next ? this.edge(next.place) : this.width) - x), text = after ?? fitting(x - (free.get(node) ?? LABEL));
+      painter.lines([x, y + 2, x, y + 61], ink("lead"), 2);
+      const width = text ? painter.width(text) + 8 : 0, left = after ? x : x - width;
+      free.set(node, left + width);
+      if (!text) continue;
+      painter.rect(left, y + 46, width, 15, ink("lead"));
+      painter.text(text, left + 4, y + 58, ink("ground"));
+    }
   }
 
   clipped({ from, to }) {
@@ -135,7 +170,8 @@ class Timeline {
       if (!room || lane === undefined) continue;
       const [x, width] = room, y = lane + 6;
       if (band.down) {
-        this.label(painter, [`✕ ${band.down}`, "✕ down", "✕"], x, y + 16, width, ink("bad"));
+        if (this.stops.has(band.from)) this.label(painter, [`■ ${band.down}`, "■"], x, y + 16, width, ink("soft"));
+        else this.label(painter, [`✕ ${band.down}`, "✕ down", "✕"], x, y + 16, width, ink("bad"));
         continue;
       }
       const leads = band.role === "Leader";
@@ -168,7 +204,7 @@ class Timeline {
   }
 
   paintMessages(painter, selected) {
-    const [first, last] = this.visible(), groups = new Map(), drawn = new Set(), heads = [];
+    const [first, last] = this.visible(), groups = new Map(), drawn = new Set(), heads = { bad: [], soft: [] };
     const isChosen = (one) => one.left === selected || one.came === selected;
     const hidden = /send|receive|lose/.test(this.run.events[selected]?.[2]) && !this.arrows.some(isChosen) && this.messages.find(isChosen);
     for (const one of hidden && this.lanes.has(hidden.to) ? [hidden, ...this.arrows] : this.arrows) {
@@ -178,23 +214,24 @@ class Timeline {
       const [y1, y2] = [start + 6 + (down ? BAND : 0), end + 6 + (down ? 0 : BAND)];
       const x1 = this.x(one.left), lost = one.came === null;
       const [x2, y3] = lost ? [x1 + 10, y1 + (y2 - y1) * 0.4] : [this.x(one.came), y2];
-      const style = chosen ? "chosen" : causes ? "cause" : lost ? "lost" : lineOf(one.kind);
+      const style = chosen ? "chosen" : causes ? "cause" : one.lost ? "lost" : lost ? "unreceived" : lineOf(one.kind);
       // Lines in the same pixels look the same.
-      const key = `${style}${Math.round(x1)} ${Math.round(x2)} ${y1} ${y2}`;
+      // Retries to a node that is down would merge into a blot.
+      const key = style === "unreceived" ? `${style}${Math.round(x1 / 12)} ${y1} ${y2}` : `${style}${Math.round(x1)} ${Math.round(x2)} ${y1} ${y2}`;
       if (drawn.has(key)) continue;
       drawn.add(key);
       if (!groups.has(style)) groups.set(style, []);
       groups.get(style).push(x1, y1, x2, y3);
       if (!lost && (chosen || causes || last - first < MOST_MARKS)) groups.get(style).push(...headOf(x1, y1, x2, y3));
-      if (lost) heads.push(x2 - 3, y3 - 3, x2 + 3, y3 + 3, x2 - 3, y3 + 3, x2 + 3, y3 - 3);
+      if (lost) heads[one.lost ? "bad" : "soft"].push(x2 - 3, y3 - 3, x2 + 3, y3 + 3, x2 - 3, y3 + 3, x2 + 3, y3 - 3);
       if (chosen) this.chosen = [one.kind, (x1 + x2) / 2 + 6, (y1 + y3) / 2 + 4];
     }
-    const styles = { ...LINES, lost: { colour: "bad", width: 1, dash: [3, 3] }, cause: { colour: "ink", width: 2, dash: [] }, chosen: { colour: "lead", width: 3, dash: [] } };
-    for (const name of ["fetch", "other", "snapshot", "election", "lost", "cause", "chosen"]) {
+    const styles = { ...LINES, lost: { colour: "bad", width: 1, dash: [3, 3] }, unreceived: { colour: "soft", width: 1, dash: [3, 3] }, cause: { colour: "ink", width: 2, dash: [] }, chosen: { colour: "lead", width: 3, dash: [] } };
+    for (const name of ["fetch", "other", "snapshot", "election", "unreceived", "lost", "cause", "chosen"]) {
       const { colour, width, dash } = styles[name];
-      if (groups.has(name)) painter.lines(groups.get(name), ink(colour), width, dash);
+      if (groups.has(name)) painter.lines(groups.get(name), ink(colour), name in LINES && (this.width < NARROW || drawn.size > this.width) ? width / 2 : width, dash);
     }
-    if (heads.length < 4 * MOST_MARKS) painter.lines(heads, ink("bad"));
+    for (const [colour, points] of Object.entries(heads)) if (points.length < 4 * MOST_MARKS) painter.lines(points, ink(colour));
     if (this.chosen) painter.text(...this.chosen, ink("lead"));
     this.chosen = null;
   }
@@ -204,14 +241,9 @@ class Timeline {
     const disk = this.ticks.filter(seen);
     if (disk.length < MOST_MARKS) painter.lines(disk.flatMap((place) => [this.x(place), this.lanes.get(this.run.events[place][1]) + 48, this.x(place), this.lanes.get(this.run.events[place][1]) + 54]), ink("ink"));
     for (const place of this.cause) {
-      if (seen(place) && this.run.events[place][2] !== "receive") painter.circle(this.x(place), this.lanes.get(this.run.events[place][1]) + 6, 4, ink("bad"));
+      if (seen(place) && this.run.events[place][2] !== "receive") painter.circle(this.x(place), this.lanes.get(this.run.events[place][1]) + 6, 4, ink("ink"));
     }
-    const steps = Math.max(Math.floor((this.width - LABEL) / 170), 2);
-    for (let part = 0; part <= steps; part++) {
-      const x = LABEL + ((this.width - LABEL) * part) / steps, place = Math.min(this.axis.at(this.at(x)), this.run.events.length - 1);
-      const time = this.axis.scale === "time" ? Math.round(this.at(x)) : this.run.events[place]?.[0] ?? 0, text = `${(time / 1e6).toFixed(3)} s`;
-      painter.text(text, Math.min(x, this.width - painter.width(text) - 2), 11, ink("soft"));
-    }
+    this.paintAxis(painter);
     this.paintCommands(painter, seen);
     for (const place of this.violations.filter(seen)) {
       painter.lines([this.x(place), 16, this.x(place), height], ink("bad"), 2.5);
@@ -226,24 +258,40 @@ class Timeline {
     painter.lines([this.x(selected), 16, this.x(selected), height], ink("ink"), 1.5, [5, 2]);
   }
 
+  paintAxis(painter) {
+    const steps = Math.max(Math.floor((this.width - LABEL) / 170), 2);
+    const ticks = Array.from({ length: steps + 1 }, (_, part) => LABEL + ((this.width - LABEL - 1) * part) / steps);
+    const timeAt = (x) => (this.axis.scale === "time" ? Math.round(this.at(x)) : this.run.events[Math.min(this.axis.at(this.at(x)), this.run.events.length - 1)]?.[0] ?? 0);
+    let free = 0;
+    timeLabels(ticks.map(timeAt)).forEach((text, at) => {
+      const x = ticks[at], left = text && Math.min(x + 3, this.width - painter.width(text) - 4);
+      if (!text || left < free) return;
+      painter.lines([x, 2, x, 15], ink("soft"));
+      painter.text(text, left, 12, ink("soft"));
+      free = left + painter.width(text) + 6;
+    });
+  }
+
   // The numbers of the steps, and the commands for which there is room between them.
   paintCommands(painter, seen) {
     const steps = this.chapters.map(({ from }, at) => [Math.min(from, this.run.events.length - 1), String(at + 1)]).filter(([place]) => seen(place));
     const flags = steps.map(([place, text]) => [this.x(place), text]).filter(([x], at, all) => !at || x - all[at - 1][0] > 10);
     for (const [x, text] of flags) {
-      painter.circle(x, 27, 8, ink("lead"));
-      painter.text(text, x - painter.width(text) / 2, 31, ink("ground"));
+      painter.circle(x, this.top - 17, 8, ink("lead"));
+      painter.text(text, x - painter.width(text) / 2, this.top - 13, ink("ground"));
     }
-    let free = LABEL;
+    let free = LABEL, last;
     for (const place of this.acts.filter(seen)) {
-      const x = this.x(place), text = this.run.events[place][3], own = flags.find(([flag]) => Math.abs(flag - x) < 12);
+      const x = this.x(place), command = this.run.events[place][3], own = flags.find(([flag]) => Math.abs(flag - x) < 12);
+      const text = command.length > MAX_COMMAND_LENGTH ? `${command.slice(0, MAX_COMMAND_LENGTH - 1)}…` : command;
       const room = painter.width(text), next = flags.find(([flag]) => flag > x + 12)?.[0] ?? this.width + 8;
       let start = Math.max(own ? own[0] + 12 : x, free);
       if (start + room > next - 10 && !own) start = x - room + 2;
-      painter.lines([x, 37, x, TOP + 4], ink("ink"));
-      if (start > x + 24 || start < free || start + room > next - 10) continue;
-      painter.text(text, start, 31, ink("ink"));
+      painter.lines([x, this.top - 7, x, this.top + 4], ink("ink"));
+      if (text === last || start > x + 24 || start < free || start + room > next - 10) continue;
+      painter.text(text, start, this.top - 13, ink("ink"));
       free = start + room + 8;
+      last = text;
     }
   }
 

@@ -15,11 +15,31 @@ function showCause(run, go) {
   return section;
 }
 
-// The command for the scenario file of a run. A changed run needs options, too.
+// The command for the scenario file of a run. A saved file contains the changes of its run.
 function commandOf({ file, request }) {
-  const name = request ? `${baseName(file)}.scenario` : file;
-  const options = [request?.release && `--kafka ${request.release}`, ...(request?.with ?? []).map((id) => `--with ${id}`), ...(request?.without ?? []).map((id) => `--without ${id}`)];
-  return ["kraftsim run --trace", ...options.filter(Boolean), shellWord(name)].join(" ");
+  return `kraftsim run --trace ${shellWord(request ? `${baseName(file)}.scenario` : file)}`;
+}
+
+const OBSTACLES = {
+  "loads-files": "it loads files that a scenario file cannot contain",
+  secrets: "it does not repeat the run with its secrets masked",
+  options: "its run depends on options that a scenario file cannot contain",
+};
+
+// Why the page offers no scenario file, and what to do instead.
+function adviceOf(run) {
+  const why = `This scenario cannot be saved from the page: ${OBSTACLES[savedOf(run).obstacle]}. `, code = (text) => element("code", text);
+  if (run.request) return [why, "Copy link keeps this run. For the command line, make the same changes to the original scenario, and run it with ", code("--bless"), " once."];
+  if (by("result") && ABOUT.made_by) return [why, "To get it with its files, run ", code(`${ABOUT.made_by} --write DIR`), ", then ", code(`kraftsim run ${shellWord(`DIR/${run.file}`)}`), "."];
+  return [why, "Run the original again: ", code(ABOUT.made_by ?? commandOf(run))];
+}
+
+function showSaving(run) {
+  const { text } = savedOf(run), command = element("code", `kraftsim run ${shellWord(`${baseName(run.file)}.scenario`)}`);
+  by("export").querySelector("[value=scenario]").disabled = !text;
+  if (!text) return by("saving").replaceChildren(...adviceOf(run));
+  const note = commandsOf(text) === commandsOf(run.text) ? "" : ". Unlike the text below, the file includes the options of this run.";
+  by("saving").replaceChildren(button("Save the file", () => exportRun("scenario", run)), " and repeat this run in any folder with ", command, note);
 }
 
 // A name as a shell reads it.
@@ -39,7 +59,8 @@ function violationArticle(run, one, go) {
   const rule = element("p", `This breaks the rule ${one.id}: ${one.rule} `);
   rule.append(element("small", one.source ? `Source: ${one.source}` : "", "soft"));
   const tools = element("p", "", "tools");
-  tools.append(button("Show the event", () => { go(Math.max(place, 0)); by("lanes").focus(); }), button("Save the scenario", () => exportRun("scenario", run)));
+  tools.append(button("Show the event", () => { go(Math.max(place, 0)); by("lanes").focus(); }));
+  if (savedOf(run).text) tools.append(button("Save the scenario", () => exportRun("scenario", run)));
   what.append(element("h2", `${one.expected ? "The bug that this scenario shows" : "What went wrong"}, at ${seconds(one.at)}${where}`),
     element("p", sentence(one.node ? one.what.replace(/^it /, `node ${one.node} `) : one.what), "what"), rule, tools);
   const summary = (id) => `This is the known bug ${id}. ${sentence(ABOUT.quirks.find(([known]) => known === id)?.[1] ?? "")}`;
@@ -70,5 +91,6 @@ function showVerdict(run, go) {
   });
   const again = element("p", run.request ? "Save the scenario file, and run it again: " : run.file ? "Run it again: " : "", "soft");
   if (again.textContent) again.append(element("code", (!run.request && ABOUT.made_by) || commandOf(run)));
+  if (!savedOf(run).text) again.replaceChildren(...adviceOf(run));
   by("verdict").replaceChildren(...articles, ...failures, again);
 }
