@@ -27,8 +27,8 @@ fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=.");
     let mut code = String::new();
     for path in entries(&env::current_dir()?)? {
-        // `cargo package` builds in a copy that has a target folder.
-        if path.is_dir() && !path.ends_with("target") {
+        // `lived` reads the recordings of the tests, and `cargo package` builds in a copy that has a target folder.
+        if path.is_dir() && !path.ends_with("lived") && !path.ends_with("target") {
             list(&path, "", &mut code)?;
         }
     }

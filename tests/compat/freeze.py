@@ -52,7 +52,7 @@ def flags(program: Path, work: Path) -> Iterator[str]:
 
 
 def copy_inputs(checkout: Path, work: Path, plan: dict[str, Any]) -> None:
-    for folder in ("simulations", "crates/kraftsim/profiles", "oracle/schedules"):
+    for folder in ("simulations", "crates/campaign/profiles", "oracle/schedules"):
         shutil.copytree(checkout / folder, work / Path(folder).name, ignore=shutil.ignore_patterns("answers"))
     scenarios = "".join(path.read_text() for path in work.rglob("*.scenario"))
     for name in set(re.findall(r"\.\./(tests/\S+\.(?:json|gz|xz))", scenarios)):

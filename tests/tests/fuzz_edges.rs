@@ -4,7 +4,7 @@
 //!
 //! `cargo test` runs each target with a limited number of random inputs. `BOLERO_RANDOM_TEST_TIME_MS=3600000
 //! BOLERO_RANDOM_ITERATIONS=1000000000 cargo test --release -p kraftsim-tests --test fuzz_edges TARGET` runs one
-//! target for an hour. docs/fuzzing.md contains the results.
+//! target for an hour. docs/validation.md#fuzzing contains the results.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 

@@ -23,7 +23,7 @@ const STEP_LIMIT: Duration = Duration::from_secs(30);
 ///
 /// There are two interfaces. The typed one ([`Self::apply`], [`Self::wait_until`], [`Self::expect`], [`Self::request`]) returns an
 /// [`Error`] for everything that goes wrong, including a violated invariant. The other methods take the words of the scenario
-/// language (`docs/scenario-language.md`), such as `"1 3"`, `"leader"` or `"all"` for nodes. They return an error for a failed
+/// language (`docs/scenarios.md`), such as `"1 3"`, `"leader"` or `"all"` for nodes. They return an error for a failed
 /// expectation or a timeout, and leave violations to [`Self::check`] and [`Self::violations`].
 ///
 /// ```

@@ -15,7 +15,7 @@ macro_rules! mutant {
     };
 }
 
-/// What a mutant damages. `docs/mutants.md` has one table for each.
+/// What a mutant damages. `docs/generated/mutants.md` has one table for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Damage {
     /// The process believes something that its files do not say.

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use engine::observer::{Callback, CommandKind, EventData, JournalEntry, JournalEvent};
-use serde_json::{Value, json};
 use scenario::action::{ClientAction, NodeSelector, Nodes, PowerLoss, ProcessAction};
 use scenario::{Action, Command, parse_command};
+use serde_json::{Value, json};
 use world::{STOP_LIMIT, TraceEvent};
 
 use crate::batches::{Batches, signed};

@@ -1,12 +1,12 @@
 //! The scenario file that a page offers for download. It repeats its run with `kraftsim run FILE` in an empty folder.
 
-use releases::Release;
-use serde::Serialize;
-use scenario::action::{Declaration, ProcessAction};
-use scenario::{Action, Spanned};
 use engine::playback::{Options, ScenarioOutcome, run};
+use releases::Release;
+use scenario::action::{Declaration, ProcessAction};
 use scenario::verbs::time::Timing;
+use scenario::{Action, Spanned};
 use scenario::{Command, Scenario, ScenarioLine, Statement, parse, without_secrets};
+use serde::Serialize;
 
 use crate::embedded::Embedding;
 

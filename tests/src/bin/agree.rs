@@ -20,7 +20,7 @@ usage: agree [--table] [--verbose] [--only TEXT]... [--binary PROGRAM] [--seed N
        agree --lived [--table] [--verbose] [--only TEXT]... [--write DIR] DIR...
 
 Judges every cell below each DIR and prints those that differ with the first difference, and the count.
-  --table           print docs/agreement.md instead
+  --table           print docs/generated/agreement.md instead
   --verbose         name the cells that agree, too
   --only TEXT       only cells whose name contains TEXT
   --binary PROGRAM  ask this kraftsim; without it, the one that this program was built with

@@ -1,4 +1,4 @@
-//! `museum` prints docs/museum.md, and searches Kafka's known bugs with random runs.
+//! `museum` prints docs/generated/known-bugs.md, and searches Kafka's known bugs with random runs.
 
 use std::fs;
 use std::process::ExitCode;
@@ -12,7 +12,7 @@ use releases::QUIRKS;
 const USAGE: &str = "\
 usage: museum [--explore N] [--only ID]...
 
-Plays the scenario of every known bug with the bug and without it, and prints docs/museum.md.
+Plays the scenario of every known bug with the bug and without it, and prints docs/generated/known-bugs.md.
   --explore N  first run up to N seeds for each bug, and write the results to tests/museum-seeds.jsonl
   --only ID    run these seeds only for this bug
 Exit status: 0 every scenario shows its bug, 1 some do not, 2 bad usage or input.
@@ -54,8 +54,8 @@ fn museum(mut args: impl Iterator<Item = String>) -> Result<ExitCode, String> {
             .collect();
         search_all(RESULTS, &bugs, 1, seeds)?;
     }
-    let old =
-        fs::read_to_string(root().join("docs/museum.md")).map_err(|error| error.to_string())?;
+    let old = fs::read_to_string(root().join("docs/generated/known-bugs.md"))
+        .map_err(|error| error.to_string())?;
     print!("{}", page(&old, &read_searches(RESULTS)?));
     let mut code = ExitCode::SUCCESS;
     for bug in QUIRKS {

@@ -1,4 +1,4 @@
-//! `mutants` prints docs/mutants.md, and searches planted bugs with random runs.
+//! `mutants` prints docs/generated/mutants.md, and searches planted bugs with random runs.
 
 use std::process::ExitCode;
 
@@ -10,7 +10,7 @@ use releases::Mutant;
 const USAGE: &str = "\
 usage: mutants [--search N] [--ranges N] [--only NAME]... [--alone N]
 
-Prints docs/mutants.md from the results in tests/mutant-seeds.jsonl.
+Prints docs/generated/mutants.md from the results in tests/mutant-seeds.jsonl.
   --search N   first run up to N seeds for each mutant, and write the results to that file
   --ranges N   do so in N ranges of seeds (default 5)
   --only NAME  search only the mutants whose name contains this

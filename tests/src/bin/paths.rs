@@ -25,7 +25,7 @@ Rehearses every recorded upgrade path below DIR, and prints what real Kafka did 
                  and recorded there. Needs Java, and oracle/ with the releases 3.9.2 4.0.2 4.1.2 4.2.1 4.3.1 4.4.0 fetched. A
                  path takes one to two minutes
   --timings N    rehearse each path under at most so many timings (32), and as many with first leaders cut off
-  --table        print docs/agreement-paths.md instead
+  --table        print docs/generated/agreement-paths.md instead
 Exit status: 0 all agree (or differ as tests/path-differences.tsv says), 1 some differ, 2 bad usage, or Kafka could not be asked.
 ";
 

@@ -1,4 +1,4 @@
-//! A path as the oracle takes it (`oracle/README.md`, "Lived-in clusters"), and back from there: recordings stay readable when other
+//! A path as the oracle takes it (`oracle/README.md`, "Cluster histories"), and back from there: recordings stay readable when other
 //! paths are drawn.
 
 use std::collections::BTreeMap;

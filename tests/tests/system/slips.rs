@@ -149,7 +149,7 @@ fn a_situation_names_the_voters_that_it_takes() {
     }
 }
 
-/// Kafka's own driver accepts most of these mistakes; `docs/step-by-step.md` describes this.
+/// Kafka's own driver accepts most of these mistakes; `docs/validation.md#lockstep-comparison` describes this.
 #[test]
 fn slips_in_a_schedule_are_refused() {
     let init = r#"{"cmd":"init","nodes":[1],"quorum":"static"}"#;

@@ -18,7 +18,7 @@ pub struct ExplainArgs {
     /// (LOG-1), or `invariants` for all of them; everything there is by default
     #[arg(value_name = "RELEASE|RULE|QUIRK|INVARIANT")]
     pub subject: Option<String>,
-    /// Print all of it as one Markdown page: docs/releases.md
+    /// Print all of it as one Markdown page: docs/generated/releases.md
     #[arg(long, conflicts_with_all = ["subject", "json"])]
     pub page: bool,
     /// How to print it.

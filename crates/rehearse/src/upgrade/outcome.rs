@@ -139,7 +139,7 @@ fn is_as_refused(path: &Path, rehearsal: &Rehearsal) -> bool {
 }
 
 impl Beyond {
-    /// Whether a path on which somebody does so may end like this; `docs/upgrade-paths.md` shows how often it does. No step
+    /// Whether a path on which somebody does so may end like this; `docs/random-testing.md#upgrade-paths` shows how often it does. No step
     /// excuses a violation.
     pub fn may_end(self, ending: Ending) -> bool {
         use Ending::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};

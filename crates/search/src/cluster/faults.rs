@@ -15,7 +15,7 @@ pub enum Strikes {
     AtAnyTime,
 }
 
-/// Whether the faults of a run keep to the fault contract (docs/explore.md).
+/// Whether the faults of a run keep to the fault contract (docs/random-testing.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultContract {
     /// Only a minority can lose unsynced data, and no process dies there between an append and its sync.
