@@ -134,8 +134,3 @@ impl Session {
         }
     }
 }
-
-/// Whether a program of this package was called with a request for its usage.
-pub fn asks_for_usage() -> bool {
-    std::env::args().any(|argument| ["-h", "--help"].contains(&argument.as_str()))
-}

@@ -10,11 +10,7 @@
 //! inputs), [`museum`] (Kafka's known bugs and their scenarios), [`mutants`] (planted bugs that random runs must find),
 //! [`bug_search`] (searches both kinds of bugs),
 //! [`schedules`] (comparison with Kafka's own classes, step by step), [`upgrade_paths`] (random upgrades of
-//! real servers, compared with rehearsals).
-//!
-//! ```
-//! assert!(kraftsim_tests::repository::root().join("Cargo.toml").is_file());
-//! ```
+//! real servers, compared with rehearsals), [`xtask`] (the tools).
 #![allow(
     clippy::float_arithmetic,
     reason = "recordings of Kafka have times and values as floats"
@@ -34,3 +30,4 @@ pub mod recorded;
 pub mod repository;
 pub mod schedules;
 pub mod upgrade_paths;
+pub mod xtask;

@@ -4,105 +4,61 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
-use kraftsim_tests::cli::asks_for_usage;
-use kraftsim_tests::repository::{self, files};
-use kraftsim_tests::schedules::{
+use crate::repository::{self, files};
+use crate::schedules::{
     Difference, End, Family, Generator, Kafka, Profile, Recording, first_difference, is_endless,
     ours, shrink,
 };
+use campaign::Seeds;
 use releases::Release;
 use serde_json::Value;
 
-const USAGE: &str = "\
-usage: schedules --kafka R[,R]... [--seeds A..B] [--steps N] [OPTIONS]
+use super::Outcome;
 
-Makes a schedule from every seed, lets kraftsim and real Kafka (through oracle/, which has to have fetched the release) obey
-it, and compares answer by answer. Prints the first answer that differs, and a count for each release.
-  --seeds A..B      the seeds, without B (0..20)
-  --voters N        how many voters (1 to 5, by the seed)
-  --steps N         how long a schedule is (300)
-  --family NAME     only such things happen (late, voters, snapshots, kraft-version, features, brokers, clock, large,
-                    refused, odd, crashes); may be given several times
-  --replay PATH     obey this schedule (or recording) instead, or all of a folder
-  --record FOLDER   keep what real Kafka answered, packed with gzip
-  --recorded FOLDER compare with what is kept there (files of lines {\"c\": COMMAND, \"a\": ANSWER}, NAME@RELEASE.jsonl or
-                    .jsonl.gz); no Java, and no other option but --differing
-  --differing DIR   keep the schedules that differ
-  --shrink N        take commands away in up to N tries (0)
-Exit status: 0 all agree, 1 some differ or do not end, 2 bad usage, or Kafka could not be asked.
-";
-
-struct Request {
+/// Runs random schedules on kraftsim and on Kafka's own classes, and prints the first response that differs
+#[derive(clap::Args)]
+pub(super) struct Request {
+    /// The releases; oracle/ must have fetched them
+    #[arg(
+        long = "kafka",
+        value_name = "RELEASE,…",
+        value_delimiter = ',',
+        required_unless_present = "recorded"
+    )]
     releases: Vec<Release>,
-    seeds: std::ops::Range<u64>,
+    /// A schedule is made from each seed
+    #[arg(long, value_name = "A..B", default_value = "0..20")]
+    seeds: Seeds,
+    /// The length of a schedule
+    #[arg(long, value_name = "N", default_value_t = 300)]
     steps: usize,
+    /// The number of voters; by default the seed chooses 1 to 5
+    #[arg(long, value_name = "N")]
     voters: Option<i32>,
+    /// Only such things happen: late, voters, snapshots, kraft-version, features, brokers, clock, large, refused, odd, crashes
+    #[arg(long = "family", value_name = "NAME", value_parser = family)]
     families: Vec<Family>,
+    /// Run this schedule or recording instead, or all of a folder
+    #[arg(long, value_name = "PATH")]
     replay: Option<PathBuf>,
+    /// Keep the responses of real Kafka
+    #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
+    /// Compare with the recordings there, named NAME@RELEASE.jsonl or .jsonl.gz. This needs no Java
+    #[arg(long, value_name = "DIR")]
     recorded: Option<PathBuf>,
+    /// Keep the schedules that differ
+    #[arg(long, value_name = "DIR")]
     differing: Option<PathBuf>,
+    /// Remove commands from such a schedule in up to N tries
+    #[arg(long = "shrink", value_name = "N", default_value_t = 0)]
     tries: usize,
 }
 
-fn parse(mut args: impl Iterator<Item = String>) -> Result<Request, String> {
-    let mut request = Request {
-        releases: Vec::new(),
-        seeds: 0..20,
-        steps: 300,
-        voters: None,
-        families: Vec::new(),
-        replay: None,
-        record: None,
-        recorded: None,
-        differing: None,
-        tries: 0,
-    };
-    while let Some(arg) = args.next() {
-        let mut value = || args.next().ok_or(format!("{arg} needs a value"));
-        let number = |text: &str| {
-            text.parse::<u64>()
-                .map_err(|_| format!("{text} is no number"))
-        };
-        match arg.as_str() {
-            "--kafka" => {
-                for name in value()?.split(',') {
-                    request
-                        .releases
-                        .push(name.parse().map_err(|error| format!("{error}"))?);
-                }
-            }
-            "--seeds" => {
-                let given = value()?;
-                let (from, to) = given.split_once("..").ok_or("--seeds takes A..B")?;
-                request.seeds = number(from)?..number(to)?;
-            }
-            "--voters" => {
-                let count = number(&value()?)?;
-                request.voters = Some(i32::try_from(count).map_err(|error| error.to_string())?);
-            }
-            "--steps" => request.steps = number(&value()?)? as usize,
-            "--family" => {
-                let name = value()?;
-                let known = Family::ALL.into_iter().find(|family| family.name() == name);
-                request
-                    .families
-                    .push(known.ok_or(format!("there is no family {name}"))?);
-            }
-            "--replay" => request.replay = Some(value()?.into()),
-            "--record" => request.record = Some(value()?.into()),
-            "--recorded" => request.recorded = Some(value()?.into()),
-            "--differing" => request.differing = Some(value()?.into()),
-            "--shrink" => request.tries = number(&value()?)? as usize,
-            other => return Err(format!("unknown argument {other}")),
-        }
-    }
-    if request.releases.is_empty() && request.recorded.is_none() {
-        return Err("no release is given".to_owned());
-    }
-    Ok(request)
+fn family(name: &str) -> Result<Family, &'static str> {
+    let known = Family::ALL.into_iter().find(|family| family.name() == name);
+    known.ok_or("there is no such family")
 }
 
 /// The commands of a file. Its lines contain only commands, or commands with their answers.
@@ -177,10 +133,10 @@ impl Side<'_> {
     }
 }
 
-fn run(request: &Request, out: &mut impl io::Write) -> Result<bool, String> {
+fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
     let mut all_agree = true;
     for release in &request.releases {
-        let kafka = Kafka::start(*release).map_err(|error| error.to_string())?;
+        let kafka = Kafka::start(*release)?;
         let mut side = Side {
             request,
             release: *release,
@@ -194,7 +150,7 @@ fn run(request: &Request, out: &mut impl io::Write) -> Result<bool, String> {
         };
         let seeds = match &request.replay {
             Some(_) => 0..replayed.len() as u64,
-            None => request.seeds.clone(),
+            None => request.seeds.from..request.seeds.to,
         };
         for seed in seeds {
             let schedule = if let Some(path) = replayed.get(seed as usize) {
@@ -214,8 +170,7 @@ fn run(request: &Request, out: &mut impl io::Write) -> Result<bool, String> {
                 writeln!(
                     out,
                     "{release} seed {seed}: real Kafka did not get to the end"
-                )
-                .map_err(|e| e.to_string())?;
+                )?;
             }
             let Some(difference) = difference else {
                 count.agreed += usize::from(end == End::Whole);
@@ -223,19 +178,17 @@ fn run(request: &Request, out: &mut impl io::Write) -> Result<bool, String> {
             };
             count.differed += 1;
             let command = shortened(schedule.get(difference.index).unwrap_or(&Value::Null));
-            writeln!(out, "{release} seed {seed}: {command}\n{difference}")
-                .map_err(|e| e.to_string())?;
+            writeln!(out, "{release} seed {seed}: {command}\n{difference}")?;
             if request.tries > 0 {
                 let shrunk = side.shrunk(&schedule, &difference);
-                writeln!(out, "  {} commands are enough:", shrunk.len())
-                    .map_err(|e| e.to_string())?;
+                writeln!(out, "  {} commands are enough:", shrunk.len())?;
                 for command in &shrunk {
-                    writeln!(out, "    {command}").map_err(|e| e.to_string())?;
+                    writeln!(out, "    {command}")?;
                 }
             }
         }
         all_agree &= count.differed == 0 && count.unended == 0;
-        writeln!(out, "{}", count.line(*release)).map_err(|error| error.to_string())?;
+        writeln!(out, "{}", count.line(*release))?;
     }
     Ok(all_agree)
 }
@@ -263,7 +216,7 @@ fn compare_recorded(
     folder: &Path,
     differing: Option<&PathBuf>,
     out: &mut impl io::Write,
-) -> Result<bool, String> {
+) -> Outcome {
     let mut counts: BTreeMap<Release, Count> = BTreeMap::new();
     for path in repository::files(folder, &[".jsonl", ".jsonl.gz"]) {
         let shown = path.display();
@@ -279,8 +232,7 @@ fn compare_recorded(
             };
             count.differed += 1;
             let command = shortened(&recording.schedule[difference.index]);
-            writeln!(out, "{shown}, recording {index}: {command}\n{difference}")
-                .map_err(|error| error.to_string())?;
+            writeln!(out, "{shown}, recording {index}: {command}\n{difference}")?;
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let name = name.split(['@', '.']).next().unwrap_or_default();
             let name = format!("{name}-{index}@{}", recording.release);
@@ -288,7 +240,7 @@ fn compare_recorded(
         }
     }
     for (release, count) in &counts {
-        writeln!(out, "{}", count.line(*release)).map_err(|error| error.to_string())?;
+        writeln!(out, "{}", count.line(*release))?;
     }
     Ok(counts.values().all(|count| count.differed == 0))
 }
@@ -304,21 +256,9 @@ fn shortened(command: &Value) -> String {
     shown
 }
 
-fn main() -> ExitCode {
-    if asks_for_usage() {
-        print!("{USAGE}");
-        return ExitCode::SUCCESS;
-    }
-    let outcome = parse(std::env::args().skip(1)).and_then(|request| match &request.recorded {
+pub(super) fn run(request: &Request) -> Outcome {
+    match &request.recorded {
         Some(folder) => compare_recorded(folder, request.differing.as_ref(), &mut io::stdout()),
-        None => run(&request, &mut io::stdout()),
-    });
-    match outcome {
-        Ok(true) => ExitCode::SUCCESS,
-        Ok(false) => ExitCode::from(1),
-        Err(error) => {
-            let _ = write!(io::stderr(), "error: {error}\n{USAGE}");
-            ExitCode::from(2)
-        }
+        None => compare_live(request, &mut io::stdout()),
     }
 }

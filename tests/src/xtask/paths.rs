@@ -2,66 +2,36 @@
 
 use std::fs;
 use std::io::{self, Write as _};
-use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::Command;
 
-use kraftsim_tests::agree::cells_in;
-use kraftsim_tests::cli::asks_for_usage;
-use kraftsim_tests::lived::Recording;
-use kraftsim_tests::recorded;
-use kraftsim_tests::repository::root;
-use kraftsim_tests::upgrade_paths::{
-    PathVerdict, drawn, in_words, judge, known_differences, page, spec,
-};
+use crate::agree::cells_in;
+use crate::lived::Recording;
+use crate::recorded;
+use crate::repository::root;
+use crate::upgrade_paths::{PathVerdict, drawn, in_words, judge, known_differences, page, spec};
+use campaign::Seeds;
 use rayon::prelude::*;
 use serde_json::Value;
 
-const USAGE: &str = "\
-usage: paths [--draw A..B] [--timings N] [--table] DIR
+use super::Outcome;
 
-Rehearses every recorded upgrade path below DIR, and prints what real Kafka did that no timing foresees.
-  --draw A..B    only the paths of these numbers, without B (1..51); those that are not in DIR yet are first gone by real servers,
-                 and recorded there. Needs Java, and oracle/ with the releases 3.9.2 4.0.2 4.1.2 4.2.1 4.3.1 4.4.0 fetched. A
-                 path takes one to two minutes
-  --timings N    rehearse each path under at most so many timings (32), and as many with first leaders cut off
-  --table        print docs/generated/agreement-paths.md instead
-Exit status: 0 all agree (or differ as tests/path-differences.tsv says), 1 some differ, 2 bad usage, or Kafka could not be asked.
-";
-
-struct Request {
-    draw: Range<u64>,
+/// Rehearses recorded upgrade paths, and prints what real Kafka did that no seed predicts
+#[derive(clap::Args)]
+pub(super) struct Request {
+    /// Only the paths with these numbers. Real servers first run those that are not in DIR, in one to two minutes each: this
+    /// needs Java, and oracle/ with the releases 3.9.2 4.0.2 4.1.2 4.2.1 4.3.1 4.4.0 fetched
+    #[arg(long, value_name = "A..B")]
+    draw: Option<Seeds>,
+    /// Rehearse each path with at most N seeds, and with as many in which the first leaders are cut off
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..))]
     timings: u64,
-    table: Option<()>,
+    /// Print docs/generated/agreement-paths.md instead
+    #[arg(long)]
+    table: bool,
+    /// The recordings; tests/path-differences.tsv lists accepted differences
+    #[arg(value_name = "DIR")]
     folder: PathBuf,
-}
-
-fn parse(mut args: impl Iterator<Item = String>) -> Result<Request, String> {
-    let (mut draw, mut timings, mut table, mut folder) = (0..0, 32, None, None);
-    while let Some(arg) = args.next() {
-        let mut value = || args.next().ok_or(format!("{arg} needs a value"));
-        let number = |text: &str| {
-            let read = text.parse::<u64>();
-            read.map_err(|_| format!("{text} is no number"))
-        };
-        match arg.as_str() {
-            "--draw" => {
-                let given = value()?;
-                let (from, to) = given.split_once("..").ok_or("--draw takes A..B")?;
-                draw = number(from)?..number(to)?;
-            }
-            "--timings" => timings = number(&value()?)?.max(1),
-            "--table" => table = Some(()),
-            _ if arg.starts_with('-') => return Err(format!("unknown option {arg}")),
-            _ => folder = Some(arg.into()),
-        }
-    }
-    Ok(Request {
-        draw,
-        timings,
-        table,
-        folder: folder.ok_or("no folder is given")?,
-    })
 }
 
 fn cell_name(number: u64) -> String {
@@ -113,11 +83,12 @@ fn kept(mut result: Value) -> Value {
 }
 
 fn verdicts(request: &Request) -> Result<Vec<(String, PathVerdict)>, String> {
-    for number in request.draw.clone() {
+    let numbers = request.draw.map_or(0..0, |range| range.from..range.to);
+    for number in numbers.clone() {
         ask_kafka(number, &request.folder)?;
     }
     let mut cells = cells_in(&request.folder).map_err(|error| error.to_string())?;
-    let drawn: Vec<String> = request.draw.clone().map(cell_name).collect();
+    let drawn: Vec<String> = numbers.map(cell_name).collect();
     cells.retain(|cell| drawn.is_empty() || drawn.contains(&cell.id()));
     let judged = cells.par_iter().map(|cell| {
         let recording = Recording::read(cell.folder()).map_err(|error| error.to_string())?;
@@ -142,31 +113,15 @@ fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
     writeln!(out, "{agree} of {} paths agree", verdicts.len())
 }
 
-fn main() -> ExitCode {
-    if asks_for_usage() {
-        print!("{USAGE}");
-        return ExitCode::SUCCESS;
-    }
-    let request = match parse(std::env::args().skip(1)) {
-        Ok(request) => request,
-        Err(problem) => {
-            eprint!("error: {problem}\n\n{USAGE}");
-            return ExitCode::from(2);
-        }
-    };
-    let verdicts = match verdicts(&request) {
-        Ok(verdicts) => verdicts,
-        Err(problem) => {
-            eprintln!("error: {problem}");
-            return ExitCode::from(2);
-        }
-    };
-    let known = known_differences();
+pub(super) fn run(request: &Request) -> Outcome {
+    let (verdicts, known) = (verdicts(request)?, known_differences());
     // A reader that went away has seen enough.
-    let _ = match request.table {
-        Some(()) => io::stdout().write_all(page(&verdicts, &known).as_bytes()),
-        None => report(&verdicts),
+    let _ = if request.table {
+        io::stdout().write_all(page(&verdicts, &known).as_bytes())
+    } else {
+        report(&verdicts)
     };
-    let stands = |(id, it): &(String, PathVerdict)| it.agrees() == known.reason(id).is_none();
-    ExitCode::from(u8::from(!verdicts.iter().all(stands)))
+    Ok(verdicts
+        .iter()
+        .all(|(id, it)| it.agrees() == known.reason(id).is_none()))
 }

@@ -1,0 +1,87 @@
+//! The archive of a release.
+
+use std::error::Error;
+use std::fs::{self, File};
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+
+use clap::CommandFactory as _;
+use flate2::Compression;
+use flate2::write::GzEncoder;
+
+use super::Outcome;
+use crate::repository::root;
+
+const COMPLETIONS: [(&str, &str); 3] = [
+    ("bash", "kraftsim.bash"),
+    ("zsh", "_kraftsim"),
+    ("fish", "kraftsim.fish"),
+];
+
+/// The standard output of a command that must succeed in the root of the repository.
+fn output(command: &mut Command) -> Result<String, Box<dyn Error>> {
+    let output = command
+        .current_dir(root())
+        .stderr(Stdio::inherit())
+        .output();
+    let output = output.map_err(|error| format!("{command:?} cannot be started: {error}"))?;
+    if !output.status.success() {
+        return Err(format!("{command:?} failed: {}", output.status).into());
+    }
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+pub(super) fn run() -> Outcome {
+    output(Command::new(root().join(".ci/page")).args(["--profile", "dist"])).map_err(|error| {
+        format!("{error}; the in-page simulator needs `rustup target add wasm32-unknown-unknown`")
+    })?;
+    let target =
+        std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
+    let dist = root().join(target).join("dist");
+    let program = format!("kraftsim{}", std::env::consts::EXE_SUFFIX);
+    let kraftsim = |args: &[&str]| output(Command::new(dist.join(&program)).args(args));
+
+    let staged = tempfile::tempdir()?;
+    let folder = staged.path().join("content");
+    fs::create_dir_all(folder.join("completions"))?;
+    fs::create_dir_all(folder.join("man"))?;
+    fs::copy(dist.join(&program), folder.join(&program))?;
+    for name in ["LICENSE", "README.md", "CHANGELOG.md"] {
+        fs::copy(root().join(name), folder.join(name))?;
+    }
+    for (shell, file) in COMPLETIONS {
+        fs::write(
+            folder.join("completions").join(file),
+            kraftsim(&["completions", shell])?,
+        )?;
+    }
+    fs::write(folder.join("man/kraftsim.1"), kraftsim(&["man"])?)?;
+    for command in kraftsim::cli::Cli::command().get_subcommands() {
+        let name = command.get_name();
+        fs::write(
+            folder.join(format!("man/kraftsim-{name}.1")),
+            kraftsim(&["man", name])?,
+        )?;
+    }
+    // This command fails in a build without the in-page simulator.
+    kraftsim(&[
+        "playground",
+        &staged.path().join("check.html").to_string_lossy(),
+        "simulations/tours",
+    ])?;
+
+    let host = output(
+        Command::new("rustc")
+            .args(["--print", "host-tuple"])
+            .env_remove("RUSTC"),
+    )?;
+    let name = format!("kraftsim-{}-{}", env!("CARGO_PKG_VERSION"), host.trim());
+    let path = dist.join(format!("{name}.tar.gz"));
+    let mut archive =
+        tar::Builder::new(GzEncoder::new(File::create(&path)?, Compression::default()));
+    archive.mode(tar::HeaderMode::Deterministic);
+    archive.append_dir_all(name, folder)?;
+    archive.into_inner()?.finish()?;
+    println!("{}", path.display());
+    Ok(true)
+}

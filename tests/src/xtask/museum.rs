@@ -1,0 +1,49 @@
+//! `museum` prints docs/generated/known-bugs.md, and searches Kafka's known bugs with random runs.
+
+use std::fs;
+
+use crate::bug_search::{read_searches, search_all};
+use crate::museum::{RESULTS, in_a_release, page, shows};
+use crate::repository::root;
+use releases::QUIRKS;
+
+use super::Outcome;
+
+/// Runs the scenario of every known bug with and without the bug, and prints docs/generated/known-bugs.md
+#[derive(clap::Args)]
+pub(super) struct Request {
+    /// First run up to N seeds for each bug, and write the results to tests/museum-seeds.jsonl
+    #[arg(long, value_name = "N")]
+    explore: Option<u64>,
+    /// Run these seeds only for this bug
+    #[arg(long, value_name = "ID")]
+    only: Vec<String>,
+}
+
+pub(super) fn run(
+    Request {
+        explore: seeds,
+        only,
+    }: Request,
+) -> Outcome {
+    if let Some(seeds) = seeds {
+        let asked = |id: &str| only.is_empty() || only.iter().any(|one| one == id);
+        let bugs: Vec<_> = QUIRKS
+            .iter()
+            .filter(|bug| asked(bug.id) && !bug.is_outside_the_contract())
+            .map(in_a_release)
+            .collect();
+        search_all(RESULTS, &bugs, 1, seeds)?;
+    }
+    let old = fs::read_to_string(root().join("docs/generated/known-bugs.md"))
+        .map_err(|error| error.to_string())?;
+    print!("{}", page(&old, &read_searches(RESULTS)?));
+    let mut all_show = true;
+    for bug in QUIRKS {
+        if let Err(problem) = shows(bug, &root()) {
+            eprintln!("{}: {problem}", bug.id);
+            all_show = false;
+        }
+    }
+    Ok(all_show)
+}
