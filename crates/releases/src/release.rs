@@ -287,11 +287,4 @@ mod tests {
         assert_eq!(nearest("kip1170"), Release::Kip1170);
         assert_eq!(nearest("3.9.3"), Release::V3_9_2);
     }
-
-    #[test]
-    fn edit_distance_counts_changes() {
-        assert_eq!(edit_distance("kitten", "sitting"), 3);
-        assert_eq!(edit_distance("", "abc"), 3);
-        assert_eq!(edit_distance("same", "same"), 0);
-    }
 }

@@ -20,7 +20,7 @@ fn a_state_in_the_past_is_that_of_a_forward_run() {
     assert!(states.len() > 10);
 
     let mut forward = Session::begin(HEADER, &mut load).unwrap();
-    forward.say(START).unwrap();
+    forward.execute(START).unwrap();
     let forward = forward.run_mut();
     for back in states.iter().rev() {
         assert_ne!(forward.hash(), back.hash());

@@ -24,7 +24,7 @@ fn running(seed: u64, quorum: QuorumKind) -> Cluster {
 #[test]
 fn false_expectations_and_timeouts_are_errors() {
     let fresh = || running(1, QuorumKind::Static);
-    assert!(fresh().say("expect running all").is_ok());
+    assert!(fresh().execute("expect running all").is_ok());
     for command in [
         "expect down all",
         "run until down all within 1s",
@@ -80,7 +80,7 @@ fn a_feature_can_be_upgraded_after_a_roll() {
 fn errors_have_their_lines() {
     let problem = kraftsim::play("controllers 1\nformat 1\nstrat 1\n").unwrap_err();
     assert_eq!(problem.line, Some(3));
-    let failed = running(1, QuorumKind::Static).say("run 1s\nexpect down all");
+    let failed = running(1, QuorumKind::Static).execute("run 1s\nexpect down all");
     assert_eq!(failed.unwrap_err().line, Some(2));
 }
 
@@ -92,7 +92,7 @@ fn a_kept_run_passes_as_a_scenario() {
         .join("new folder/kept.scenario")
         .display()
         .to_string();
-    let message = upgrade::kept(&upgrade::run(&Path::drawn(2, Scope::Supported), 7), &file);
+    let message = upgrade::write_scenario(&upgrade::run(&Path::drawn(2, Scope::Supported), 7), &file);
     assert!(message.ends_with(&format!("'{file}'")), "{message}");
     let answer = ask(&["run", &file]);
     assert_eq!(answer.code, 0, "{answer:?}");

@@ -1,5 +1,6 @@
 //! The tests of the whole system. They are one program, because linking one for each file takes minutes.
 
+mod agreement;
 mod arrows;
 mod attribution;
 mod batch_oracle;
@@ -14,11 +15,14 @@ mod edges;
 mod every_record;
 mod explore;
 mod field_cases;
+mod first_use;
 mod format_accepted;
 mod format_bytes;
 mod format_matrix;
 mod format_sweep;
 mod formats_page;
+mod fuzz_edges;
+mod fuzz_readers;
 mod gathered;
 mod going_back;
 mod hostile_configurations;
@@ -47,6 +51,7 @@ mod rules_and_facts;
 mod scenario_pages;
 mod scenarios;
 mod secrets;
+mod sharing;
 mod slips;
 mod step_by_step;
 mod tool_tables;

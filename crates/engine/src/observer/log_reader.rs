@@ -41,7 +41,7 @@ struct KnownUpTo {
 /// The content of a log in a form that can be compared: equal logs have equal values. It is updated with every batch,
 /// so that a comparison is cheap even for a long log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct LogContent {
+pub struct LogContent {
     batches: usize,
     sum: u64,
 }
@@ -258,7 +258,7 @@ fn segment_path(folder: &str, base: i64) -> String {
 }
 
 /// The current content of a machine's metadata log.
-pub(crate) fn content(machine: &Machine) -> LogContent {
+pub fn content(machine: &Machine) -> LogContent {
     let mut reader = LogReader::default();
     reader.read(machine);
     reader.content()

@@ -78,7 +78,7 @@ impl Observer {
 
     /// The content of a machine's metadata log. The log of a running process is followed continuously. The log of an
     /// ended process is read again, because it may have changed since then.
-    pub(crate) fn log_content(&self, machine: &Machine) -> LogContent {
+    pub fn log_content(&self, machine: &Machine) -> LogContent {
         let seen = self.seen.get(&machine.id());
         match seen.filter(|seen| seen.up && machine.node().is_some()) {
             Some(seen) => seen.log.content(),

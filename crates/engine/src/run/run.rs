@@ -183,7 +183,7 @@ impl Run {
     // ── Letting time pass ───────────────────────────────────────────────────────────────────────────────────────────
 
     /// Updates the observer after an action has changed a machine.
-    pub(crate) fn look(&mut self, id: NodeId) {
+    pub fn look(&mut self, id: NodeId) {
         self.note_trace();
         if let Some(machine) = self.world.machine(id) {
             self.observer.look(self.world.now(), machine);
@@ -328,7 +328,7 @@ impl Run {
         self.setting.take(declaration, &(0..0));
     }
 
-    pub(crate) fn observer_mut(&mut self) -> &mut Observer {
+    pub fn observer_mut(&mut self) -> &mut Observer {
         &mut self.observer
     }
 

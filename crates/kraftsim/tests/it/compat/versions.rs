@@ -1,0 +1,162 @@
+//! Older formats are migrated, and newer ones are refused.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use serde_json::Value;
+
+use crate::compat::FAILURE;
+use crate::compat::release::Release;
+
+/// Scenarios of version 0 whose expectations held only under the schedule that their seed gave then.
+const LUCKY: [&str; 3] = [
+    "simulations/activation/crash-4-sync.scenario",
+    "simulations/lived/l5-failover-3.9.2.scenario",
+    "simulations/museum/KAFKA-15911.scenario",
+];
+
+/// Scenarios that version 0 passed although they violate an invariant.
+const WRONGLY_PASSED: [(&str, &str); 2] = [
+    // The leader keeps leading without a majority. That is the bug which the scenario plants, and which Kafka fixed in 3.7.
+    (
+        "simulations/museum/KAFKA-15489-planted.scenario",
+        "LDR-4 violated",
+    ),
+    // See `CORRECTED`.
+    (
+        "simulations/museum/VOTERS-AFTER-TRUNCATION.scenario",
+        "LOG-3 violated",
+    ),
+];
+
+fn output(files: &Release, line: &str) -> (Option<i32>, String) {
+    let output = files.run(line);
+    let text = String::from_utf8([output.stdout, output.stderr].concat());
+    (output.status.code(), text.unwrap())
+}
+
+fn commands(text: &str) -> Vec<&str> {
+    let is_generated = |line: &str| {
+        ["|", "version ", "seed "]
+            .iter()
+            .any(|start| line.trim_start().starts_with(start))
+    };
+    text.lines().filter(|line| !is_generated(line)).collect()
+}
+
+#[test]
+fn scenarios_of_version_0_pass_after_migration() {
+    let (old, new) = (Release::of_version_0(), Release::of_version_0());
+    let with = |text: &str, words: &str| -> BTreeSet<String> {
+        let lines = text.lines().filter_map(|line| line.split_once(": "));
+        lines
+            .filter(|(_, what)| what.starts_with(words))
+            .map(|(name, _)| name.to_owned())
+            .collect()
+    };
+    let wrong = WRONGLY_PASSED.map(|(name, _)| name);
+    let (status, first) = output(&new, "migrate simulations");
+    assert_eq!(status, Some(1), "{first}");
+    let left = with(&first, "NOT migrated");
+    assert_eq!(
+        left,
+        LUCKY.into_iter().chain(wrong).map(str::to_owned).collect()
+    );
+    assert!(left.iter().all(|name| old.read(name) == new.read(name)));
+
+    let (_, second) = output(
+        &new,
+        &format!("migrate --reseed {} {}", LUCKY.join(" "), wrong.join(" ")),
+    );
+    assert_eq!(
+        with(&second, "NOT migrated"),
+        wrong.map(str::to_owned).into()
+    );
+    assert!(
+        WRONGLY_PASSED.iter().all(|(_, why)| second.contains(why)),
+        "{second}"
+    );
+
+    let results: Value = serde_json::from_slice(&new.run("run --json simulations").stdout).unwrap();
+    let results = results["scenarios"].as_array().unwrap();
+    assert_eq!(results.len(), 153);
+    for result in results {
+        let name = result["file"].as_str().unwrap();
+        assert_eq!(
+            result["verdict"] == "held",
+            !wrong.contains(&name),
+            "{name}"
+        );
+        assert_eq!(
+            commands(&old.read(name)),
+            commands(&new.read(name)),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn a_changed_transcript_is_told_from_a_failed_expectation() {
+    let files = Release::unpack();
+    let says_so = |end: &str| {
+        fs::write(
+            files.path("a.scenario"),
+            format!("controllers 1\nformat 1\n| other\n{end}"),
+        )
+        .unwrap();
+        let (status, text) = output(&files, "run a.scenario");
+        assert_eq!(status, Some(1));
+        text.contains("only the transcript differs")
+    };
+    assert!(says_so("expect down 1\n"));
+    assert!(!says_so("expect active\n"));
+}
+
+#[test]
+fn a_newer_version_is_refused_and_left_alone() {
+    let failure = format!("failures/{FAILURE}/failure.json");
+    for (file, line) in [
+        ("small.scenario", "run --bless small.scenario"),
+        ("small.scenario", "migrate small.scenario"),
+        (
+            "simulations/upgrades/restart.path",
+            "rehearse --path simulations/upgrades/restart.path",
+        ),
+        (
+            "profiles/tiny.toml",
+            "explore --kafka 4.4.0 --seeds 1 --profile profiles/tiny.toml",
+        ),
+        (
+            "coverage.tsv",
+            "explore --profile bootstrap --kafka 4.4.0 --seeds 9 --coverage coverage.tsv",
+        ),
+        (
+            "resumed/seeds-that-ran.txt",
+            "explore --profile tiny --kafka 4.4.0 --seeds 9 --resume --failures resumed",
+        ),
+        (
+            &failure,
+            "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448 --effort 1",
+        ),
+        (
+            "recording.json",
+            "replay simulations/museum/KAFKA-20839.scenario --recorded recording.json",
+        ),
+    ] {
+        let files = Release::unpack();
+        let old = files.read(file);
+        let newer = match file.rsplit('.').next() {
+            Some("json") => old.replacen('{', "{\"version\": 2,", 1),
+            Some("toml") => format!("version = 2\n{old}"),
+            _ => format!("version 2\n{old}"),
+        };
+        fs::write(files.path(file), &newer).unwrap();
+        let (status, text) = output(&files, line);
+        assert_eq!(status, Some(2), "{line}: {text}");
+        assert!(
+            text.contains("version 2") && text.contains("newer kraftsim"),
+            "{line}: {text}"
+        );
+        assert_eq!(files.read(file), newer);
+    }
+}

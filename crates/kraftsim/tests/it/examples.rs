@@ -1,0 +1,30 @@
+//! The examples hold what they assert.
+
+#[path = "../../examples/own_invariant.rs"]
+mod own_invariant;
+#[path = "../../examples/proposal.rs"]
+mod proposal;
+#[path = "../../examples/scenario.rs"]
+mod scenario;
+#[path = "../../examples/upgrade_property.rs"]
+mod upgrade_property;
+
+#[test]
+fn a_scenario_from_rust() {
+    scenario::main().expect("every command is understood");
+}
+
+#[test]
+fn an_upgrade_property() {
+    upgrade_property::main().expect("the property holds");
+}
+
+#[test]
+fn an_invariant_of_ones_own() {
+    own_invariant::main().expect("every command is understood");
+}
+
+#[test]
+fn a_proposed_change_of_kafka() {
+    proposal::main().expect("every command is understood");
+}

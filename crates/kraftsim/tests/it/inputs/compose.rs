@@ -1,0 +1,243 @@
+//! Compose files.
+
+use crate::inputs::case::Case;
+
+/// Three controllers, each written in another way.
+const CLUSTER: &str = "
+x-env: &env
+  KAFKA_PROCESS_ROLES: controller
+  KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+  KAFKA_LISTENERS: CONTROLLER://:${PORT:-9093}
+  KAFKA_CONTROLLER_QUORUM_VOTERS: ${VOTERS}
+  KAFKA_LOG_DIRS: /kafka/data
+services:
+  one:
+    image: apache/kafka:${TAG}
+    environment: {<<: *env, KAFKA_NODE_ID: 1}
+    volumes: ['./data-1:/kafka/data:rw']
+  two:
+    extends: one
+    environment:
+      - KAFKA_NODE_ID=2
+    volumes:
+      - {type: bind, source: data-2, target: /kafka/data}
+  three:
+    image: mirror.example:5000/apache/kafka
+    env_file: three.env
+    environment: *env
+    volumes: ['third:/kafka']
+  broker:
+    image: apache/kafka
+    environment: {<<: *env, KAFKA_NODE_ID: 4, KAFKA_PROCESS_ROLES: broker}
+  topics:
+    image: apache/kafka
+    command: kafka-topics.sh --list
+  app:
+    env_file: missing.env
+";
+
+fn cluster() -> Case {
+    let case = Case::new("release-outside-range");
+    case.sh("mkdir project; mv data-1 data-2 project");
+    case.write("project/compose.yml", CLUSTER);
+    case.write("project/.env", "VOTERS=1@one:9093,2@two:9093,3@drei:9093");
+    case.write(
+        "project/three.env",
+        "KAFKA_NODE_ID=3\nKAFKA_PROCESS_ROLES=overridden",
+    );
+    case
+}
+
+#[test]
+fn one_service() {
+    let case = Case::new("compose-file");
+    case.rehearse("-c compose.yml", 0, &["apache/kafka", "on no volume"]);
+    case.sh("echo '      KAFKA_ADVERTISED_LISTENERS: CONTROLLER://k:9093' >> compose.yml");
+    case.rehearse(
+        "-c compose.yml",
+        1,
+        &["KAFKA_ADVERTISED_LISTENERS of service k in compose.yml:13"],
+    );
+    case.sh("echo '    command: /start.sh' >> compose.yml; touch compose.override.yml");
+    case.rehearse(
+        "-c compose.yml",
+        0,
+        &["custom command of service k", "compose.override.yml"],
+    );
+}
+
+#[test]
+fn all_controllers_are_read_and_the_rest_is_named() {
+    let case = cluster();
+    case.rehearse(
+        "-c project/compose.yml",
+        2,
+        &["Docker volume third", "--data 3="],
+    );
+    let named = [
+        "services (broker)",
+        "process.roles: topics",
+        "service app",
+        "(TAG)",
+        "drei reaches service three",
+    ];
+    case.rehearse("-c project/compose.yml --data 3=data-3", 0, &named);
+    case.rehearse("-c project/compose.yml#one", 1, &["1 of 3 voters"]);
+    case.rehearse(
+        "-c project/compose.yml#broker",
+        2,
+        &["no KRaft controller named broker"],
+    );
+}
+
+#[test]
+fn the_environment_wins_over_dot_env_and_nothing_is_guessed() {
+    let case = cluster();
+    case.sh("VOTERS=1@one:9093 kraftsim rehearse -c project/compose.yml#one --on 4.4.0 --seeds 1 --require active");
+    case.sh("rm project/.env");
+    case.rehearse(
+        "-c project/compose.yml",
+        2,
+        &["${VOTERS}", "project/compose.yml:6"],
+    );
+    case.sh("rm project/three.env");
+    case.rehearse("-c project/compose.yml", 2, &["project/three.env"]);
+}
+
+#[test]
+fn two_clusters_are_not_rehearsed_as_one() {
+    let case = cluster();
+    let other =
+        "KAFKA_NODE_ID=2\n      - CLUSTER_ID=b\n      - KAFKA_CONTROLLER_QUORUM_VOTERS=2@two:9093";
+    for (line, said) in [
+        ("KAFKA_NODE_ID=1", "the same node.id"),
+        (other, "different cluster ids"),
+    ] {
+        case.write(
+            "project/compose.yml",
+            CLUSTER.replace("KAFKA_NODE_ID=2", line),
+        );
+        case.rehearse("-c project/compose.yml", 2, &["services one and two", said]);
+    }
+}
+
+#[test]
+fn volumes_and_addresses_that_cannot_work_do_not_pass() {
+    let case = cluster();
+    let options = "-c project/compose.yml --data 3=data-3";
+    for (right, wrong, status, said) in [
+        (
+            "source: data-2",
+            "source: data-1",
+            2,
+            "nodes 1 and 2 have the same directory",
+        ),
+        (":rw", ":z,ro", 1, "/kafka/data is mounted read-only"),
+        (
+            "type: bind",
+            "type: bind, read_only: true",
+            1,
+            "container of node 2 exits",
+        ),
+        (
+            "CONTROLLER://:",
+            "CONTROLLER://127.0.0.1:",
+            2,
+            "loopback interface",
+        ),
+        (
+            "${VOTERS}",
+            "1@two:9093,2@one:9093,3@three:9093",
+            2,
+            "one leads to service one",
+        ),
+        (
+            "${VOTERS}",
+            "1@one:9093,2@localhost:9093,3@three:9093",
+            2,
+            "localhost leads to service one",
+        ),
+        (
+            "DIRS: /kafka/data",
+            "DIRS: /kafka/new",
+            2,
+            "has a metadata log in /kafka/data",
+        ),
+    ] {
+        case.sh("mkdir -p project/data-1/__cluster_metadata-0");
+        case.write("project/compose.yml", CLUSTER.replace(right, wrong));
+        case.rehearse(options, status, &[said]);
+    }
+    let on_host = CLUSTER.replace("    image:", "    network_mode: host\n    image:");
+    case.write(
+        "project/compose.yml",
+        on_host.replace("${VOTERS}", "1@one:9093,2@localhost:9093,3@three:9093"),
+    );
+    case.rehearse(options, 0, &[]);
+    case.rehearse(
+        &format!("{options} --data 2=./data-3"),
+        2,
+        &["nodes 2 and 3 have the same directory"],
+    );
+}
+
+#[test]
+fn a_later_file_cannot_change_the_volume() {
+    let case = cluster();
+    let options = "-c project/compose.yml --data 3=data-3 --then-config 2=project/next.yml";
+    case.write("project/next.yml", CLUSTER);
+    case.rehearse(options, 0, &[]);
+    case.write("project/next.yml", CLUSTER.replace("data-2", "empty"));
+    case.rehearse(options, 2, &["another volume at /kafka/data"]);
+}
+
+#[test]
+fn variables_override_a_mounted_file_only_in_the_image_of_apache() {
+    let case = Case::new("strimzi-secret-provider");
+    for (image, dir, status) in [
+        ("apache", "/mnt/shared", 2),
+        ("bitnami", "/bitnami/kafka", 0),
+    ] {
+        let mount = format!("./1.properties:{dir}/config/server.properties");
+        let service = format!(
+            "{{image: {image}/kafka, volumes: ['{mount}'], environment: [KAFKA_NODE_ID=x]}}"
+        );
+        case.write("compose.yml", format!("services:\n  k: {service}"));
+        case.rehearse("-c compose.yml", status, &["KAFKA_NODE_ID"]);
+    }
+}
+
+#[test]
+fn images_with_defaults_need_no_variables() {
+    let case = Case::new("compose-file");
+    for image in ["apache/kafka", "confluentinc/confluent-local"] {
+        case.write(
+            "compose.yml",
+            format!(
+                "services:\n  k: {{image: {image}, volumes: ['./data-1:/tmp/kraft-combined-logs']}}"
+            ),
+        );
+        case.rehearse("-c compose.yml", 0, &[image]);
+    }
+}
+
+#[test]
+fn other_yaml_is_refused_with_its_cause() {
+    let case = Case::new("compose-file");
+    for (text, said) in [
+        ("apiVersion: v1\nkind: ConfigMap", "Kubernetes manifest"),
+        ("services:\n  k: {extends: k}", "cycle"),
+        ("services:\n  k: *missing", "c.yml:2"),
+        (
+            "services:\n  k:\n    environment:\n      - KAFKA_NODE_ID: 1",
+            "c.yml:4",
+        ),
+        (
+            "services:\n  k: {image: cp-kafka, environment: [KAFKA_ZOOKEEPER_CONNECT=z]}",
+            "ZooKeeper: k",
+        ),
+    ] {
+        case.write("c.yml", text);
+        case.rehearse("-c c.yml", 2, &[said]);
+    }
+}

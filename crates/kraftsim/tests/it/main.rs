@@ -1,0 +1,8 @@
+//! The integration tests. They are one program, because each further one costs a link.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod an_upgrade_ends_as_asked;
+mod compat;
+mod examples;
+mod inputs;
+mod terminal_and_signals;

@@ -1,0 +1,10 @@
+//! The integration tests. They are one program, because each further one costs a link.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod common;
+mod feature_tables;
+mod measured_bytes;
+mod record_tables;
+mod recorded;
+mod round_trips;
+mod visiting;

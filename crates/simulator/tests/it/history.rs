@@ -1,0 +1,80 @@
+//! Goes back and forward in a run.
+
+use records::NodeId;
+use simulator::run::condition::Fact;
+use simulator::run::{Condition, Spanned};
+use simulator::scenario::parse;
+use simulator::scenario::run::History;
+
+/// Commands of every kind that takes time or waits.
+const TEXT: &str = "\
+controllers 1 2 3
+set 1 controller.quorum.election.timeout.ms 200
+format all
+at 700ms crash 2
+when claimed 1 pause 3 for 300ms
+start all
+run until active within 10s
+run 5s
+start 2
+repeat 2
+  run 200ms
+  restart 3
+end
+upgrade 1 to 4.3.1
+run until quiet within 20s
+stop 2
+expect active
+run 2s
+";
+
+fn history(text: &str) -> History {
+    let scenario = parse(text).unwrap();
+    History::of(&scenario, &mut |_| Err(String::new())).unwrap()
+}
+
+/// After every command that changes something, a state is kept. `heal` has nothing to change here, but the states after it
+/// are reached from another kept state.
+#[test]
+fn a_state_does_not_depend_on_the_kept_state_from_which_it_is_reached() {
+    let long = history(TEXT);
+    let short = history(&TEXT.replace("run 5s\n", &"run 100ms\nheal\n".repeat(50)));
+    assert_eq!(long.outcome().journal, short.outcome().journal);
+    for (stop, happened) in long.stops().iter().enumerate() {
+        let mut same = short.stops().iter();
+        let same = same.position(|one| one.entries == happened.entries);
+        let same = same.expect("the journals are the same");
+        let (state, other) = (long.state(stop), short.state(same));
+        assert_eq!(state.hash(), other.hash(), "{happened:?}");
+        // What happens on the way to the state happened in the run, too.
+        let told = &long.outcome().journal[..happened.entries.end];
+        assert!(told.ends_with(state.observer().journal()), "{happened:?}");
+    }
+}
+
+#[test]
+fn the_last_state_is_the_end_of_the_run() {
+    let history =
+        history("controllers 1\nformat 1\nstart 1\nrun until active within 1s\ncrash 1\n");
+    let last = history.state(history.stops().len() - 1);
+    assert_eq!(last.hash(), history.outcome().hash);
+}
+
+#[test]
+fn the_journal_is_the_one_of_that_moment() {
+    let history = history(TEXT);
+    let middle = history.stops().len() / 2;
+    let run = history.state_with_journal(middle);
+    let told = history.stops()[middle].entries.end;
+    assert_eq!(run.observer().journal(), &history.outcome().journal[..told]);
+}
+
+#[test]
+fn a_condition_is_found_where_it_begins_to_hold() {
+    let history = history(TEXT);
+    let leads = |epoch| Condition::from(Fact::Leads(Spanned::made(NodeId(1)), epoch));
+    let first = history.next_where(&leads(1), 0).unwrap();
+    assert!(!history.state(first - 1).holds(&leads(1)));
+    assert!(history.state(first).holds(&leads(1)));
+    assert_eq!(history.next_where(&leads(100), 0), None);
+}

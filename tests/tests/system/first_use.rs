@@ -1,0 +1,159 @@
+//! What an installed program does without the repository, and the flags that commands share.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use kraftsim_tests::cli::{Answer, ask};
+use serde_json::Value;
+
+const PATH: &str = "../simulations/upgrades/restart.path";
+
+fn line(words: &str) -> Answer {
+    ask(&words.split(' ').collect::<Vec<_>>())
+}
+
+fn passed(words: &str) -> String {
+    let answer = line(words);
+    assert_eq!(answer.code, 0, "{words}: {}{}", answer.out, answer.err);
+    answer.out
+}
+
+#[test]
+fn written_examples_work_in_any_folder_and_overwrite_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let dir = folder.path().join("my ä\\demo").display().to_string();
+    assert_eq!(ask(&["examples", "write", &dir]).code, 0);
+    assert_eq!(ask(&["examples", "write", &dir]).code, 2);
+    let listed: Value = serde_json::from_str(&passed("examples --json")).unwrap();
+    assert!(listed["examples"].as_array().unwrap().len() > 200);
+    for example in listed["examples"].as_array().unwrap() {
+        let text = std::fs::read_to_string(format!("{dir}/{}", example["name"].as_str().unwrap()))
+            .unwrap();
+        let reads_outside = |line: &str| !line.starts_with('#') && line.contains("../");
+        assert!(!text.lines().any(reads_outside), "{example}");
+    }
+    let path = format!("{dir}/upgrades/restart.path");
+    assert_eq!(
+        ask(&[
+            "rehearse",
+            "--path",
+            &path,
+            "--seeds",
+            "1",
+            "--require",
+            "healthy"
+        ])
+        .code,
+        0
+    );
+    let config = format!("{dir}/upgrades/three-controllers/node-1/server.properties");
+    assert!(
+        ask(&["info", "-c", &config, "--on", "3.9.2"])
+            .out
+            .contains("my ä")
+    );
+}
+
+#[test]
+fn examples_run_by_name_with_their_files() {
+    let name = "activation/real-directory-cut-transaction";
+    assert_eq!(
+        passed(&format!("examples run {name}")).lines().last(),
+        passed(&format!("run ../simulations/{name}.scenario"))
+            .lines()
+            .last()
+    );
+    assert_eq!(
+        line("examples run kip-1170 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD").code,
+        1
+    );
+    assert!(
+        line("examples run kip-117")
+            .err
+            .contains("did you mean `kip-1170`?")
+    );
+    for refused in ["run upgrades", "run tours --bless", "write x nothing"] {
+        assert_eq!(line(&format!("examples {refused}")).code, 2, "{refused}");
+    }
+}
+
+#[test]
+fn kafka_and_on_are_the_same_flag() {
+    for command in [
+        "explore --seeds 1",
+        "version-mapping",
+        "examples run activation/real-directory-cut-transaction",
+    ] {
+        assert_eq!(
+            line(&format!("{command} --on 4.3.1")).out,
+            passed(&format!("{command} --kafka 4.3.1"))
+        );
+    }
+    assert_eq!(
+        passed(&format!("rehearse --path {PATH} --seeds 1 --kafka 2=4.0.2")),
+        passed(&format!("rehearse --path {PATH} --seeds 1 --on 2=4.0.2"))
+    );
+}
+
+#[test]
+fn a_range_of_seeds_is_a_first_seed_and_a_count() {
+    let counted = passed(&format!("rehearse --path {PATH} --seed 5 --seeds 2"));
+    assert_eq!(
+        passed(&format!("rehearse --path {PATH} --seeds 5..7")),
+        counted
+    );
+    assert_eq!(
+        passed(&format!("rehearse --path {PATH} --seeds=5..=6")),
+        counted
+    );
+    assert_ne!(
+        passed(&format!("rehearse --path {PATH} --seeds 6..8")),
+        counted
+    );
+    for refused in ["7..7", "1..3 --seed 2", "a..b"] {
+        assert_eq!(
+            line(&format!("rehearse --path {PATH} --seeds {refused}")).code,
+            2,
+            "{refused}"
+        );
+    }
+    let run =
+        passed("examples run activation/real-directory-cut-transaction --seeds 4..7 --jobs 1");
+    assert!(run.contains("under 3 other schedules"), "{run}");
+}
+
+#[test]
+fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
+    let answer = line("diagnose --path ../simulations/upgrades/to-4.4.path --seeds 1..3");
+    assert!(
+        answer.err.contains("roll, upgrade-feature"),
+        "{}",
+        answer.err
+    );
+    assert_eq!(
+        answer.out,
+        passed(&format!("diagnose --path {PATH} --seeds 2"))
+    );
+}
+
+#[test]
+fn explore_has_defaults_and_says_that_a_number_is_one_seed() {
+    let out = passed("explore --seeds 1000");
+    assert!(
+        out.contains("bootstrap, 4.4.0: 1 seed") && out.contains("--seeds 1..=1000"),
+        "{out}"
+    );
+}
+
+#[test]
+fn upgrade_paths_resume_and_count_their_coverage() {
+    let folder = tempfile::tempdir().unwrap();
+    let dir = folder.path().display();
+    let explore = |seeds| {
+        let out = passed(&format!(
+            "explore --profile upgrade --seeds {seeds} --json --resume --failures {dir} --coverage {dir}/reached"
+        ));
+        serde_json::from_str::<Value>(&out).unwrap()["ran"].clone()
+    };
+    assert_eq!([explore("1..3"), explore("1..4")], [2, 1]);
+    let reached = std::fs::read_to_string(format!("{dir}/reached")).unwrap();
+    assert!(reached.contains("\tstep\tfirst start"), "{reached}");
+}
