@@ -8,7 +8,7 @@
 //! * [`Scenario`]: a text file that says what happens and carries its own expected output; [`play`] runs one.
 //! * [`Release`]: what runs. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
 //!
-//! Everything else stands in the crates below, which [`simulator`] names in reading order. `examples/` holds a program for each of the last four.
+//! Only the names documented here are the intended API; other paths of release 0.1.0 still compile. `examples/` holds a program for each of the last four.
 //!
 //! ```
 //! use kraftsim::upgrade::{Ending, Path, Scope, run};

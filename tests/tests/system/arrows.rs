@@ -7,96 +7,49 @@ use kraftsim_tests::module_arrows::ModuleArrows;
 use kraftsim_tests::repository;
 use serde_json::Value;
 
-/// `crate: crates that it may use`. All crates may use `determinism` (time, random numbers, hashes), so it is not in
-/// this list.
-const ALLOWED: &[(&str, &[&str])] = &[
-    ("determinism", &[]),
-    ("records", &[]),
-    ("disk", &[]),
-    ("raft-log", &["disk", "records"]),
-    ("config", &["raft-log", "disk", "records", "releases"]),
-    ("releases", &["records"]),
-    ("listener", &["raft-log", "disk", "records", "releases"]),
-    // The metadata loader is part of `image`, and is a client of the listener.
-    (
-        "image",
-        &["listener", "raft-log", "disk", "records", "releases"],
-    ),
-    (
-        "raft",
-        &["listener", "raft-log", "disk", "records", "releases"],
-    ),
-    (
-        "quorum-controller",
-        &[
-            "image", "listener", "raft-log", "disk", "records", "releases",
-        ],
-    ),
-    (
-        "storage-tool",
-        &["config", "raft-log", "disk", "records", "releases"],
-    ),
-    (
-        "node",
-        &[
-            "quorum-controller",
-            "raft",
-            "image",
-            "listener",
-            "config",
-            "raft-log",
-            "disk",
-            "records",
-            "releases",
-        ],
-    ),
-    (
-        "simulator",
-        &[
-            "node",
-            "storage-tool",
-            "quorum-controller",
-            "raft",
-            "image",
-            "listener",
-            "config",
-            "raft-log",
-            "disk",
-            "records",
-            "releases",
-        ],
-    ),
-    ("viewer", &["simulator", "raft-log", "records", "releases"]),
-    (
-        "kraftsim",
-        &[
-            "viewer",
-            "simulator",
-            "node",
-            "storage-tool",
-            "quorum-controller",
-            "raft",
-            "image",
-            "listener",
-            "config",
-            "raft-log",
-            "disk",
-            "records",
-            "releases",
-        ],
-    ),
+/// The crates in layers. A crate may use those of earlier layers only.
+const LAYERS: &[&[&str]] = &[
+    &["determinism", "disk", "simulations"],
+    &["records"],
+    &["raft-log", "releases"],
+    &["config", "listener", "protocol"],
+    &["image", "raft", "storage-tool"],
+    &["quorum-controller"],
+    &["node"],
+    &["world", "invariants"],
+    &["scenario"],
+    &["engine"],
+    &["search", "terminal"],
+    &["rehearse", "viewer"],
+    &["files"],
+    &["drive", "campaign", "tui"],
+    &["cli", "simulator"],
+    &["kraftsim"],
+];
+
+/// Dependencies that the layers would allow, and the design does not.
+const FORBIDDEN: &[(&str, &str)] = &[
+    ("raft", "config"),
+    ("quorum-controller", "raft"),
+    ("quorum-controller", "config"),
+    ("node", "storage-tool"),
+    ("rehearse", "terminal"),
+    ("viewer", "terminal"),
 ];
 
 /// Libraries that only the outer crates may use, with these crates.
 const EDGE: &[(&str, &[&str])] = &[
     ("kafka-protocol", &[]),
-    ("clap", &["kraftsim"]),
-    ("comfy-table", &["kraftsim"]),
-    ("ratatui", &["kraftsim"]),
-    ("serde", &["raft-log", "viewer", "kraftsim"]),
-    ("serde_json", &["raft-log", "viewer", "kraftsim"]),
-    ("rayon", &["kraftsim"]),
-    ("tokio", &["kraftsim"]),
+    ("clap", &["files", "cli"]),
+    ("comfy-table", &["cli"]),
+    ("ratatui", &["tui"]),
+    ("serde", &["raft-log", "viewer", "files", "campaign", "cli"]),
+    (
+        "serde_json",
+        &["raft-log", "viewer", "files", "drive", "cli"],
+    ),
+    ("rayon", &["campaign", "cli"]),
+    ("tokio", &[]),
 ];
 
 struct Package {
@@ -148,53 +101,39 @@ fn packages() -> Vec<Package> {
         .collect()
 }
 
-/// Dependencies of `packages` that are not in `allowed`.
-fn new_arrows(packages: &[Package], allowed: &[(&str, &[&str])]) -> Vec<String> {
-    let house: BTreeSet<&str> = packages
-        .iter()
-        .map(|package| package.name.as_str())
-        .collect();
+/// The crates without a layer, and the dependencies that are not allowed.
+fn new_arrows(packages: &[Package]) -> Vec<String> {
+    let layer = |name: &str| LAYERS.iter().position(|layer| layer.contains(&name));
     let mut wrong = Vec::new();
-    for package in packages {
-        let Some((_, may)) = allowed.iter().find(|(name, _)| *name == package.name) else {
-            wrong.push(format!("{} is a new room of the house", package.name));
-            continue;
-        };
-        for used in package
-            .uses
-            .iter()
-            .filter(|used| house.contains(used.as_str()))
-        {
-            if used != "determinism" && !may.contains(&used.as_str()) {
-                wrong.push(format!("{} -> {used}", package.name));
-            }
+    for Package { name, uses } in packages {
+        if layer(name).is_none() {
+            wrong.push(format!("{name} has no layer"));
         }
+        let is_wrong =
+            |used: &&String| layer(used) >= layer(name) || FORBIDDEN.contains(&(name, used));
+        wrong.extend(
+            uses.iter()
+                .filter(is_wrong)
+                .map(|used| format!("{name} -> {used}")),
+        );
     }
     wrong
 }
 
 #[test]
 fn arrows_go_one_way() {
-    let wrong = new_arrows(&packages(), ALLOWED);
-    assert!(wrong.is_empty(), "new arrows between crates: {wrong:?}");
+    assert_eq!(new_arrows(&packages()), [""; 0]);
 }
 
 #[test]
 fn a_new_arrow_is_noticed() {
-    let without_disk: Vec<(&str, &[&str])> = ALLOWED
-        .iter()
-        .map(|&(name, may)| {
-            (
-                name,
-                if name == "raft-log" {
-                    &["records"][..]
-                } else {
-                    may
-                },
-            )
-        })
-        .collect();
-    assert_eq!(new_arrows(&packages(), &without_disk), ["raft-log -> disk"]);
+    let raft = Package {
+        name: "raft".to_owned(),
+        uses: ["bytes", "config", "image", "protocol"]
+            .map(str::to_owned)
+            .into(),
+    };
+    assert_eq!(new_arrows(&[raft]), ["raft -> config", "raft -> image"]);
 }
 
 #[test]
@@ -213,7 +152,8 @@ fn the_edge_stays_at_the_edge() {
 
 #[test]
 fn modules_do_not_run_in_circles() {
-    for package in packages() {
+    let has_modules = |package: &Package| !["simulations", "simulator"].contains(&&*package.name);
+    for package in packages().into_iter().filter(has_modules) {
         let src = repository::root()
             .join("crates")
             .join(&package.name)

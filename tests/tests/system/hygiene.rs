@@ -199,7 +199,7 @@ fn no_match_over_releases_elsewhere() {
 }
 
 /// Only these crates can read clocks and the environment, and can use threads.
-const EDGE: [&str; 1] = ["kraftsim"];
+const EDGE: [&str; 6] = ["terminal", "files", "campaign", "tui", "cli", "kraftsim"];
 
 /// Every crate must begin with a description. The core crates must share the file that forbids sources of differences
 /// between runs.

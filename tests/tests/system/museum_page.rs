@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::bug_search::{Hit, read_searches};
 use kraftsim_tests::museum::{RESULTS, in_a_release, page, shows};
 use kraftsim_tests::repository;
 use simulator::search::{Failure, Signature};
@@ -81,6 +81,21 @@ const ONLY_IN_SCENARIOS: &str =
 
 #[test]
 fn the_recorded_seeds_still_find_their_bugs() {
+    check_recorded_seeds(|hit| !is_stall(hit));
+}
+
+#[test]
+#[ignore = "minutes; `.ci/long` runs it"]
+fn the_recorded_stalls_are_still_attributed_to_their_bugs() {
+    check_recorded_seeds(is_stall);
+}
+
+/// A stalled quorum retries for the whole time limit, and its attribution repeats that run many times.
+fn is_stall(hit: &Hit) -> bool {
+    hit.invariants.iter().any(|id| id == "LIVE-1")
+}
+
+fn check_recorded_seeds(is_checked: fn(&Hit) -> bool) {
     let searches = read_searches(RESULTS).unwrap();
     let (mut not_found, mut wrong) = (BTreeSet::new(), Vec::new());
     for bug in releases::QUIRKS {
@@ -91,6 +106,9 @@ fn the_recorded_seeds_still_find_their_bugs() {
             not_found.extend((!bug.is_outside_the_contract()).then_some(bug.id));
             continue;
         };
+        if !is_checked(hit) {
+            continue;
+        }
         let failures = in_a_release(bug).triage(hit);
         let is_same = failures
             .iter()

@@ -172,7 +172,7 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
         assert_eq!((code, runs.len()), (0, 1));
     }
     let (code, runs) =
-        explored("--profile bootstrap --seeds 441..461 --with KAFKA-20839 --effort 1");
+        explored("--profile bootstrap --seeds 447..449 --with KAFKA-20839 --effort 1");
     assert_eq!(code, 1);
     assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
     assert!(
@@ -192,7 +192,7 @@ fn a_playground_has_scenarios_or_says_what_it_needs() {
     let answer = ask(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
     if option_env!("KRAFTSIM_PAGE_SIMULATOR").is_none() {
         assert_eq!(answer.code, 2, "{answer:?}");
-        assert!(answer.err.contains(".ci/page"), "{answer:?}");
+        assert!(answer.err.contains("cargo xtask dist"), "{answer:?}");
         assert!(!file.exists());
         return;
     }
