@@ -31,6 +31,7 @@ pub enum Ended {
 const SEEDS_WITH_THE_SAME_RULES: u64 = 128;
 
 /// Runs seeds, some at once, until Ctrl-C or until its time is over.
+#[non_exhaustive]
 pub struct Runner {
     pub jobs: Jobs,
     /// The end of `--for`.

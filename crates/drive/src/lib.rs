@@ -20,10 +20,6 @@ mod answer;
 mod call;
 mod command;
 mod directories;
-#[expect(
-    clippy::module_inception,
-    reason = "the main type's file bears its name"
-)]
 mod drive;
 mod driver_node;
 mod flight;

@@ -17,11 +17,13 @@ pub const CURRENT: u64 = 1;
 pub struct Unsupported(String);
 
 impl Unsupported {
+    /// The error for this file.
     pub fn at(&self, file: &Path) -> Diagnosis {
         Diagnosis::new(self.to_string()).at(file.display().to_string())
     }
 }
 
+/// Refuses a version that this build cannot read.
 pub fn check(version: u64) -> Result<(), Unsupported> {
     if version == CURRENT {
         Ok(())

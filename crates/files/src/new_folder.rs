@@ -339,6 +339,7 @@ impl NewFolder {
         NewFolder::create_with(parent, name, Access::Umask)
     }
 
+    /// [`Self::create`], with this access.
     pub fn create_with(parent: &Path, name: &str, access: Access) -> Result<Self, WriteError> {
         let name = checked(name)?;
         fs::create_dir_all(parent).map_err(failed(parent))?;

@@ -15,6 +15,7 @@ pub struct LocatedProblem {
 }
 
 impl LocatedProblem {
+    /// A problem in this scenario, without its secrets.
     pub fn new(source: &ScenarioText, mut problem: Problem) -> Self {
         let text = source.shown();
         // The message may repeat the wrong word, and this word may be a part of a password.

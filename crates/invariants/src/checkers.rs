@@ -195,6 +195,7 @@ impl Invariants {
         self.judge_as(now, id, Breach::NoProgress { unmet: what })
     }
 
+    /// Records the violation of a liveness property. Returns whether it is its first.
     pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
         let judged = LIVENESS_PROPERTIES.iter().find(|judged| judged.id == id);
         let judged = judged.expect("only invariants that waiting judges are named so");

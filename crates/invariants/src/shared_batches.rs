@@ -97,6 +97,7 @@ fn changes_context(record: &VersionedRecord) -> bool {
 }
 
 impl SharedBatches {
+    /// Decodes the file of these batches, unless that was done before.
     pub fn new(range: BatchRange) -> Self {
         let file = range.whole_file();
         let summary = file.memo().get_or_compute((), || Summary::of(&file));

@@ -232,7 +232,7 @@ impl Node {
                 } = &mut self.listeners;
                 match (hearer, metadata, controller) {
                     (Listener::Loader, Some(metadata), _) => {
-                        metadata.loader.handle_event(now, event)
+                        metadata.loader.handle_event(now, event);
                     }
                     (Listener::Controller, _, Some(controller)) => {
                         controller.handle_listener_event(now, event);

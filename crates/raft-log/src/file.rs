@@ -4,7 +4,13 @@ use bytes::Bytes;
 use disk::{Disk, DiskError};
 
 use crate::Corrupt;
-use crate::log::Step;
+
+/// Whether a step is done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    Done,
+    Omitted,
+}
 
 /// Why a file could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -8,7 +8,7 @@
 //!
 //! Reading order: [`release`] (the releases that can be simulated), [`rule`] (the structure of a rule), the rules of
 //! each crate ([`config`], [`storage`], [`bootstrap`], [`raft`], [`listener`], [`controller`], [`replication`],
-//! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`quirk`], [`mutant`] (planted
+//! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`quirk`], [`mod@mutant`] (injected
 //! bugs that Kafka never had), [`variation`] (rules that are changed on purpose).
 //! There are also some tables: [`definitions`] (keys of
 //! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`],

@@ -65,6 +65,7 @@ fn commands(statement: &Statement) -> u64 {
     }
 }
 
+/// Checks a scenario that arrives in parts.
 #[derive(Clone, Default)]
 pub struct Checker {
     members: Vec<NodeId>,

@@ -1,15 +1,12 @@
 //! Scenarios: text files that contain commands and their expected output.
 //!
 //! Each command has its own line. `#` starts a comment. Lines that begin with `|` below a command are its output. The
-//! text is [parsed](parse()) into a [`Scenario`], [checked](check()) for errors, and then executed with a world.
+//! text is [parsed](parse()) into a [`Scenario`] and [checked](check()) for errors; the crate `engine` executes it.
 //! Every error is a [`Problem`] with a position, a description and, if possible, the nearest correct word.
 //!
-//! This module does not know files or terminals. The caller passes the text of the scenario, and a function that
-//! loads the files for `load`.
-//!
-//! Reading order: [`document`] (a scenario), [`command`] (its commands; [`verbs`] has one file for each group),
-//! `condition` (the conditions), `grammar` (the parsers), [`parse`](mod@parse), [`check`](mod@check), [`limits`],
-//! [`run`] (the execution).
+//! Reading order: [`action`] and [`condition`] (the vocabulary, which random runs and rehearsals use too), [`document`] (a
+//! scenario), [`command`] (its commands; [`verbs`] parses and prints each group), `grammar`, [`parse`](mod@parse),
+//! [`check`](mod@check), [`limits`].
 //!
 //! ```
 //! use scenario::parse;

@@ -21,6 +21,7 @@ const CONTROL_SCHEDULES: u64 = 4;
 
 /// The result of one run.
 #[derive(Clone, Debug)]
+#[doc(hidden)]
 pub struct Evidence {
     pub failures: Vec<(Failure, Time)>,
     /// The number of events, if it is known. Runs with equal numbers had the same schedule.

@@ -1,6 +1,8 @@
 //! Searches with many runs: which commands does a failure need, and which known bug causes it?
 //!
-//! This module does not know threads. Its caller decides how the candidates are tried ([`FirstOf`]): one after the other, or
+//! [`explore`] generates the random runs that fail in the first place.
+//!
+//! This crate does not know threads. Its caller decides how the candidates are tried ([`FirstOf`]): one after the other, or
 //! several at once. The result is the same.
 //!
 //! Reading order: [`Failure`] (what two failing runs have in common), [`shrink`](fn@shrink) (fewer commands), `script` (the
@@ -22,6 +24,7 @@
 
 mod attribution;
 mod cause;
+#[doc(hidden)]
 pub mod cluster;
 pub mod explore;
 mod failure;

@@ -5,8 +5,8 @@ use raft::Assertion;
 use releases::Quirk;
 
 use super::failure::Failure;
-#[allow(clippy::enum_glob_use, reason = "the table below names most variants")]
 use invariants::Symptom;
+#[allow(clippy::enum_glob_use, reason = "the table names most symptoms")]
 use invariants::Symptom::*;
 
 /// The failures that a known bug can cause.

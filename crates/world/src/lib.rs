@@ -28,10 +28,6 @@ mod sending;
 mod slab;
 mod trace;
 mod wire;
-#[expect(
-    clippy::module_inception,
-    reason = "the main type's file bears its name"
-)]
 mod world;
 
 pub use self::disk::{DiskFault, DiskState, FaultEffect, FileView, NamePattern, SimDisk};

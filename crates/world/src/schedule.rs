@@ -144,7 +144,7 @@ impl World {
 
     /// Advances the clock. There must be no event before this time.
     pub fn pass_to(&mut self, at: Time) {
-        debug_assert!(
+        assert!(
             self.next_at().is_none_or(|next| next >= at),
             "an event lies before {at}"
         );

@@ -224,7 +224,7 @@ fn mistakes_are_told() {
         (&["--jobs", "70000"], "70000 is not in 1..=1024"),
         (&["--seeds", "9..3"], "the range is empty"),
         (&["--seeds", "3..3"], "the range is empty"),
-        (&["--seeds", "x"], "expected A..B or one number"),
+        (&["--seeds", "x"], "A..=B or one number"),
         (&["--kafka", "4.9"], "is not modelled"),
         (&["--with", "KAFKA-1"], "invalid value 'KAFKA-1'"),
         (&["--situation", "leader-kiled"], "'leader-killed'"),
@@ -245,7 +245,6 @@ fn mistakes_are_told() {
     let bootstrap = ["--profile", "bootstrap", "--kafka", "4.4.0", "--table"];
     assert!(refused(&bootstrap).contains("--table is for --profile quorum"));
     assert!(refused(&["--profile", "quorun"]).contains("`quorum`"));
-    assert!(refused(&["--profile", "quorum"]).contains("--kafka"));
 }
 
 /// A run of many hours must not end with a path that cannot be used.

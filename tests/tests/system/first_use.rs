@@ -80,7 +80,7 @@ fn kafka_and_on_are_the_same_flag() {
     for command in [
         "explore --seeds 1",
         "version-mapping",
-        "examples run activation/real-directory-cut-transaction",
+        "examples run kip-1170/state-4-static-on-4.3.1",
     ] {
         assert_eq!(
             line(&format!("{command} --on 4.3.1")).out,
@@ -136,11 +136,9 @@ fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
 
 #[test]
 fn explore_has_defaults_and_says_that_a_number_is_one_seed() {
-    let out = passed("explore --seeds 1000");
-    assert!(
-        out.contains("bootstrap, 4.4.0: 1 seed") && out.contains("--seeds 1..=1000"),
-        "{out}"
-    );
+    let Answer { out, err, .. } = line("explore --seeds 1000");
+    assert!(out.contains("bootstrap, 4.4.0: 1 seed"), "{out}");
+    assert!(err.contains("--seeds 1..=1000"), "{err}");
 }
 
 #[test]

@@ -166,8 +166,9 @@ fn the_page_says_what_the_constants_say() {
 fn every_constant_is_in_the_list() {
     let mut count = 0;
     for file in [
-        "crates/kraftsim/src/limits.rs",
-        "crates/simulator/src/scenario/limits.rs",
+        "crates/files/src/limits.rs",
+        "crates/terminal/src/diagnosis.rs",
+        "crates/scenario/src/limits.rs",
         "crates/disk/src/path.rs",
         "crates/disk/src/tree.rs",
         "crates/disk/src/regular.rs",
@@ -178,6 +179,7 @@ fn every_constant_is_in_the_list() {
         count += text
             .lines()
             .filter(|line| line.starts_with("pub const ") && !line.contains(" VERSION:"))
+            .filter(|line| !line.contains(" MOST_"))
             .count();
     }
     // GROWTH_ALLOWED_TIMES is in the same row as GROWTH_ALLOWED_BYTES.

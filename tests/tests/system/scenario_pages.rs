@@ -250,7 +250,7 @@ fn the_rust_examples_are_code_that_runs() {
     let page = read("docs/library.md");
     let sources = [
         "tests/tests/system/scenario_pages/cluster_example.rs",
-        "crates/kraftsim/tests/an_upgrade_ends_as_asked.rs",
+        "crates/kraftsim/tests/it/an_upgrade_ends_as_asked.rs",
         "crates/kraftsim/examples/upgrade_property.rs",
     ];
     assert_eq!(page.matches("```rust\n").count(), sources.len());

@@ -29,26 +29,10 @@ fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
     (exit, document["scenarios"][0].clone())
 }
 
-#[test]
-fn every_scenario_holds_twice_with_the_same_hash() {
-    let wrong: Vec<String> = scenarios()
-        .par_iter()
-        .filter_map(|path| {
-            let ((exit, first), (_, second)) = (run(path, &[]), run(path, &[]));
-            let name = path.display();
-            if exit != Exit::Held {
-                return Some(format!("{name} does not hold: {first:#}"));
-            }
-            (first != second).then(|| format!("{name} differs from run to run"))
-        })
-        .collect();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-}
-
-/// Encoding messages must change nothing if both sides use the newest versions, and must change no result that a
+/// Two runs must be equal, and encoding messages must change nothing if both sides use the newest versions, and must change no result that a
 /// scenario shows.
 #[test]
-fn every_scenario_holds_with_messages_as_bytes() {
+fn every_scenario_holds_twice_with_and_without_encoded_messages() {
     let differs = |path: &PathBuf| {
         let ((exit, on), (_, off)) = (run(path, &["--wire", "on"]), run(path, &["--wire", "off"]));
         let name = path.display();

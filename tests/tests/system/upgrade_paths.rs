@@ -19,7 +19,7 @@ fn page(name: &str) -> String {
 
 #[test]
 fn the_property_of_the_page_is_the_one_that_runs() {
-    let file = "crates/kraftsim/tests/an_upgrade_ends_as_asked.rs";
+    let file = "crates/kraftsim/tests/it/an_upgrade_ends_as_asked.rs";
     let property = fs::read_to_string(root().join(file)).unwrap();
     assert!(
         page("library.md").contains(&format!("```rust\n{property}```\n")),

@@ -215,9 +215,10 @@ fn print(
     } else {
         page::sum(console, args, summary, ended)?;
     }
-    page::notes(console, args, summary)?;
     coverage::print(console, summary, ledger)?;
-    Ok(failures::print(console, failures)?)
+    failures::print(console, failures)?;
+    console.out.flush()?;
+    Ok(page::note_one_seed(console, args)?)
 }
 
 /// Says what earlier runs with `--resume` have done. `seeds` are left to run, and `earlier` failed.

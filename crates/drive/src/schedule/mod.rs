@@ -1,4 +1,4 @@
-//! Schedules for [`drive`] as JSON lines, in the format of the driver of Kafka's own classes.
+//! Schedules for [`Drive`](crate::Drive) as JSON lines, in the format of the driver of Kafka's own classes.
 //!
 //! Reading order: [`DrivenSchedule`] (takes a line and returns a line), `setup` and `commands` (read the lines, with
 //! `operations`, `requests_as_json`, `client_requests`, `given_records`, `error_names`), `exceptions` (errors),

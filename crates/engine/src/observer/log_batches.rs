@@ -109,6 +109,7 @@ impl LogBatches {
         self.parts.push((self.len(), part));
     }
 
+    /// Adds the batches that follow these.
     pub fn append(&mut self, later: LogBatches) {
         for (_, part) in later.parts {
             self.push(part);

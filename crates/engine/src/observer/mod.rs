@@ -1,7 +1,7 @@
 //! Observes a world: it records the events on every machine and checks the invariants.
 //!
 //! Every kind of run has an observer. After each event, it looks at the machine that the event changed, reports the
-//! differences to the [invariants](invariants), and writes them to the journal. Its work is proportional to
+//! differences to the [invariants], and writes them to the journal. Its work is proportional to
 //! the changes. It never changes the world.
 //!
 //! Reading order: [`Observer`], [`JournalEntry`] and [`JournalEvent`] (the journal), `deep_look` (durability,

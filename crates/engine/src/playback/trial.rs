@@ -11,6 +11,7 @@ use scenario::document::Scenario;
 
 /// A run that ended with its first violation, or at the end of the scenario.
 #[derive(Debug)]
+#[non_exhaustive]
 pub struct Trial {
     pub run: Run,
     /// Commands and expectations that failed before that.

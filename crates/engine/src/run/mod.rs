@@ -1,12 +1,10 @@
-//! Runs: the actions that change a world, the conditions that can be checked, and the only loop that advances time.
+//! A world with its observer, and the only loop that advances time.
 //!
-//! A scenario parses [`Action`]s and [`Condition`]s, a seed draws them, and a rehearsal lists them. This module does
-//! not know how they are written as text.
+//! A scenario parses [actions](scenario::Action) and [conditions](scenario::Condition), a seed generates them, and a rehearsal
+//! lists them. This module gives them their meaning.
 //!
-//! Reading order: [`action`] and [`condition`] (the vocabulary), [`Setting`] (the description of the world), [`Run`]
-//! and [`Agent`] (the loop), `perform` (the effect of each action), `facts` and `select` (the meaning of conditions
-//! and roles), [`Roles`] (placeholders for ids), [`Problem`] and [`Spanned`] (errors with their positions in the
-//! text).
+//! Reading order: [`Setting`] (the description of the world), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
+//! action), `facts` and `select` (the meaning of conditions and roles), [`Roles`] (placeholders for ids).
 
 mod admin_changes;
 mod agent;

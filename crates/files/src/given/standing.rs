@@ -56,6 +56,7 @@ pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> 
 
 /// A file that is not read yet.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
 pub struct ListedFile {
     /// See [`StandingFile::name`].
     pub name: String,

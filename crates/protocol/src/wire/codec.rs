@@ -1,12 +1,12 @@
 //! Encodes, decodes and visits any message. Only this module maps each API and side to a type.
 
 use bytes::Bytes;
-use records::TaggedFields;
 use records::visit::Visitor;
 use records::wire::{Described, Encoding, Path, Reader};
+use records::{StructSchema, TaggedFields};
 
 use super::api::{Api, Kind, Side};
-use super::controller_rpc;
+use super::controller_rpc::{ControllerApi, ControllerMessage, with_controller_apis};
 use super::error::{DecodeError, EncodeError};
 use super::message::Message;
 use super::unknown::UnknownTaggedFields;
@@ -24,14 +24,14 @@ use crate::message::{
 pub(super) const USUAL_BYTES: usize = 256;
 
 /// An operation that depends on the type of a message.
-pub(crate) trait Task {
+trait Task {
     type Out;
 
     fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Out;
 }
 
 /// An operation on a message with its own type.
-pub(crate) trait OnMessage {
+trait OnMessage {
     type Out;
 
     fn run<R: Rpc>(self, message: &R) -> Self::Out;
@@ -41,10 +41,10 @@ pub(crate) trait OnMessage {
 macro_rules! messages {
     ($($api:pat, $side:ident: $type:ident = |$it:ident| { $($message:tt)* } of $own:expr;)*) => {
         /// Runs a task with the type of a message kind.
-        pub(super) fn with_type<T: Task>(kind: Kind, task: T) -> T::Out {
+        fn with_type<T: Task>(kind: Kind, task: T) -> T::Out {
             match (kind.api, kind.side) {
                 $(($api, Side::$side) => task.run::<$type>(|$it| $($message)*),)*
-                (Api::Controller(api), side) => controller_rpc::with_type(api, side, task),
+                (Api::Controller(api), side) => with_controller_type(api, side, task),
             }
         }
 
@@ -54,7 +54,7 @@ macro_rules! messages {
                     let $it: &$type = $own;
                     task.run($it)
                 })*
-                Message::Controller(message) => message.run(task),
+                Message::Controller(message) => with_controller_message(message, task),
             }
         }
     };
@@ -84,6 +84,25 @@ messages! {
     Api::ControllerRegistration, Request: ControllerRegistrationRequest = |it| { Message::ControllerRegistrationRequest(it) } of it;
     Api::ControllerRegistration, Response: ControllerRegistrationResponse = |it| { Message::ControllerRegistrationResponse(it) } of it;
 }
+
+macro_rules! controller_messages {
+    ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
+        fn with_controller_type<T: Task>(api: ControllerApi, side: Side, task: T) -> T::Out {
+            match (api, side) {
+                $((ControllerApi::$api, Side::Request) => task.run(|it| Message::Controller(ControllerMessage::$request(it))),
+                (ControllerApi::$api, Side::Response) => task.run(|it| Message::Controller(ControllerMessage::$response(it))),)*
+            }
+        }
+
+        fn with_controller_message<T: OnMessage>(message: &ControllerMessage, task: T) -> T::Out {
+            match message {
+                $(ControllerMessage::$request(it) => task.run(it), ControllerMessage::$response(it) => task.run(it),)*
+            }
+        }
+    };
+}
+
+with_controller_apis!(controller_messages);
 
 struct Write<'a> {
     kind: Kind,
@@ -229,6 +248,21 @@ impl OnMessage for Show<'_> {
         let form = message.to_form(version);
         form.visit_fields(kind.api.layout(version), visitor);
     }
+}
+
+struct Schema;
+
+impl Task for Schema {
+    type Out = &'static StructSchema;
+
+    fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Out {
+        R::Form::SCHEMA
+    }
+}
+
+/// The fields of a message, with their types and versions.
+pub fn schema(kind: Kind) -> &'static StructSchema {
+    with_type(kind, Schema)
 }
 
 /// Encodes a message in `version`, without a header.

@@ -1,5 +1,5 @@
 use super::api::{Api, Kind};
-use super::controller_rpc::ControllerMessage;
+use super::controller_rpc::{ControllerApi, ControllerMessage, with_controller_apis};
 use crate::message::{
     ControllerRegistrationRequest, ControllerRegistrationResponse, Request, Response,
 };
@@ -30,3 +30,18 @@ impl Message {
         }
     }
 }
+
+macro_rules! controller_kinds {
+    ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
+        impl ControllerMessage {
+            pub fn kind(&self) -> Kind {
+                match self {
+                    $(Self::$request(_) => Api::from(ControllerApi::$api).request(),
+                    Self::$response(_) => Api::from(ControllerApi::$api).response(),)*
+                }
+            }
+        }
+    };
+}
+
+with_controller_apis!(controller_kinds);

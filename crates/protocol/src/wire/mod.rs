@@ -53,8 +53,6 @@ pub mod controller_rpc;
 mod error;
 pub mod frame;
 mod message;
-#[cfg(test)]
-mod schema_tests;
 mod sent;
 mod unknown;
 mod version;
@@ -64,7 +62,7 @@ pub use crate::message::{
     RegisteredListener,
 };
 pub use api::{Api, Kind, Side};
-pub use codec::{decode, decode_keeping, encode, encode_keeping, show, visit};
+pub use codec::{decode, decode_keeping, encode, encode_keeping, schema, show, visit};
 pub use error::{DecodeError, EncodeError};
 pub use message::Message;
 pub use sent::as_sent;

@@ -3,7 +3,7 @@
 use kafka_protocol::messages as theirs;
 use protocol::controller::*;
 use protocol::wire::controller_rpc::*;
-use protocol::wire::{self, Api, DecodeError, Message, Side, version_between};
+use protocol::wire::{self, Api, Message, Side, version_between};
 use records::feature::{Line, VersionRange};
 use records::{NodeId, Uuid};
 use releases::{Release, controller_api_versions};
@@ -152,7 +152,7 @@ fn every_request_survives_its_bytes_and_the_library_agrees() {
     }
 }
 
-/// The library writes a response with one element in each array. `schema_tests` covers the responses of the other RPCs.
+/// The library writes a response with one element in each array. `schemas` covers the responses of the other RPCs.
 #[test]
 fn responses_of_the_library_are_read_and_written_back() {
     use kafka_protocol::protocol::Encodable;
@@ -206,7 +206,7 @@ fn content_that_the_model_lacks_is_an_error() {
     );
     form.rack = Some("a".to_owned());
     let read = ControllerMessage::BrokerRegistrationRequest(form).into_request();
-    assert!(matches!(read, Err(DecodeError::Content { .. })));
+    assert_eq!(read.unwrap_err().0, "a rack");
 }
 
 #[test]

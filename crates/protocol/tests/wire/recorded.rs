@@ -1,7 +1,7 @@
 //! The bytes that Kafka's generated classes wrote, in every version of every release:
 //!
 //! ```text
-//! cd crates/raft/tests/fixtures/wire
+//! cd crates/protocol/tests/fixtures/wire
 //! ../../../../../oracle/kafka-oracle wire samples.jsonl 3.9.2 4.0.2 4.1.2 4.3.1 4.4.0 > recorded.jsonl
 //! ```
 

@@ -54,7 +54,7 @@ impl Batch {
             BatchField { name, bytes, value }
         });
         let fields: Vec<BatchField> = fields.collect();
-        debug_assert_eq!(at, BATCH_OVERHEAD, "the fields fill the header");
+        assert_eq!(at, BATCH_OVERHEAD, "the fields fill the header");
         fields
     }
 }

@@ -59,7 +59,7 @@ pub struct Batch {
 impl Batch {
     /// Wraps bytes whose length the caller has checked.
     pub(crate) fn framed(bytes: Bytes) -> Batch {
-        debug_assert!(bytes.len() >= BATCH_OVERHEAD, "a batch has a whole header");
+        assert!(bytes.len() >= BATCH_OVERHEAD, "a batch has a whole header");
         Batch { bytes }
     }
 

@@ -1,5 +1,7 @@
 //! The settings of a metadata log.
 
+use crate::file::Step;
+
 /// Settings that decide when segments roll and when old checkpoints are deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogConfig {
@@ -48,13 +50,6 @@ pub struct SafetySteps {
     pub complete_epochs: Step,
     /// A follower whose log differs from this one is told where both are the same.
     pub find_divergence: Step,
-}
-
-/// Whether a step is done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
-    Done,
-    Omitted,
 }
 
 impl SafetySteps {

@@ -32,7 +32,8 @@ use records::OffsetAndEpoch;
 use crate::file::{Leftover, replace_syncing};
 use crate::leader_epochs::{self, Changed, LeaderEpochs};
 
-pub use config::{LogConfig, MissingSnapshot, SafetySteps, Step};
+pub use crate::file::Step;
+pub use config::{LogConfig, MissingSnapshot, SafetySteps};
 pub use error::{
     LogAppendError, NoLastEpoch, OffsetOutOfRange, OpenError, SnapshotError, TruncateError,
 };

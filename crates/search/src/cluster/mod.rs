@@ -3,8 +3,8 @@
 //! This module does not know profiles or upgrade paths. They decide what happens, and this module carries it out.
 //!
 //! Reading order: [`ClusterShape`] (the nodes and how they are formatted), [`Cluster`] (a run with its director),
-//! [`Director`] (decides about actions), [`Faults`] (the faults: their kinds, and
-//! how each is drawn), [`Administration`] (the changes by an
+//! `Director` (decides about actions), [`Faults`] (the faults: their kinds, and
+//! how each is drawn), `Administration` (the changes by an
 //! administrator).
 
 mod administration;

@@ -137,11 +137,13 @@ impl ClusterShape {
     }
 
     /// Adds or removes known bugs in every release.
+    #[must_use]
     pub fn with_quirks(self, quirks: Quirks) -> Self {
         ClusterShape { quirks, ..self }
     }
 
     /// Formats with the tool of this release, at this metadata.version or at the default.
+    #[must_use]
     pub fn formatted_by(self, tool: Release, release_version: Option<String>) -> Self {
         ClusterShape {
             tool: Some(tool),
@@ -151,6 +153,7 @@ impl ClusterShape {
     }
 
     /// Adds a controller that is not a voter.
+    #[must_use]
     pub fn with_observer(mut self, rules: Rules) -> Self {
         let id = NodeId(self.nodes.len() as i32 + 1);
         self.nodes.push((id, rules));
@@ -177,6 +180,7 @@ impl ClusterShape {
     }
 
     /// Enables checkpoints every few seconds.
+    #[must_use]
     pub fn with_small_checkpoints(mut self) -> Self {
         self.settings.extend(SMALL_CHECKPOINTS);
         self

@@ -303,7 +303,9 @@ fn another_choice_is_another_run_and_a_message_arrives_once() {
 fn a_manual_world_elects_a_leader_by_choices_alone() {
     let (seeded, mut world) = (formatted(1, Release::V4_4_0), World::manual(1));
     for machine in seeded.world().machines() {
-        world.add(machine.config().clone(), machine.rules().clone());
+        // Without a network's delays, voters fetch every few microseconds until the first election.
+        let short = [("controller.quorum.election.timeout.ms", "20")];
+        world.add(config_with(machine.id().0, &short), machine.rules().clone());
         *world.disk_mut(machine.id()).unwrap() = machine.disk().clone();
         world.start(machine.id());
     }

@@ -107,21 +107,14 @@ pub(super) fn failures(
     Ok(())
 }
 
-/// What the sum does not say about the number of seeds.
-pub(super) fn notes(
-    console: &mut Console,
-    args: &ExploreArgs,
-    summary: &Summary,
-) -> io::Result<()> {
-    if args.counting.until_saturated {
-        writeln!(console.out, "{}", saturation(summary))?;
-    }
+/// A number is easily taken for a count.
+pub(super) fn note_one_seed(console: &mut Console, args: &ExploreArgs) -> io::Result<()> {
     let seed = args.seeds.from;
     if args.seeds.count() == 1 && seed > 1 {
-        let note = format!(
-            "--seeds {seed} runs one seed, number {seed}; for {seed} seeds, write --seeds 1..={seed}"
-        );
-        writeln!(console.out, "{}", console.paint(Tone::Faint, &note))?;
+        writeln!(
+            console.err,
+            "note: --seeds {seed} runs one seed, number {seed}; for {seed} seeds, write --seeds 1..={seed}"
+        )?;
     }
     Ok(())
 }
@@ -166,6 +159,9 @@ pub(super) fn sum(
             console.out,
             "outside of the fault contract, so only safety was judged"
         )?;
+    }
+    if args.counting.until_saturated {
+        writeln!(console.out, "{}", saturation(summary))?;
     }
     writeln!(
         console.out,

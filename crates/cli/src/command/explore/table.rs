@@ -57,7 +57,7 @@ pub(super) fn run(
         }
         let began = Instant::now();
         let (summary, ended) = runner.run(&cell.campaign, &[args.seeds], |result, before| {
-            page::advance(&progress, result, before)
+            page::advance(&progress, result, before);
         });
         let line = Row {
             cell,

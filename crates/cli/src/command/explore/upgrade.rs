@@ -12,6 +12,7 @@ use terminal::Console;
 use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
+use super::coverage::saturation;
 
 const ENDS: [(PathEnd, &str); 4] = [
     (PathEnd::AsAsked, "as asked"),
@@ -52,6 +53,9 @@ pub(super) fn print(
             "{cause:34}{:>7}, first with seed {}",
             count.times, count.first_seed
         )?;
+    }
+    if args.counting.until_saturated {
+        writeln!(console.out, "{}", saturation(summary))?;
     }
     let ends = ENDS.into_iter().filter_map(|(end, words)| {
         let count = summary.ends.times(&end);

@@ -143,8 +143,7 @@ fn commands_keep_their_flags() {
 /// Compiles the frozen uses of one type against changed copies of it.
 #[test]
 fn the_api_may_grow_and_move_but_not_change() {
-    const MOVED: &str =
-        "mod kraftsim { pub mod json { pub use crate::compat::Renamed as Secrets; } }
+    const MOVED: &str = "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
         #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Renamed { Shown, Redacted, Added }
         impl Renamed { pub fn shown_if(_: bool) -> Self { loop {} } }";
     let api = String::from_utf8(frozen("api.rs.frozen")).unwrap();

@@ -12,9 +12,9 @@ mod writing;
 pub use admin_forms::*;
 pub use broker_forms::*;
 
-use super::codec::{OnMessage, Task};
-use super::{Api, Kind, Message, Side};
 use crate::message::{Content, Rpc, as_they_are};
+
+pub use reading::Unmodelled;
 
 macro_rules! controller_apis {
     ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
@@ -42,42 +42,30 @@ macro_rules! controller_apis {
             }
         }
 
-        impl ControllerMessage {
-            pub fn kind(&self) -> Kind {
-                match self {
-                    $(Self::$request(_) => Api::from(ControllerApi::$api).request(),
-                    Self::$response(_) => Api::from(ControllerApi::$api).response(),)*
-                }
-            }
-
-            pub(crate) fn run<T: OnMessage>(&self, task: T) -> T::Out {
-                match self { $(Self::$request(it) => task.run(it), Self::$response(it) => task.run(it),)* }
-            }
-        }
-
-        pub(crate) fn with_type<T: Task>(api: ControllerApi, side: Side, task: T) -> T::Out {
-            match (api, side) {
-                $((ControllerApi::$api, Side::Request) => task.run(|it| Message::Controller(ControllerMessage::$request(it))),
-                (ControllerApi::$api, Side::Response) => task.run(|it| Message::Controller(ControllerMessage::$response(it))),)*
-            }
-        }
-
         as_they_are!($($request, $response),*);
     };
 }
 
-controller_apis! {
-    CreateTopics = 19, flexible since 5: CreateTopicsRequest, CreateTopicsResponse;
-    DeleteTopics = 20, flexible since 4: DeleteTopicsRequest, DeleteTopicsResponse;
-    ElectLeaders = 43, flexible since 2: ElectLeadersRequest, ElectLeadersResponse;
-    IncrementalAlterConfigs = 44, flexible since 1: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;
-    AlterPartitionReassignments = 45, flexible since 0: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
-    AlterPartition = 56, flexible since 0: AlterPartitionRequest, AlterPartitionResponse;
-    UpdateFeatures = 57, flexible since 0: UpdateFeaturesRequest, UpdateFeaturesResponse;
-    BrokerRegistration = 62, flexible since 0: BrokerRegistrationRequest, BrokerRegistrationResponse;
-    BrokerHeartbeat = 63, flexible since 0: BrokerHeartbeatRequest, BrokerHeartbeatResponse;
-    UnregisterBroker = 64, flexible since 0: UnregisterBrokerRequest, UnregisterBrokerResponse;
-    AllocateProducerIds = 67, flexible since 0: AllocateProducerIdsRequest, AllocateProducerIdsResponse;
-    AssignReplicasToDirs = 73, flexible since 0: AssignReplicasToDirsRequest, AssignReplicasToDirsResponse;
-    UnregisterController = 94, flexible since 0: UnregisterControllerRequest, UnregisterControllerResponse;
+/// Calls a macro with the table of all RPCs.
+macro_rules! with_controller_apis {
+    ($callback:ident) => {
+        $callback! {
+            CreateTopics = 19, flexible since 5: CreateTopicsRequest, CreateTopicsResponse;
+            DeleteTopics = 20, flexible since 4: DeleteTopicsRequest, DeleteTopicsResponse;
+            ElectLeaders = 43, flexible since 2: ElectLeadersRequest, ElectLeadersResponse;
+            IncrementalAlterConfigs = 44, flexible since 1: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;
+            AlterPartitionReassignments = 45, flexible since 0: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
+            AlterPartition = 56, flexible since 0: AlterPartitionRequest, AlterPartitionResponse;
+            UpdateFeatures = 57, flexible since 0: UpdateFeaturesRequest, UpdateFeaturesResponse;
+            BrokerRegistration = 62, flexible since 0: BrokerRegistrationRequest, BrokerRegistrationResponse;
+            BrokerHeartbeat = 63, flexible since 0: BrokerHeartbeatRequest, BrokerHeartbeatResponse;
+            UnregisterBroker = 64, flexible since 0: UnregisterBrokerRequest, UnregisterBrokerResponse;
+            AllocateProducerIds = 67, flexible since 0: AllocateProducerIdsRequest, AllocateProducerIdsResponse;
+            AssignReplicasToDirs = 73, flexible since 0: AssignReplicasToDirsRequest, AssignReplicasToDirsResponse;
+            UnregisterController = 94, flexible since 0: UnregisterControllerRequest, UnregisterControllerResponse;
+        }
+    };
 }
+pub(super) use with_controller_apis;
+
+with_controller_apis!(controller_apis);

@@ -16,16 +16,18 @@ use crate::controller::{
     SetConfigs, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
-use crate::wire::DecodeError;
 
-/// The content of a valid request that the model does not implement.
-type Unmodelled = &'static str;
-type Read = Result<ControllerRequest, Unmodelled>;
+/// The content of a valid message that is not a request which the model implements.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the model does not serve {0}")]
+#[non_exhaustive]
+pub struct Unmodelled(pub &'static str);
+
+type Read = Result<ControllerRequest, &'static str>;
 
 impl ControllerMessage {
     /// The typed request. A response, or content that the model does not implement, is an error.
-    pub fn into_request(self) -> Result<ControllerRequest, DecodeError> {
-        let kind = self.kind();
+    pub fn into_request(self) -> Result<ControllerRequest, Unmodelled> {
         let read = match self {
             Self::CreateTopicsRequest(form) => create_topics(form),
             Self::DeleteTopicsRequest(form) => delete_topics(form),
@@ -49,15 +51,11 @@ impl ControllerMessage {
             }),
             _ => Err("a response"),
         };
-        read.map_err(|found| DecodeError::Content {
-            field: kind.to_string(),
-            expected: "a request that the model implements",
-            found: found.to_owned(),
-        })
+        read.map_err(Unmodelled)
     }
 }
 
-fn refuse(is_present: bool, content: Unmodelled) -> Result<(), Unmodelled> {
+fn refuse(is_present: bool, content: &'static str) -> Result<(), &'static str> {
     if is_present { Err(content) } else { Ok(()) }
 }
 
@@ -78,11 +76,11 @@ fn create_topics(form: CreateTopicsRequest) -> Read {
 }
 
 fn delete_topics(form: DeleteTopicsRequest) -> Read {
-    let named = form
+    let newer = form
         .topics
         .into_iter()
         .map(|topic| topic.name.ok_or("a topic id"));
-    let names = form.topic_names.into_iter().map(Ok).chain(named);
+    let names = form.topic_names.into_iter().map(Ok).chain(newer);
     names
         .collect::<Result<_, _>>()
         .map(ControllerRequest::DeleteTopics)
@@ -129,7 +127,7 @@ fn set_configs(mut form: IncrementalAlterConfigsRequest) -> Read {
             kind: kind.ok_or("another resource type")?,
             name: resource.resource_name,
         },
-        values: values.collect::<Result<_, Unmodelled>>()?,
+        values: values.collect::<Result<_, &str>>()?,
     }))
 }
 

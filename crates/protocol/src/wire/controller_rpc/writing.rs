@@ -13,9 +13,9 @@ use super::{
     ReassignableTopic, UnregisterBrokerRequest, UnregisterControllerRequest, UpdateFeaturesRequest,
 };
 use crate::controller::{
-    AlterPartition, AlterPartitionForm, AssignReplicas, BrokerWish, ControllerRequest,
-    ElectionKind, Endpoint, Execution, FactorChange, Reassign, SetConfigs, UpdateFeatures,
-    UpgradeType,
+    AlterPartition, AlterPartitionForm, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
+    BrokerWish, ControllerRequest, ElectionKind, Endpoint, Execution, FactorChange, Reassign,
+    SetConfigs, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -67,36 +67,12 @@ impl ControllerMessage {
     pub fn of_request(request: &ControllerRequest, version: i16) -> Option<Self> {
         match request {
             ControllerRequest::UpdateFeatures(update) => update_features(update, version),
+            ControllerRequest::RegisterBroker(it) => register_broker(it, version),
+            ControllerRequest::BrokerHeartbeat(it) => heartbeat(it, version),
             ControllerRequest::SetConfigs(configs) => set_configs(configs, version),
             ControllerRequest::AlterPartition(alter) => alter_partition(alter, version),
             ControllerRequest::Reassign(reassignment) => reassign(reassignment, version),
             ControllerRequest::AssignReplicas(assignment) => assign_replicas(assignment, version),
-            ControllerRequest::RegisterBroker(it) => request!(
-                version,
-                BrokerRegistrationRequest {
-                    broker_id: it.broker_id.0,
-                    incarnation_id: it.incarnation_id,
-                    listeners: each(&it.endpoints, |endpoint| endpoint.into()),
-                    features: each(&it.features, |feature| feature.into()),
-                    log_dirs: it.log_dirs.clone(),
-                    previous_broker_epoch: it.previous_epoch.unwrap_or(-1),
-                }
-            ),
-            ControllerRequest::BrokerHeartbeat(it) => request!(
-                version,
-                BrokerHeartbeatRequest {
-                    broker_id: it.broker_id.0,
-                    broker_epoch: it.broker_epoch,
-                    current_metadata_offset: it.metadata_offset,
-                    want_fence: matches!(it.wish, BrokerWish::Fence | BrokerWish::FenceAndShutDown),
-                    want_shut_down: matches!(
-                        it.wish,
-                        BrokerWish::ShutDown | BrokerWish::FenceAndShutDown
-                    ),
-                    offline_log_dirs: it.offline_log_dirs.clone(),
-                    cordoned_log_dirs: it.cordoned_log_dirs.clone(),
-                }
-            ),
             ControllerRequest::CreateTopics(topics) => {
                 let topics = topics.iter().map(|topic| {
                     Some(form!(CreatableTopic {
@@ -164,6 +140,35 @@ impl ControllerMessage {
             | ControllerRequest::MeetBug => None,
         }
     }
+}
+
+fn register_broker(it: &BrokerRegistration, version: i16) -> Option<ControllerMessage> {
+    request!(
+        version,
+        BrokerRegistrationRequest {
+            broker_id: it.broker_id.0,
+            incarnation_id: it.incarnation_id,
+            listeners: each(&it.endpoints, |endpoint| endpoint.into()),
+            features: each(&it.features, |feature| feature.into()),
+            log_dirs: it.log_dirs.clone(),
+            previous_broker_epoch: it.previous_epoch.unwrap_or(-1),
+        }
+    )
+}
+
+fn heartbeat(it: &BrokerHeartbeat, version: i16) -> Option<ControllerMessage> {
+    request!(
+        version,
+        BrokerHeartbeatRequest {
+            broker_id: it.broker_id.0,
+            broker_epoch: it.broker_epoch,
+            current_metadata_offset: it.metadata_offset,
+            want_fence: matches!(it.wish, BrokerWish::Fence | BrokerWish::FenceAndShutDown),
+            want_shut_down: matches!(it.wish, BrokerWish::ShutDown | BrokerWish::FenceAndShutDown),
+            offline_log_dirs: it.offline_log_dirs.clone(),
+            cordoned_log_dirs: it.cordoned_log_dirs.clone(),
+        }
+    )
 }
 
 fn update_features(update: &UpdateFeatures, version: i16) -> Option<ControllerMessage> {

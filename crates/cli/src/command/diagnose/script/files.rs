@@ -20,8 +20,7 @@ impl Script<'_> {
 
     fn on_host(&self, id: NodeId, path: &str) -> String {
         operand(
-            &self
-                .subject(id)
+            self.subject(id)
                 .map_or_else(|| path.to_owned(), |subject| subject.host_path(path)),
         )
     }

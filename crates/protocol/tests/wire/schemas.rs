@@ -3,12 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use records::wire::Described;
+use protocol::wire::{Api, Kind, Side, schema};
 use records::{FieldKind, StructSchema};
-
-use super::codec::{Task, with_type};
-use super::{Api, Kind, Message, Side};
-use crate::message::Rpc;
 
 const FACTS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
 
@@ -100,17 +96,6 @@ fn words(versions: (i16, i16)) -> String {
     }
 }
 
-/// Reads the schema of a message kind.
-struct Schema;
-
-impl Task for Schema {
-    type Out = &'static StructSchema;
-
-    fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Out {
-        <R::Form as Described>::SCHEMA
-    }
-}
-
 /// A struct that several messages share exists in the versions of the field that contains it.
 fn table(shape: &StructSchema, within: &str, of_field: (i16, i16), rows: &mut Vec<String>) {
     for field in shape.fields {
@@ -148,12 +133,12 @@ fn the_table_is_as_the_facts_say() {
         for side in [Side::Request, Side::Response] {
             let kind = Kind { api, side };
             let expected = facts.remove(&kind).unwrap_or_default();
-            // The facts have no fields of four RPCs. `tests/wire/controller.rs` compares them with another implementation.
+            // The facts have no fields of four RPCs. `controller` compares them with another implementation.
             if [20, 43, 44, 45].contains(&api.code()) {
                 continue;
             }
             let mut rows = Vec::new();
-            table(with_type(kind, Schema), "", ALWAYS, &mut rows);
+            table(schema(kind), "", ALWAYS, &mut rows);
             // The facts list the fields that only 3.9 has last, and `facts` leaves them out.
             rows.retain(|row| !row.ends_with(".topicname: String 0-1 - - yes"));
             if rows != expected {

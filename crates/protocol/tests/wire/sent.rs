@@ -1,0 +1,36 @@
+use bytes::Bytes;
+use records::OffsetAndEpoch;
+
+use protocol::message::{Errors, FetchSnapshotPartitionResponse, FetchSnapshotResponse, Response};
+use protocol::wire::as_sent;
+use protocol::wire::{self, Message};
+
+fn response(error_code: Errors) -> Response {
+    let partition = FetchSnapshotPartitionResponse {
+        error_code,
+        snapshot_id: OffsetAndEpoch {
+            offset: 0,
+            epoch: 0,
+        },
+        leader_id: 1,
+        leader_epoch: 1,
+        size: 0,
+        position: 0,
+        unaligned_records: Bytes::new(),
+    };
+    Response::FetchSnapshot(FetchSnapshotResponse {
+        error_code: Errors::NONE,
+        partition: Some(partition),
+        node_endpoint: None,
+    })
+}
+
+#[test]
+fn refusals_of_fetch_snapshot_leave_as_server_errors() {
+    let sent = as_sent(response(Errors::SNAPSHOT_NOT_FOUND));
+    let bytes = wire::encode(&Message::Response(sent), 1).unwrap();
+    // A real controller answered with the same bytes.
+    assert_eq!(bytes[..], [0, 0, 0, 0, 0xff, 0xff, 1, 0]);
+    let fine = response(Errors::NONE);
+    assert_eq!(as_sent(fine.clone()), fine);
+}

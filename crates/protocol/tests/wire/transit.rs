@@ -1,0 +1,51 @@
+use protocol::message::{FetchRequest, Request, VoteRequest};
+use records::Uuid;
+use releases::Release;
+
+use protocol::payload::Payload;
+use protocol::transit::through_bytes;
+
+fn sent(request: Request) -> Payload {
+    Payload::RaftRequest {
+        correlation_id: 7,
+        request,
+    }
+}
+
+fn fetch(high_watermark: i64) -> Payload {
+    sent(Request::Fetch(FetchRequest {
+        cluster_id: Some("c2NlbmFyaW8tY2x1c3Rlcg".into()),
+        replica_id: 2,
+        replica_directory_id: Uuid::from_bytes([9; 16]),
+        max_wait_ms: 500,
+        max_bytes: 1000,
+        current_leader_epoch: 3,
+        fetch_offset: 4,
+        last_fetched_epoch: 2,
+        high_watermark,
+    }))
+}
+
+#[test]
+fn what_a_version_cannot_say_is_lost() {
+    let (old, new) = (Release::V4_0_2.rules(), Release::V4_4_0.rules());
+    assert_eq!(through_bytes(fetch(4), &new, &new), Ok(fetch(4)));
+    assert_eq!(through_bytes(fetch(4), &new, &old), Ok(fetch(i64::MAX)));
+}
+
+#[test]
+fn what_no_version_may_leave_out_stays_for_the_receiver_to_refuse() {
+    let (old, new) = (Release::V3_9_2.rules(), Release::V4_4_0.rules());
+    let pre_vote = sent(Request::Vote(VoteRequest {
+        cluster_id: None,
+        voter_id: 2,
+        replica_epoch: 5,
+        replica_id: 1,
+        replica_directory_id: Uuid::ZERO,
+        voter_directory_id: Uuid::ZERO,
+        last_offset_epoch: 4,
+        last_offset: 17,
+        pre_vote: true,
+    }));
+    assert_eq!(through_bytes(pre_vote.clone(), &new, &old), Ok(pre_vote));
+}
