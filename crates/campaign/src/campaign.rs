@@ -88,10 +88,9 @@ impl Campaign {
                 let mut outcome = exploration.seed(seed);
                 let taken = outcome.rules_taken(rules);
                 outcome.reached.extend(taken.into_iter().map(Reached::from));
-                let violations = outcome
-                    .violations
-                    .iter()
-                    .zip(exploration.known_causes(&outcome));
+                let causes = exploration.known_causes(&outcome);
+                let has_hidden = *new_only && causes.iter().any(|bugs| !bugs.is_empty());
+                let violations = outcome.violations.iter().zip(causes);
                 let violations = violations.filter(|(_, bugs)| !new_only || bugs.is_empty());
                 let violations = violations.map(|(one, bugs)| {
                     ViolationRecord::of(one, bugs.iter().map(|bug| bug.id.to_owned()).collect())
@@ -101,6 +100,7 @@ impl Campaign {
                     hash: outcome.hash,
                     violations: violations.collect(),
                     drawn: outcome.drawn,
+                    has_hidden,
                     path: None,
                     reached: outcome.reached.into_iter().map(Point::from).collect(),
                     events: outcome.events,

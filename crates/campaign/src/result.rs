@@ -17,6 +17,8 @@ pub struct SeedResult {
     pub drawn: String,
     /// Of a profile with faults.
     pub violations: Vec<ViolationRecord>,
+    /// Whether violations with a known cause were left out.
+    pub has_hidden: bool,
     /// Of the upgrade profile.
     pub path: Option<PathResult>,
     pub reached: Vec<Point>,

@@ -2,7 +2,7 @@ use std::fmt;
 use std::str::FromStr;
 
 /// A range of seeds, without its end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Seeds {
     /// The first seed that runs.
     pub from: u64,

@@ -21,6 +21,8 @@ pub struct Summary {
     pub failed: u64,
     /// How many of them in a [new](SeedResult::is_new) way.
     pub new: u64,
+    /// How many seeds have [hidden](SeedResult::has_hidden) violations.
+    pub hidden: u64,
     /// The lowest failing seeds, the new failures first; at most [`MAX_FAILURES_KEPT`].
     pub failures: Vec<SeedResult>,
     /// The new failures first.
@@ -75,6 +77,7 @@ impl Summary {
             hashes: [(seed, vec![result.hash])].into(),
             failed: result.has_failed().into(),
             new: result.is_new().into(),
+            hidden: result.has_hidden.into(),
             failures: result
                 .has_failed()
                 .then(|| SeedResult {
@@ -114,6 +117,7 @@ impl Summary {
         }
         self.failed += other.failed;
         self.new += other.new;
+        self.hidden += other.hidden;
         for failure in other.failures {
             let rank = |one: &SeedResult| (!one.is_new(), one.seed);
             let at = self

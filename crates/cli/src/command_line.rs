@@ -11,7 +11,8 @@ use terminal::{CommandError, Console, Diagnosis, Exit, Style};
 /// Runs one command line like a process; its first word is the name of the program. The output goes to the console.
 ///
 /// ```
-/// use terminal::{Console, Exit, Style};
+/// # use cli as kraftsim;
+/// # use terminal::{Console, Exit, Style};
 ///
 /// let (mut out, mut err) = (Vec::new(), Vec::new());
 /// let exit = kraftsim::run(["kraftsim", "--version"], &mut Console::new(&mut out, &mut err, Style::Plain));

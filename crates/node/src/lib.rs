@@ -42,7 +42,7 @@
 //!     config: Arc::new(config),
 //!     rules: Arc::new(Release::V4_4_0.rules()),
 //!     parts: Parts::Server,
-//!     chance: NodeChance::from_rng(Rng::from_seed(1)),
+//!     chance: NodeRng::from_rng(Rng::from_seed(1)),
 //!     wall_clock: WallClock::starting_at(1_700_000_000_000),
 //! };
 //! let mut node = Node::start(start, Time::ZERO, &mut disk).expect("its directory is formatted");

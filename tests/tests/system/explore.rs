@@ -9,7 +9,10 @@ fn explore(args: &[&str]) -> (Exit, String) {
 
 fn kraftsim(args: &[&str]) -> (Exit, String) {
     let (exit, out, err) = kraftsim_with_warnings(args);
-    assert!(err.is_empty(), "{err}");
+    assert!(
+        err.lines().all(|line| line.starts_with("note: --seeds")),
+        "{err}"
+    );
     (exit, out)
 }
 

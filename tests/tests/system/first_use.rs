@@ -155,3 +155,21 @@ fn upgrade_paths_resume_and_count_their_coverage() {
     let reached = std::fs::read_to_string(format!("{dir}/reached")).unwrap();
     assert!(reached.contains("\tstep\tfirst start"), "{reached}");
 }
+
+#[test]
+fn earlier_and_hidden_failures_are_reported() {
+    let folder = tempfile::tempdir().unwrap();
+    let explore = "explore --seeds 448..449 --with KAFKA-20839";
+    let resumed = format!(
+        "{explore} --json --resume --effort 1 --failures {}",
+        folder.path().display()
+    );
+    assert_eq!(line(&resumed).code, 1);
+    let again: Value = serde_json::from_str(&line(&resumed).out).unwrap();
+    assert_eq!(
+        (&again["ran"], &again["passed"]),
+        (&0.into(), &false.into())
+    );
+    assert_eq!(again["failed_earlier"][0]["from"], 448);
+    assert!(passed(&format!("{explore} --new-only")).contains("a known cause in 1 seed"));
+}

@@ -73,6 +73,16 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
             if files.iter().any(|(name, _)| is_scenario(name)) {
                 writeln!(console.out, "  kraftsim run {}", shell::path(dir))?;
             }
+            if files.iter().any(|(name, _)| folder(name) == SAMPLE_CLUSTER) {
+                let caveat = if std::path::absolute(dir)
+                    .is_ok_and(|root| root.to_string_lossy().contains(','))
+                {
+                    "log.dirs cannot contain a comma, so use the path files of the sample cluster instead of -c"
+                } else {
+                    "log.dirs of the sample cluster is absolute; in a moved or copied folder, use the path files instead of -c"
+                };
+                writeln!(console.err, "note: {caveat}")?;
+            }
             for (name, _) in files.iter().filter(|(name, _)| is_path(name)) {
                 writeln!(
                     console.out,
@@ -111,6 +121,12 @@ fn chosen(names: &[String]) -> Result<Vec<File>, Diagnosis> {
         .iter()
         .find(|name| !all().any(|(file, _)| is_meant(name, file)))
     {
+        if ["list", "run", "write"].contains(&name.as_str()) {
+            return Err(
+                Diagnosis::new(format!("`{name}` must directly follow `examples`"))
+                    .advice("move the options behind it"),
+            );
+        }
         let near = nearest(name, all().flat_map(|(file, _)| [folder(file), file]));
         let advice = near.map_or("`kraftsim examples` lists them".to_owned(), |near| {
             format!("did you mean `{near}`?")

@@ -132,9 +132,9 @@ fn explore(
     let seeds = ledger.rest_of(args.seeds);
     let earlier = ledger.failed_before(args.seeds);
     print_resumed(console, args, &seeds, &earlier)?;
-    let earlier = Exit::failed_if(earlier.len() as u64);
+    let earlier_exit = Exit::failed_if(earlier.len() as u64);
     if seeds.is_empty() && args.output.form() == OutputForm::Text {
-        return Ok(earlier);
+        return Ok(earlier_exit);
     }
     let progress = page::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (summary, ended) = runner.run(campaign, &seeds, |result, before| {
@@ -155,7 +155,7 @@ fn explore(
     print(
         args,
         campaign,
-        (&summary, ended),
+        (&summary, ended, &earlier),
         &ledger,
         failures,
         console,
@@ -166,14 +166,14 @@ fn explore(
         let runs = failures::runs_to_show(args, campaign, &summary, kept, runner)?;
         as_scenario::save_page(path, &runs, console)?;
     }
-    let exit = Exit::failed_if(summary.failed).max(earlier);
+    let exit = Exit::failed_if(summary.failed).max(earlier_exit);
     Ok(exit.max(Exit::interrupted_if(ended == Ended::Interrupted)))
 }
 
 fn print(
     args: &ExploreArgs,
     campaign: &Campaign,
-    (summary, ended): (&Summary, Ended),
+    (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
     ledger: &Ledger,
     failures: &[KeptFailure],
     console: &mut Console,
@@ -196,6 +196,9 @@ fn print(
         } else {
             document::document(args, summary, ended)
         };
+        document["failed_earlier"] = json!(earlier);
+        document["passed"] =
+            (summary.failed == 0 && earlier.is_empty() && ended != Ended::Interrupted).into();
         document["distinct"] = failures.iter().map(KeptFailure::document).collect();
         document["coverage"] = coverage::document(summary, ledger.to_reach());
         if let Some(report) = traced {
@@ -232,12 +235,13 @@ fn print_resumed(
         let what = "earlier runs with --resume ran all of these seeds; --seeds names more";
         writeln!(console.err, "{what}")?;
     }
-    if !earlier.is_empty() {
+    if let Some(first) = earlier.first() {
+        let again = args.again(&args.releases(), &args.selection(), first.from);
         let seeds: Vec<String> = earlier.iter().map(Seeds::to_string).collect();
         let (seeds, folder) = (seeds.join(" "), args.failures.display());
         writeln!(
             console.err,
-            "failed in earlier runs: seeds {seeds}; see {folder}"
+            "failed in earlier runs: seeds {seeds}; see {folder}\n  again: {again}"
         )?;
     }
     Ok(())

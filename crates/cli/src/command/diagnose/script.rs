@@ -3,7 +3,7 @@
 //! No command deletes a file or changes a partition folder. What is in the way goes into the backup folder.
 
 mod brokers;
-mod files;
+mod file_edits;
 mod tools;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,7 +17,7 @@ use releases::Release;
 
 use super::remedy::Remedy;
 use crate::command::rehearse::verdict::Given;
-use ::files::given::Subject;
+use files::given::Subject;
 
 /// What an instruction does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -30,6 +30,7 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> V
         "failed": summary.failed,
         "new": summary.new,
         "new_only": args.new_only,
+        "hidden": summary.hidden,
         "violations": by_invariant(summary),
         "events": summary.events,
         "messages": summary.messages,

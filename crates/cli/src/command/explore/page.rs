@@ -154,6 +154,13 @@ pub(super) fn sum(
     };
     let (profile, releases) = (&args.profile, args.releases());
     writeln!(console.out, "{profile}, {releases}: {seeds}: {verdict}")?;
+    if summary.hidden > 0 {
+        let hidden = counted(summary.hidden, "seed");
+        writeln!(
+            console.out,
+            "--new-only hides violations with a known cause in {hidden}"
+        )?;
+    }
     if profile.leaves_contract() {
         writeln!(
             console.out,
