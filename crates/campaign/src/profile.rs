@@ -72,7 +72,7 @@ impl SeedKind {
         let own = || {
             let path = Path::new(name);
             path.extension()
-                .is_some_and(|ending| ending == "toml")
+                .is_some_and(|ending| ending.eq_ignore_ascii_case("toml"))
                 .then_some(path)
         };
         let shipped = FILES.iter().find(|(known, _)| *known == name);

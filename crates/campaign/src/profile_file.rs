@@ -77,14 +77,18 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
     }
     file.known_keys()?;
     let recipe = Recipe {
-        voters: file.required("voters", "a list of numbers, such as [3, 5]", numbers)?,
+        voters: file.required(
+            "voters",
+            "a list of one or more numbers, such as [3, 5]",
+            numbers,
+        )?,
         most_observers: file.number("max-observers")?,
         quorum: file.optional("quorum", "\"static\" or \"dynamic\"", quorum)?,
         small_checkpoints: file.number("small-checkpoints")?,
         disk_mishaps: file.number("disk-mishaps")?,
         faults_for_ms: file.required(
             "faults-for",
-            "two times, such as [\"20s\", \"60s\"]",
+            "two times, the shorter one first, such as [\"20s\", \"60s\"]",
             times,
         )?,
         longest_pause_ms: file.required("max-pause", "a time, such as \"3s\"", ms)?,
@@ -103,7 +107,8 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
 }
 
 fn numbers(value: &Value) -> Option<Vec<u64>> {
-    value.as_array()?.iter().map(number).collect()
+    let list = value.as_array().filter(|list| !list.is_empty())?;
+    list.iter().map(number).collect()
 }
 
 fn number(value: &Value) -> Option<u64> {
@@ -122,13 +127,23 @@ fn ms(value: &Value) -> Option<u64> {
 
 fn times(value: &Value) -> Option<(u64, u64)> {
     match value.as_array()?.as_slice() {
-        [least, most] => Some((ms(least)?, ms(most)?)),
+        [min, max] => Some((ms(min)?, ms(max)?)).filter(|(min, max)| min <= max),
         _ => None,
     }
 }
 
 impl ProfileFile<'_> {
     fn known_keys(&self) -> Result<(), String> {
+        if let Some((key, value)) = self
+            .faults
+            .iter()
+            .find(|(key, _)| KEYS.contains(&key.as_str()))
+        {
+            return Err(self.at(
+                value,
+                &format!("`{key}` is not a fault; move it above the line [faults]"),
+            ));
+        }
         let is_unknown = |(key, _): &(&String, _)| !KEYS.contains(&key.as_str());
         let Some((key, value)) = self.entries.iter().find(is_unknown) else {
             return Ok(());
@@ -258,7 +273,7 @@ mod tests {
             (
                 "voters =",
                 "voters = \"3\"",
-                "`voters` is \"3\", and must be a list of numbers, such as [3, 5]",
+                "`voters` is \"3\", and must be a list of one or more numbers, such as [3, 5]",
             ),
             (
                 "voters =",
@@ -266,6 +281,21 @@ mod tests {
                 "a number of voters is 50, and must be 1 to 9",
             ),
             ("voters =", "voters = [1", ""),
+            (
+                "voters =",
+                "voters = []",
+                "`voters` is [], and must be a list of one or more",
+            ),
+            (
+                "crash =",
+                "disk-mishaps = 5",
+                "`disk-mishaps` is not a fault; move it above",
+            ),
+            (
+                "faults-for =",
+                "faults-for = [\"2s\", \"1s\"]",
+                "`faults-for` is [\"2s\", \"1s\"], and must be two times, the shorter one first",
+            ),
             (
                 "faults-for =",
                 "faults-for = [\"1s\"]",

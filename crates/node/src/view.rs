@@ -32,6 +32,7 @@ impl Node {
     }
 
     /// The same rules, shared. They do not change during the life of the process.
+    #[deprecated = "use `rules`"]
     pub fn shared_rules(&self) -> Arc<Rules> {
         self.rules.clone()
     }

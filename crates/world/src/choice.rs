@@ -4,7 +4,7 @@ use determinism::Time;
 use node::Thread;
 use records::NodeId;
 
-use crate::event::Event;
+use crate::event::{Event, Scheduled};
 use crate::scheduler::Scheduler;
 use crate::{ADMINISTRATOR, World};
 
@@ -32,6 +32,17 @@ pub enum Choice {
     Run(NodeId, Thread),
 }
 
+impl Choice {
+    fn of(scheduled: &Scheduled) -> Self {
+        match scheduled.event {
+            Event::Arrive { .. } | Event::Answer { .. } => Choice::Deliver(scheduled.number),
+            Event::Halt { .. } | Event::StopLimit { .. } | Event::Resume { .. } => {
+                Choice::Timer(scheduled.number)
+            }
+        }
+    }
+}
+
 /// The choice is not among [`World::enabled`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is not enabled")]
@@ -47,16 +58,10 @@ impl World {
                 let mut events: Vec<_> = seeded.events().collect();
                 events.sort_by_key(|it| it.number);
                 let events = events.into_iter().map(|it| {
-                    let choice = match it.event {
-                        Event::Arrive { .. } | Event::Answer { .. } => Choice::Deliver(it.number),
-                        Event::Halt { .. } | Event::StopLimit { .. } | Event::Resume { .. } => {
-                            Choice::Timer(it.number)
-                        }
-                    };
                     (
                         it.tie,
                         EnabledEvent {
-                            choice,
+                            choice: Choice::of(it),
                             at: it.at,
                             node: it.event.machine().map_or(ADMINISTRATOR, id),
                         },
@@ -107,6 +112,9 @@ impl World {
                 self.run_due(due.ok_or(refused)?);
             }
             (Choice::Deliver(number) | Choice::Timer(number), Scheduler::Seeded(seeded)) => {
+                if !seeded.events().any(|event| Choice::of(event) == choice) {
+                    return Err(refused);
+                }
                 let event = seeded.take(number).ok_or(refused)?;
                 self.run_scheduled(event);
             }

@@ -27,15 +27,49 @@ const LAYERS: &[&[&str]] = &[
     &["kraftsim"],
 ];
 
-/// Dependencies that the layers would allow, and the design does not.
-const FORBIDDEN: &[(&str, &str)] = &[
-    ("raft", "config"),
-    ("quorum-controller", "raft"),
-    ("quorum-controller", "config"),
-    ("node", "storage-tool"),
-    ("rehearse", "terminal"),
-    ("viewer", "terminal"),
+/// The crates below the engine may use only these.
+const ALLOWED: &[(&str, &str)] = &[
+    ("determinism", ""),
+    ("disk", ""),
+    ("records", "determinism"),
+    ("raft-log", "disk records"),
+    ("releases", "records"),
+    ("config", "determinism disk raft-log records releases"),
+    ("listener", "determinism raft-log records releases"),
+    ("protocol", "determinism raft-log records releases"),
+    ("image", "determinism listener raft-log records releases"),
+    (
+        "raft",
+        "determinism disk listener protocol raft-log records releases",
+    ),
+    (
+        "storage-tool",
+        "config determinism disk raft-log records releases",
+    ),
+    (
+        "quorum-controller",
+        "determinism image listener protocol raft-log records releases",
+    ),
+    (
+        "node",
+        "config determinism disk image listener protocol quorum-controller raft raft-log records releases",
+    ),
+    (
+        "world",
+        "config determinism disk image node protocol quorum-controller raft raft-log records releases",
+    ),
+    (
+        "invariants",
+        "determinism image listener node raft raft-log records releases",
+    ),
+    (
+        "scenario",
+        "determinism disk invariants quorum-controller raft-log records releases world",
+    ),
 ];
+
+/// Dependencies of other crates that the layers would allow, and the design does not.
+const FORBIDDEN: &[(&str, &str)] = &[("rehearse", "terminal"), ("viewer", "terminal")];
 
 /// Libraries that only the outer crates may use, with these crates.
 const EDGE: &[(&str, &[&str])] = &[
@@ -109,8 +143,13 @@ fn new_arrows(packages: &[Package]) -> Vec<String> {
         if layer(name).is_none() {
             wrong.push(format!("{name} has no layer"));
         }
-        let is_wrong =
-            |used: &&String| layer(used) >= layer(name) || FORBIDDEN.contains(&(name, used));
+        let allowed = ALLOWED.iter().find(|(user, _)| user == name);
+        let is_wrong = |used: &&String| {
+            let is_listed = allowed.is_none_or(|(_, all)| all.split(' ').any(|one| one == *used));
+            layer(used) >= layer(name)
+                || layer(used).is_some() && !is_listed
+                || FORBIDDEN.contains(&(name, used))
+        };
         wrong.extend(
             uses.iter()
                 .filter(is_wrong)

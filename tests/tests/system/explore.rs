@@ -9,8 +9,12 @@ fn explore(args: &[&str]) -> (Exit, String) {
 
 fn kraftsim(args: &[&str]) -> (Exit, String) {
     let (exit, out, err) = kraftsim_with_warnings(args);
+    let notes = usize::from(
+        args.windows(2)
+            .any(|it| it[0] == "--seeds" && !it[1].contains("..")),
+    );
     assert!(
-        err.lines().all(|line| line.starts_with("note: --seeds")),
+        err.matches("note: --seeds").take(notes).count() == err.lines().count(),
         "{err}"
     );
     (exit, out)

@@ -107,6 +107,12 @@ fn check_recorded_seeds(is_checked: fn(&Hit) -> bool) {
             continue;
         };
         if !is_checked(hit) {
+            if is_stall(hit) && in_a_release(bug).violated_by(hit) != hit.invariants {
+                wrong.push(format!(
+                    "{}, {hit:?}: other invariants are violated",
+                    bug.id
+                ));
+            }
             continue;
         }
         let failures = in_a_release(bug).triage(hit);

@@ -293,6 +293,10 @@ fn another_choice_is_another_run_and_a_message_arrives_once() {
     };
     let mut usual = world.clone();
     usual.step();
+    let Choice::Deliver(number) = late.choice else {
+        unreachable!()
+    };
+    assert!(world.apply(Choice::Timer(number)).is_err());
     assert_eq!(world.apply(late.choice), Ok(late.at));
     assert_ne!(world.hash(), usual.hash());
     assert!(world.apply(late.choice).is_err());

@@ -4,6 +4,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::Path;
 
 use campaign::Seeds;
+use clap::error::ErrorKind;
 use clap::{Arg, Args as _, Command};
 use scenario::nearest;
 
@@ -120,10 +121,42 @@ fn options_in(
             unused.push(name.to_owned());
             continue;
         }
-        options.push(OsString::from(format!("--{name}")));
-        options.extend(values(name, value.trim(), folder));
+        let words = [
+            vec![format!("--{name}").into()],
+            values(name, value.trim(), folder),
+        ]
+        .concat();
+        if let Some(why) = refusal(&command, &words) {
+            return Err(Diagnosis::new(why)
+                .at(format!("{shown}:{}", at + 1))
+                .advice(format!("`kraftsim help rehearse` describes --{name}")));
+        }
+        options.extend(words);
     }
     Ok(options)
+}
+
+/// Why one option is wrong in itself. What it lacks or contradicts shows only in the whole command line.
+fn refusal(command: &Command, words: &[OsString]) -> Option<String> {
+    let words = with_seed_counts(words.to_vec()).ok()?;
+    let error = command
+        .clone()
+        .no_binary_name(true)
+        .try_get_matches_from(words)
+        .err()?;
+    if !matches!(
+        error.kind(),
+        ErrorKind::ValueValidation | ErrorKind::InvalidValue | ErrorKind::UnknownArgument
+    ) {
+        return None;
+    }
+    let text = error.to_string();
+    Some(
+        text.split("\n\n")
+            .next()?
+            .trim_start_matches("error: ")
+            .to_owned(),
+    )
 }
 
 fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
