@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 use kraftsim::command::explore::shipped;
 use rayon::prelude::*;
-use releases::{QUIRKS, Quirk, Release};
+use releases::mutant::Damage;
+use releases::{Mutant, QUIRKS, Quirk, Release};
 use serde::{Deserialize, Serialize};
 use simulator::explore::{Exploration, Profile, SeedOutcome};
 use simulator::run::Quirks;
@@ -28,6 +29,8 @@ const PROFILES: [&str; 8] = [
     "snapshot",
     "tiny",
 ];
+
+const WITH_BROKERS: &str = "brokers";
 
 /// Commands that end a fault or start a process. A run without them fails for other reasons.
 const NO_FAULTS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
@@ -87,17 +90,22 @@ impl Bug {
     }
 
     fn exploration(self, profile: &str, with: Option<&str>) -> Exploration {
+        // Only a broker of an older release can lack a feature.
+        let older = (profile == WITH_BROKERS).then_some(Release::V4_3_1);
+        let releases: Vec<Release> = older.into_iter().chain([self.release]).collect();
         let others = QUIRKS
             .iter()
             .filter(|bug| !bug.is_outside_the_contract())
-            .filter(|bug| bug.affects.contains(&self.release) && Some(bug.id) != with);
+            .filter(|bug| {
+                releases.iter().any(|one| bug.affects.contains(one)) && Some(bug.id) != with
+            });
         let quirks = Quirks {
             with: with.into_iter().map(str::to_owned).collect(),
             without: others.map(|bug| bug.id.to_owned()).collect(),
         };
         let runs = match profile.parse::<Profile>() {
-            Ok(profile) => Exploration::new(profile, &[self.release], quirks).map_err(Into::into),
-            Err(_) => Exploration::of_recipe(shipped(profile), &[self.release], quirks),
+            Ok(profile) => Exploration::new(profile, &releases, quirks).map_err(Into::into),
+            Err(_) => Exploration::of_recipe(shipped(profile), &releases, quirks),
         };
         runs.expect("the bug and the profile are known")
     }
@@ -124,6 +132,14 @@ impl Bug {
             .map(Failure::of)
             .zip(causes)
             .collect()
+    }
+
+    /// Only one profile can show a mutant of brokers.
+    fn profiles(self) -> &'static [&'static str] {
+        match Mutant::named(self.id).map(Mutant::damage) {
+            Some(Damage::Brokers) => &[WITH_BROKERS],
+            _ => &PROFILES,
+        }
     }
 
     /// The hits among `limit` runs. The next run is of the profile that had the fewest events so far.
@@ -156,7 +172,7 @@ impl Bug {
         let first_of = |profiles: &[&str], range| self.hits(profiles, range, limit).next();
         let first = profile.and_then(|name| first_of(&[name], 0));
         let mut hits = Vec::new();
-        if let Some(first) = first.or_else(|| first_of(&PROFILES, 0)) {
+        if let Some(first) = first.or_else(|| first_of(self.profiles(), 0)) {
             hits.extend((1..ranges).filter_map(|range| first_of(&[&first.profile], range)));
             hits.push(first);
         }
@@ -182,7 +198,7 @@ impl Bug {
 
     /// The first of `limit` runs that violates this invariant and no other.
     pub fn alone(self, invariant: &str, limit: u64) -> Option<Hit> {
-        self.hits(&PROFILES, 0, limit)
+        self.hits(self.profiles(), 0, limit)
             .find(|hit| hit.invariants == [invariant])
     }
 }

@@ -51,7 +51,7 @@ No release has a mutant; `--with` [adds one](../random-testing.md#injecting-bugs
     kraftsim explore --profile quorum --seeds 1..101 --kafka 4.4.0 --with MUTANT-VOTE-NOT-STORED
 
 `cargo xtask mutants` generates this page from `tests/mutant-seeds.jsonl`. `--search N` first renews that file, with up to N runs per
-mutant and seed range. The runs use 4.4.0 without its known bugs. A seed counts if it fails with the mutant and passes without it. The
+mutant and seed range. The runs use 4.4.0, and with brokers also 4.3.1, without their known bugs. A seed counts if it fails with the mutant and passes without it. The
 first profile that detects a mutant is searched in five seed ranges.
 
 *Invariant*, *seeds* and *seconds* describe the range with the median number of seeds; the time is on one core of a shared virtual

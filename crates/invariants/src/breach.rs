@@ -151,6 +151,14 @@ breaches! {
         "the voters {given:?} were given, and {found:?} written");
     FormattedLevel "formatted-level" { name: String, level: i16 } => ("{name} {level} is not written");
     TransactionVisible "transaction-visible" { offset: i64 } => ("what is known at offset {offset} is from inside a transaction");
+    BrokerAhead "broker-ahead" { offset: i64, committed: i64 } => (
+        "the broker acts on offset {offset}, and only what is before {committed} is committed");
+    BrokerImageDiffers "broker-image-differs" { offset: i64 } => (
+        "the broker's metadata at offset {offset} are not what a replay of the committed log gives");
+    BrokerLacksFeature "broker-lacks-feature" { broker: NodeId, release: Release, name: String, level: i16 } => (
+        "broker {broker} is unfenced on {release}, which does not support the finalized {name} {level}");
+    PartitionState "partition-state" { partition: String, offset: i64, what: &'static str } => (
+        "partition {partition} at offset {offset}: {what}");
 
     // Liveness properties. The variant is the state of the cluster; `unmet` describes the condition that did not hold.
     ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}");

@@ -13,10 +13,10 @@ use super::observation::{Observation, Observed};
 use super::shared_batches::SharedBatches;
 use super::violation::Violation;
 use super::{
-    acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, callback_contract,
+    acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, brokers, callback_contract,
     checkpoint_voters, checkpoints, committed_is_kept, formatted_as_asked, image_ladder,
     leader_is_heard, log_matching, majority_holds, memory_is_stored, metadata_version_first,
-    monotonic_epoch, one_voter_change, single_leader, told_features, versions_allowed,
+    monotonic_epoch, one_voter_change, partitions, single_leader, told_features, versions_allowed,
 };
 
 /// The invariants of one run, with their violations.
@@ -86,6 +86,9 @@ checkers! {
     checkpoint_at_log_start: checkpoints::CheckpointAtLogStart,
     checkpoint_voters: checkpoint_voters::CheckpointVoters,
     images_agree: image_ladder::ImageLadder<3>,
+    broker_image: brokers::BrokerImage,
+    broker_features: brokers::BrokerFeatures,
+    partitions: partitions::Partitions,
     transactions_hidden: image_ladder::ImageLadder<1>,
 }
 

@@ -9,6 +9,8 @@
 //! | BOOT-1 | [`metadata_version_first`] | |
 //! | BOOT-2 | [`image_ladder`] | |
 //! | BOOT-3 | [`bootstrap_as_formatted`] | |
+//! | BRK-1, BRK-2 | `brokers` | |
+//! | BRK-3 | `partitions` | |
 //! | CB-1, CB-2, CB-3 | [`callback_contract`] | `LeaderNeverLoadSnapshot` (CB-2) |
 //! | DUR-1 | [`acknowledged_is_durable`] | `CommittedIsDurable` |
 //! | DUR-2 | [`memory_is_stored`] | |
@@ -28,7 +30,7 @@
 //! | TOOL-1 | [`formatted_as_asked`] | |
 //! | TXN-1 | [`image_ladder`] | |
 //!
-//! No single event can violate LDR-3 and LIVE-1. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
+//! No single event can violate LDR-3, LIVE-1 and LIVE-2. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
 //!
 //! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous
 //! process may have died between the write and the sync of a batch. The recovery reads the batch without syncing it
@@ -42,6 +44,7 @@ pub mod acknowledged_is_durable;
 pub mod answers_are_true;
 pub mod bootstrap_as_formatted;
 mod breach;
+mod brokers;
 mod by_offset;
 pub mod callback_contract;
 mod checkers;
@@ -63,6 +66,7 @@ pub mod metadata_version_first;
 pub mod monotonic_epoch;
 pub mod observation;
 pub mod one_voter_change;
+mod partitions;
 mod plain_state;
 mod replica_log;
 mod shared_batches;

@@ -10,7 +10,7 @@ pub struct LivenessProperty {
 }
 
 /// The invariants that are checked by waiting, such as `run until … within … else LIVE-1`.
-pub const LIVENESS_PROPERTIES: [LivenessProperty; 2] = [
+pub const LIVENESS_PROPERTIES: [LivenessProperty; 3] = [
     LivenessProperty {
         id: "LDR-3",
         sentence: "If the release has pre-vote, a leader that can reach a majority of the voters stays leader \
@@ -23,5 +23,10 @@ pub const LIVENESS_PROPERTIES: [LivenessProperty; 2] = [
                 contains a metadata.version, the high watermark increases, and a repeated request to change the \
                 voters succeeds.",
         source: "Kafka's own simulation of raft (`4.4:raft/src/test/…/RaftEventSimulationTest.java`), and the bound of this one",
+    },
+    LivenessProperty {
+        id: "LIVE-2",
+        sentence: "Within 60 simulated seconds after the quorum has recovered, every broker is unfenced, and every partition has a leader and a full ISR.",
+        source: "KIP-631; 4.4:server/src/main/java/org/apache/kafka/server/BrokerLifecycleManager.java",
     },
 ];

@@ -126,6 +126,13 @@ pub enum Observed<'a> {
     Image(KnownUpTo<'a>),
     /// The stable state of the controller changed.
     Stable(KnownUpTo<'a>),
+    /// A broker process has started on a known release.
+    BrokerStarted {
+        incarnation: records::Uuid,
+        rules: &'a Rules,
+    },
+    /// The metadata on which a broker acts have changed.
+    BrokerImage(KnownUpTo<'a>),
     /// The contract of a listener was violated.
     Contract(BrokenContract),
 }

@@ -38,7 +38,7 @@ pub enum Reach {
 }
 
 impl NodeConfig {
-    /// The configuration of a process with the controller role.
+    /// The configuration of a process.
     pub fn new(server: ServerConfig) -> Self {
         // This is the address for connections in the simulation. The address in the registration can differ, and
         // depends on the release.
@@ -157,4 +157,24 @@ fn address_of(listener: &Listener) -> Address {
 /// A process with an invalid port does not start.
 pub(crate) fn port_of(listener: &Listener) -> u16 {
     u16::try_from(listener.port).unwrap_or(0)
+}
+
+/// A listener as a registration names it.
+pub(crate) fn endpoint_of(listener: Listener) -> quorum_controller::Endpoint {
+    quorum_controller::Endpoint {
+        port: port_of(&listener),
+        security_protocol: security_protocol_id(listener.security_protocol),
+        host: listener.host.unwrap_or_else(|| UNNAMED_HOST.to_owned()),
+        name: listener.name,
+    }
+}
+
+/// 4.4:clients/…/common/security/auth/SecurityProtocol.java
+fn security_protocol_id(name: &str) -> i16 {
+    match name {
+        "SSL" => 1,
+        "SASL_PLAINTEXT" => 2,
+        "SASL_SSL" => 3,
+        _ => 0,
+    }
 }

@@ -1,16 +1,17 @@
 use determinism::Time;
+use quorum_controller::{ControllerResponse, RequestError};
 use records::NodeId;
 
 /// Delay before the next connection to a controller that refused a request or was not reachable.
 const RECONNECT_BACKOFF: Time = Time::from_millis(50);
 /// Delay before the next search for the leader, if no controller is known.
 const NO_CONTROLLER_BACKOFF: Time = Time::from_millis(100);
-/// A request that is older than this is given up when its turn comes.
-const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
+/// The usual age at which a request is given up when its turn comes.
+pub(crate) const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
 
 /// The result of a request, as the network reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ChannelAnswer {
+enum ChannelAnswer {
     /// The receiver is not the active controller.
     NotController,
     /// There is no connection, or it was lost.
@@ -21,7 +22,7 @@ pub(crate) enum ChannelAnswer {
 
 /// The next action of the channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Step {
+enum Step {
     /// Do nothing before [`ControllerChannel::next_at`].
     Wait,
     /// Send the request to this node.
@@ -42,21 +43,23 @@ enum Request {
 /// Source: `4.4:server/…/NodeToControllerRequestThread.java`. A request goes to the leader that raft knows. If that
 /// node answers "not controller" or does not answer, the channel forgets it and looks up the leader again.
 #[derive(Clone, Debug)]
-pub(crate) struct ControllerChannel {
+struct ControllerChannel {
     request: Request,
     controller: Option<NodeId>,
+    timeout: Time,
 }
 
 impl ControllerChannel {
-    pub(crate) fn new() -> Self {
+    fn new(timeout: Time) -> Self {
         ControllerChannel {
+            timeout,
             request: Request::None,
             controller: None,
         }
     }
 
     /// Adds a request to the queue. Only one request is sent at a time.
-    pub(crate) fn enqueue(&mut self, now: Time) {
+    fn enqueue(&mut self, now: Time) {
         self.request = Request::Waiting {
             created: now,
             not_before: now,
@@ -64,22 +67,22 @@ impl ControllerChannel {
     }
 
     /// The time at which [`Self::step`] has work.
-    pub(crate) fn next_at(&self) -> Option<Time> {
+    fn next_at(&self) -> Option<Time> {
         match self.request {
             Request::None => None,
             Request::Waiting { not_before, .. } => Some(not_before),
-            Request::InFlight { sent, .. } => Some(sent + RETRY_TIMEOUT),
+            Request::InFlight { sent, .. } => Some(sent + self.timeout),
         }
     }
 
     /// Does the work that is due. `leader` is the leader that raft knows.
-    pub(crate) fn step(&mut self, now: Time, leader: Option<NodeId>) -> Step {
+    fn step(&mut self, now: Time, leader: Option<NodeId>) -> Step {
         match self.request {
             Request::Waiting {
                 created,
                 not_before,
             } if not_before <= now => {
-                if now.since(created) >= RETRY_TIMEOUT {
+                if now.since(created) >= self.timeout {
                     self.request = Request::None;
                     return Step::TimedOut;
                 }
@@ -94,7 +97,7 @@ impl ControllerChannel {
                 };
                 Step::Wait
             }
-            Request::InFlight { sent, .. } if sent + RETRY_TIMEOUT <= now => {
+            Request::InFlight { sent, .. } if sent + self.timeout <= now => {
                 self.answered(now, ChannelAnswer::Disconnected);
                 Step::Wait
             }
@@ -103,7 +106,7 @@ impl ControllerChannel {
     }
 
     /// Handles an answer. Returns whether it completes the request.
-    pub(crate) fn answered(&mut self, now: Time, answer: ChannelAnswer) -> bool {
+    fn answered(&mut self, now: Time, answer: ChannelAnswer) -> bool {
         let Request::InFlight { created, .. } = self.request else {
             return false;
         };
@@ -124,6 +127,79 @@ impl ControllerChannel {
     }
 }
 
+/// What [`RequestChannel::poll`] asks of its caller.
+pub(crate) enum Polled<T> {
+    Nothing,
+    /// Send the request to this node, under this number.
+    Send(NodeId, u32, T),
+    /// The request was given up.
+    TimedOut,
+}
+
+/// A channel to the active controller with its request, which it numbers and repeats.
+#[derive(Clone, Debug)]
+pub(crate) struct RequestChannel<T> {
+    channel: ControllerChannel,
+    request: Option<T>,
+    /// The number of the last request that was sent.
+    sent: u32,
+}
+
+impl<T: Clone> RequestChannel<T> {
+    pub(crate) fn new(timeout: Time) -> Self {
+        RequestChannel {
+            channel: ControllerChannel::new(timeout),
+            request: None,
+            sent: 0,
+        }
+    }
+
+    pub(crate) fn enqueue(&mut self, now: Time, request: T) {
+        self.request = Some(request);
+        self.channel.enqueue(now);
+    }
+
+    pub(crate) fn is_busy(&self) -> bool {
+        self.request.is_some()
+    }
+
+    pub(crate) fn next_at(&self) -> Option<Time> {
+        self.channel.next_at()
+    }
+
+    /// Does the work that is due. `leader` is the leader that raft knows.
+    pub(crate) fn poll(&mut self, now: Time, leader: Option<NodeId>) -> Polled<T> {
+        match (self.channel.step(now, leader), &self.request) {
+            (Step::Send(to), Some(request)) => {
+                self.sent = self.sent.wrapping_add(1);
+                Polled::Send(to, self.sent, request.clone())
+            }
+            (Step::TimedOut, _) => {
+                self.request = None;
+                Polled::TimedOut
+            }
+            _ => Polled::Nothing,
+        }
+    }
+
+    /// Handles a response, or with `None` a lost connection. Returns whether it completes the request.
+    pub(crate) fn answered(
+        &mut self,
+        now: Time,
+        number: u32,
+        outcome: Option<&Result<ControllerResponse, RequestError>>,
+    ) -> bool {
+        let answer = match outcome {
+            None => ChannelAnswer::Disconnected,
+            Some(Err(RequestError::NotController { .. })) => ChannelAnswer::NotController,
+            Some(_) => ChannelAnswer::Final,
+        };
+        let is_complete = number == self.sent && self.channel.answered(now, answer);
+        self.request.take_if(|_| is_complete);
+        is_complete
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::{ChannelAnswer, ControllerChannel, Step};
@@ -136,7 +212,7 @@ mod tests {
 
     #[test]
     fn looks_for_the_leader_and_asks_again_elsewhere() {
-        let mut channel = ControllerChannel::new();
+        let mut channel = ControllerChannel::new(super::RETRY_TIMEOUT);
         assert_eq!(channel.next_at(), None);
         channel.enqueue(ms(0));
         assert_eq!(channel.step(ms(0), None), Step::Wait);
@@ -156,7 +232,7 @@ mod tests {
 
     #[test]
     fn gives_up_after_the_retry_timeout() {
-        let mut channel = ControllerChannel::new();
+        let mut channel = ControllerChannel::new(super::RETRY_TIMEOUT);
         channel.enqueue(ms(0));
         assert_eq!(channel.step(ms(0), Some(NodeId(1))), Step::Send(NodeId(1)));
         assert_eq!(channel.step(ms(5_000), None), Step::Wait);

@@ -14,6 +14,8 @@ pub(crate) struct Directories {
     pub(crate) cluster_id: String,
     /// Id of the metadata log directory.
     pub(crate) metadata_directory_id: Uuid,
+    /// The readable ones of `log.dirs`, with their ids.
+    pub(crate) log_dirs: Vec<(String, Uuid)>,
 }
 
 /// Why a node does not start with its directories.
@@ -168,7 +170,9 @@ pub(crate) fn open(
         .read
         .get(&config.metadata_log_dir)
         .and_then(|meta| meta.directory_id);
+    let with_id = |dir: &String| Some((dir.clone(), ensemble.read.get(dir)?.directory_id?));
     Ok(Directories {
+        log_dirs: config.log_dirs.iter().filter_map(with_id).collect(),
         cluster_id: cluster_id.expect("at least one file was read, and each has a cluster id"),
         metadata_directory_id: metadata
             .expect("the metadata directory has a readable file, and an id by now"),

@@ -34,6 +34,12 @@ pub enum ExitReason {
     /// Any other fault of the quorum controller.
     Controller,
     EndlessLoop,
+    /// A broker could not register in time.
+    BrokerRegistration,
+    /// A broker found a folder that is no partition, or a partition twice.
+    PartitionFolders,
+    /// A broker's release rejects a config of a topic.
+    TopicConfig,
 }
 
 impl ExitReason {
@@ -54,6 +60,9 @@ impl ExitReason {
             ExitReason::Raft => "raft",
             ExitReason::Controller => "controller",
             ExitReason::EndlessLoop => "endless-loop",
+            ExitReason::BrokerRegistration => "broker-registration",
+            ExitReason::PartitionFolders => "partition-folders",
+            ExitReason::TopicConfig => "topic-config",
         }
     }
 

@@ -58,12 +58,15 @@ impl Node {
                     .push_back((Destination::Answer { node, connection }, answer));
             }
             // Only administrators send these requests, so no process expects the replies.
-            Payload::UpdateFeaturesReply { .. }
-            | Payload::Features { .. }
-            | Payload::ControllerReply { .. } => {}
+            Payload::UpdateFeaturesReply { .. } | Payload::Features { .. } => {}
+            Payload::ControllerReply { number, outcome } => {
+                if let Some(broker) = self.broker_mut() {
+                    broker.answered(now, number, Some(&outcome));
+                }
+            }
             Payload::RegistrationReply { number, outcome } => {
-                if let Some(metadata) = &mut self.listeners.metadata {
-                    metadata.registrar.answered(now, number, &outcome);
+                if let Some(registrar) = self.registrar_mut() {
+                    registrar.answered(now, number, &outcome);
                 }
             }
         }
@@ -134,11 +137,16 @@ impl Node {
                 }
             }
             RequestId::Registration(number) => {
-                if let Some(metadata) = &mut self.listeners.metadata {
-                    metadata.registrar.disconnected(now, number);
+                if let Some(registrar) = self.registrar_mut() {
+                    registrar.disconnected(now, number);
                 }
             }
-            RequestId::Features(_) | RequestId::Controller(_) => {}
+            RequestId::Controller(number) => {
+                if let Some(broker) = self.broker_mut() {
+                    broker.answered(now, number, None);
+                }
+            }
+            RequestId::Features(_) => {}
         }
     }
 

@@ -1,5 +1,5 @@
-//! One controller process. It consists of the disk, raft, the metadata loader, the quorum controller and the
-//! registration, and starts them in Kafka's order.
+//! One server process: a controller, a broker or both. It consists of the disk, raft, the metadata loader, the quorum controller,
+//! the registration and the [`Broker`], and starts them in Kafka's order.
 //!
 //! This crate does not know other nodes, the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
@@ -57,6 +57,7 @@
 //! ```
 
 mod asker;
+mod broker;
 mod callback;
 mod config;
 mod controller_channel;
@@ -78,6 +79,7 @@ mod start;
 mod thread;
 mod view;
 
+pub use broker::{Broker, BrokerFault, BrokerState, IsrExpansions, broker_features};
 pub use callback::{Callback, Listener};
 pub use config::{Advertised, NodeConfig, Reach};
 pub use directories::DirectoryRefusal;

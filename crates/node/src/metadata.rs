@@ -8,16 +8,18 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::loader::UnknownFeatures;
 use releases::{Rules, mutant};
 
-use crate::Ended;
 use crate::ToldFeatures;
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
+use crate::{Broker, Ended};
 
 /// The metadata loader and the subscribers of its publications.
 #[derive(Clone, Debug)]
 pub(crate) struct Metadata {
     pub(crate) loader: Loader,
-    pub(crate) registrar: Registrar,
+    /// Only with the controller role.
+    pub(crate) registrar: Option<Registrar>,
+    pub(crate) broker: Option<Box<Broker>>,
     pub(crate) snapshots: Snapshots,
     pub(crate) features: PublishedFeatures,
 }
@@ -80,13 +82,33 @@ impl PublishedFeatures {
 }
 
 impl Metadata {
+    /// When the registration thread has work.
+    pub(crate) fn registration_at(&self) -> Option<Time> {
+        let broker = self.broker.as_deref().and_then(Broker::next_at);
+        self.registrar
+            .as_ref()
+            .and_then(Registrar::next_at)
+            .into_iter()
+            .chain(broker)
+            .min()
+    }
+
     /// Runs one event of the loader, and passes its publications to the subscribers.
     pub(crate) fn load(&mut self, now: Time, replica: &mut Replica) -> Result<(), LoadingFault> {
         self.loader.poll_event(now, replica)?;
         while let Some(publication) = self.loader.poll_publication() {
             self.features.image_published(&publication);
             self.snapshots.image_published(now, &publication);
-            self.registrar.image_published(now, &publication);
+            if let Some(registrar) = &mut self.registrar {
+                registrar.image_published(now, &publication);
+            }
+            if let Some(broker) = &mut self.broker {
+                broker.image_published(
+                    now,
+                    &publication.image,
+                    publication.provenance.last_contained_offset,
+                );
+            }
         }
         Ok(())
     }

@@ -10,11 +10,12 @@ use raft::{MessageQueue, Replica, Role};
 use records::NodeId;
 use releases::Rules;
 
-use crate::ExitReason;
 use crate::asker::{Asker, ControllerAsker};
 use crate::metadata::Metadata;
 use crate::parts::{Listeners, Parts};
+use crate::registrar::Registrar;
 use crate::seam::{SeamWatcher, Watched};
+use crate::{Broker, BrokerFault, ExitReason, IsrExpansions};
 use crate::{Callback, Ended, Listener, NodeConfig, Thread};
 use crate::{Destination, Payload};
 
@@ -31,7 +32,7 @@ pub enum Lifecycle {
     Stopped,
 }
 
-/// One controller process: raft with its disk, and the [`Parts`] around it.
+/// One server process: raft with its disk, and the [`Parts`] around it.
 ///
 /// * *Inputs*: [`Self::deliver`], [`Self::request_failed`], [`Self::begin_stop`]. They only add work to queues.
 /// * *Running*: [`Self::next_at`] returns the time at which a thread has work, and [`Self::run`] runs one event of
@@ -95,11 +96,14 @@ impl Node {
         node
     }
 
-    /// Begins a clean stop. Raft resigns and announces this.
+    /// Begins a clean stop. First a broker shuts down; then raft resigns and announces this.
     pub fn begin_stop(&mut self, now: Time) {
         if self.lifecycle == Lifecycle::Running {
             self.lifecycle = Lifecycle::Stopping;
-            self.replica.shutdown(now, SHUTDOWN_TIMEOUT_MS);
+            match self.broker_mut() {
+                Some(broker) => broker.begin_stop(now),
+                None => self.replica.shutdown(now, SHUTDOWN_TIMEOUT_MS),
+            }
             self.collect_messages();
         }
     }
@@ -122,7 +126,7 @@ impl Node {
                 let next_at = controller.and_then(Controller::next_event_at);
                 next_at.unwrap_or(Time::MAX)
             }
-            Thread::Registration => self.metadata_next_at(|metadata| metadata.registrar.next_at()),
+            Thread::Registration => self.metadata_next_at(Metadata::registration_at),
             Thread::Snapshots => self.metadata_next_at(|metadata| metadata.snapshots.next_at()),
         }
     }
@@ -164,10 +168,7 @@ impl Node {
                     self.fails((&fault).into(), Ended::Fault { thread, reason })
                 })
             }
-            (Thread::Registration, _) => {
-                self.run_registration(now);
-                Ok(())
-            }
+            (Thread::Registration, _) => self.run_registration(now, disk),
             (Thread::Snapshots, Some(metadata)) => {
                 metadata.write_snapshot(now, &mut self.replica, disk)
             }
@@ -281,19 +282,53 @@ impl Node {
 
     /// The address of the leader comes from the voter set. A node that does not know the voters yet cannot register
     /// (`RaftControllerNodeProvider` in `4.4:core/…/server/NodeToControllerChannelManager.scala`).
-    fn run_registration(&mut self, now: Time) {
+    fn run_registration(&mut self, now: Time, disk: &mut impl Disk) -> Result<(), Ended> {
         let leader = self.replica.leader_and_epoch().leader;
         let leader = leader.filter(|id| self.replica.voters().voter(*id).is_some());
-        let Some(metadata) = &mut self.listeners.metadata else {
-            return;
-        };
-        if let Some((to, number, registration)) = metadata.registrar.poll(now, leader) {
+        if let Some((to, number, registration)) =
+            self.registrar_mut().and_then(|one| one.poll(now, leader))
+        {
             let payload = Payload::Registration {
                 number,
                 registration: Box::new(registration),
             };
             self.outbox.push_back((Destination::Node(to), payload));
         }
+        let Some(broker) = self.broker_mut().filter(|broker| !broker.is_stopped()) else {
+            return Ok(());
+        };
+        let requests = broker.poll(now, leader, Some(disk), &mut IsrExpansions::default());
+        if broker.is_stopped() {
+            self.replica.shutdown(now, SHUTDOWN_TIMEOUT_MS);
+        }
+        let requests = requests.map_err(|fault| match fault {
+            BrokerFault::Disk(disk::DiskError::Crash) => Ended::CrashedAtDisk,
+            fault => self.fails(
+                (&fault).into(),
+                Ended::Fault {
+                    thread: Thread::Registration,
+                    reason: fault.to_string(),
+                },
+            ),
+        })?;
+        for (to, number, request) in requests {
+            self.outbox.push_back((
+                Destination::Node(to),
+                Payload::Controller {
+                    number,
+                    request: Box::new(request),
+                },
+            ));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn registrar_mut(&mut self) -> Option<&mut Registrar> {
+        self.listeners.metadata.as_mut()?.registrar.as_mut()
+    }
+
+    pub(crate) fn broker_mut(&mut self) -> Option<&mut Broker> {
+        self.listeners.metadata.as_mut()?.broker.as_deref_mut()
     }
 
     fn answer_requests(&mut self) {
@@ -322,7 +357,7 @@ impl Node {
                     };
                     // The channel has only one request at a time for each node. An earlier request is given up, and
                     // its response will come too late.
-                    if self.parts == Parts::Server {
+                    if self.parts.is_server() {
                         self.asked.retain(|_, (node, _)| *node != to);
                     }
                     self.asked.insert(correlation_id, (to, request.api()));

@@ -8,8 +8,10 @@ use crate::metadata::Metadata;
 /// The parts of a controller server that surround raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Parts {
-    /// All parts: the network channel, the metadata loader with its subscribers, and the quorum controller.
+    /// All parts of a controller: the network channel, the metadata loader with its subscribers, and the quorum controller.
     Server,
+    /// A server in a cluster whose brokers are simulated. Every role of `process.roles` runs, and sessions of brokers expire.
+    AllRoles,
     /// Only the quorum controller, as in the drivers of Kafka's own tests. The caller acts as the network channel.
     /// Raft receives every response, even if its request has already been sent again.
     Controller {
@@ -24,19 +26,24 @@ pub enum Parts {
 }
 
 impl Parts {
+    pub(crate) fn is_server(self) -> bool {
+        matches!(self, Parts::Server | Parts::AllRoles)
+    }
+
     pub(crate) fn background_work(self) -> BackgroundWork {
         match self {
             Parts::Controller {
                 background_work, ..
             } => background_work,
             Parts::Server | Parts::Recorder => BackgroundWork::NoOpRecords,
+            Parts::AllRoles => BackgroundWork::Everything,
         }
     }
 
     pub(crate) fn fatal_faults(self) -> FaultPolicy {
         match self {
             Parts::Controller { fatal_faults, .. } => fatal_faults,
-            Parts::Server | Parts::Recorder => FaultPolicy::EndsProcess,
+            Parts::Server | Parts::AllRoles | Parts::Recorder => FaultPolicy::EndsProcess,
         }
     }
 }

@@ -5,7 +5,7 @@ use quorum_controller::{
 };
 use records::NodeId;
 
-use crate::controller_channel::{ChannelAnswer, ControllerChannel, Step};
+use crate::controller_channel::{Polled, RETRY_TIMEOUT, RequestChannel};
 
 /// The state of a controller's registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,11 +21,7 @@ pub enum RegistrationState {
 #[derive(Clone, Debug)]
 pub(crate) struct Registrar {
     manager: RegistrationManager,
-    channel: ControllerChannel,
-    /// The registration in the channel.
-    waiting: Option<ControllerRegistration>,
-    /// Number of registrations that were sent. It is also the number of the last one.
-    sent: u32,
+    channel: RequestChannel<ControllerRegistration>,
 }
 
 impl Registrar {
@@ -33,9 +29,7 @@ impl Registrar {
         manager.start();
         let mut registrar = Registrar {
             manager,
-            channel: ControllerChannel::new(),
-            waiting: None,
-            sent: 0,
+            channel: RequestChannel::new(RETRY_TIMEOUT),
         };
         registrar.take_request(now);
         registrar
@@ -73,16 +67,10 @@ impl Registrar {
     ) -> Option<(NodeId, u32, ControllerRegistration)> {
         self.manager.poll_event(now);
         self.take_request(now);
-        match self.channel.step(now, leader) {
-            Step::Wait => None,
-            Step::Send(to) => {
-                self.sent = self.sent.wrapping_add(1);
-                self.waiting
-                    .clone()
-                    .map(|registration| (to, self.sent, registration))
-            }
-            Step::TimedOut => {
-                self.waiting = None;
+        match self.channel.poll(now, leader) {
+            Polled::Nothing => None,
+            Polled::Send(to, number, registration) => Some((to, number, registration)),
+            Polled::TimedOut => {
                 self.manager.on_timeout(now);
                 None
             }
@@ -96,30 +84,19 @@ impl Registrar {
         number: u32,
         outcome: &Result<ControllerResponse, RequestError>,
     ) {
-        if number != self.sent {
-            return;
-        }
-        let answer = match outcome {
-            Err(RequestError::NotController { .. }) => ChannelAnswer::NotController,
-            Ok(_) | Err(_) => ChannelAnswer::Final,
-        };
-        if self.channel.answered(now, answer) {
-            self.waiting = None;
+        if self.channel.answered(now, number, Some(outcome)) {
             self.manager.on_reply(now, outcome);
         }
     }
 
     /// The connection of the registration with this number was lost.
     pub(crate) fn disconnected(&mut self, now: Time, number: u32) {
-        if number == self.sent {
-            self.channel.answered(now, ChannelAnswer::Disconnected);
-        }
+        self.channel.answered(now, number, None);
     }
 
     fn take_request(&mut self, now: Time) {
         if let Some(registration) = self.manager.poll_request() {
-            self.waiting = Some(registration);
-            self.channel.enqueue(now);
+            self.channel.enqueue(now, registration);
         }
     }
 }

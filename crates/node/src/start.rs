@@ -18,13 +18,13 @@ use records::control::ControlRecord;
 use releases::Rules;
 use releases::bootstrap::LegacyControlRecords;
 
-use crate::config::{UNNAMED_HOST, port_of};
+use crate::config::endpoint_of;
 use crate::directories::{self, DirectoryRefusal};
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
-use crate::{ExitReason, Node, NodeConfig, NodeRng};
+use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng};
 
 /// The input for starting a process.
 #[derive(Clone, Debug)]
@@ -116,17 +116,10 @@ impl Node {
         let rng = chance.process;
         let config = read_by_release(config, &rules)?;
         let server = config.server();
-        if let Some(cause) = config::preflight::exit_causes(server).first() {
-            return Err(StartRefusal::Config(cause.to_string()).into());
-        }
-        if let Some(problem) = server.start_problem() {
-            return Err(StartRefusal::Config(problem).into());
-        }
-        if server.quorum_voters.is_empty() && !rules.safeguards.voters_can_be_unset.is_present() {
-            let problem = "controller.quorum.voters must contain the controllers".to_owned();
-            return Err(StartRefusal::Config(problem).into());
-        }
-        if !server.has_role(ProcessRole::Controller) {
+        check_config(server, &rules)?;
+        let is_controller = server.has_role(ProcessRole::Controller);
+        let is_broker = parts == Parts::AllRoles && server.has_role(ProcessRole::Broker);
+        if !is_controller && !is_broker {
             return Err(StartRefusal::Config(
                 "process.roles does not contain controller".to_owned(),
             )
@@ -149,14 +142,26 @@ impl Node {
             other => StartRefusal::Raft(other).into(),
         })?;
         let metadata = match parts {
-            Parts::Server => {
+            Parts::Server | Parts::AllRoles => {
                 let listener = replica.register(ReadMode::Later);
-                Some(metadata(&config, &rules, &rng, listener, now, disk))
+                let mut metadata = metadata(&config, &rules, &rng, listener, now, disk);
+                if is_broker {
+                    let ids = (new_incarnation(rng.fork("broker")), found.log_dirs);
+                    metadata.broker = Some(Box::new(Broker::start(
+                        config.clone(),
+                        rules.clone(),
+                        ids,
+                        now,
+                        disk,
+                    )?));
+                }
+                Some(metadata)
             }
             Parts::Controller { .. } | Parts::Recorder => None,
         };
         let controller = match parts {
-            Parts::Server | Parts::Controller { .. } => {
+            Parts::AllRoles if !is_controller => None,
+            Parts::Server | Parts::AllRoles | Parts::Controller { .. } => {
                 let listener = replica.register(ReadMode::Later);
                 let config = ControllerConfig {
                     background_work: parts.background_work(),
@@ -184,6 +189,20 @@ impl Node {
     }
 }
 
+fn check_config(server: &config::ServerConfig, rules: &Rules) -> Result<(), StartError> {
+    if let Some(cause) = config::preflight::exit_causes(server).first() {
+        return Err(StartRefusal::Config(cause.to_string()).into());
+    }
+    if let Some(problem) = server.start_problem() {
+        return Err(StartRefusal::Config(problem).into());
+    }
+    if server.quorum_voters.is_empty() && !rules.safeguards.voters_can_be_unset.is_present() {
+        let problem = "controller.quorum.voters must contain the controllers".to_owned();
+        return Err(StartRefusal::Config(problem).into());
+    }
+    Ok(())
+}
+
 fn metadata(
     config: &NodeConfig,
     rules: &Rules,
@@ -192,10 +211,11 @@ fn metadata(
     now: Time,
     disk: &dyn Disk,
 ) -> Metadata {
+    let is_controller = config.server().has_role(ProcessRole::Controller);
     let loader = LoaderConfig {
         listener,
-        // The controllers that had KAFKA-14275 had no loader that could end them.
-        fault_policy: if rules.safeguards.standby_ends_at_bad_record.is_present() {
+        // A broker only logs such a fault (`4.4:core/…/server/SharedServer.scala`), as the controllers with KAFKA-14275 did.
+        fault_policy: if is_controller && rules.safeguards.standby_ends_at_bad_record.is_present() {
             FaultPolicy::EndsProcess
         } else {
             FaultPolicy::Logged
@@ -208,7 +228,8 @@ fn metadata(
     let manager = RegistrationManager::new(registration, rules, rng.fork("registration"));
     Metadata {
         loader,
-        registrar: Registrar::new(manager, now),
+        registrar: is_controller.then(|| Registrar::new(manager, now)),
+        broker: None,
         snapshots: Snapshots::new(now, &config.server().metadata_log, rules),
         features: PublishedFeatures::default(),
     }
@@ -370,27 +391,9 @@ fn registration_config(
     RegistrationConfig {
         node_id: config.node_id(),
         incarnation_id,
-        endpoints: listeners
-            .into_iter()
-            .map(|listener| quorum_controller::Endpoint {
-                port: port_of(&listener),
-                security_protocol: security_protocol_id(listener.security_protocol),
-                host: listener.host.unwrap_or_else(|| UNNAMED_HOST.to_owned()),
-                name: listener.name,
-            })
-            .collect(),
+        endpoints: listeners.into_iter().map(endpoint_of).collect(),
         unstable_feature_versions: config.server().unstable_feature_versions,
         zk_migration_ready: false,
-    }
-}
-
-/// 4.4:clients/…/common/security/auth/SecurityProtocol.java
-fn security_protocol_id(name: &str) -> i16 {
-    match name {
-        "SSL" => 1,
-        "SASL_PLAINTEXT" => 2,
-        "SASL_SSL" => 3,
-        _ => 0,
     }
 }
 
@@ -421,6 +424,7 @@ mod tests {
     use releases::Release;
 
     use super::*;
+    use crate::config::UNNAMED_HOST;
 
     /// KAFKA-20380: a voter that listens on all addresses registers with its address from the static voters, or with
     /// the host name of its machine.

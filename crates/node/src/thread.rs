@@ -7,7 +7,7 @@ pub enum Thread {
     Loader,
     /// The event queue of the quorum controller.
     Controller,
-    /// The event queue of the registration manager, and its channel to the active controller.
+    /// The registration manager of a controller and the lifecycle manager of a broker, with their channels to the active controller.
     Registration,
     /// The thread of the snapshot generator.
     Snapshots,

@@ -10,7 +10,8 @@ use raft::message::ApiKey;
 use records::NodeId;
 use releases::{Rules, mutant};
 
-use crate::ToldFeatures;
+use crate::registrar::Registrar;
+use crate::{Broker, ToldFeatures};
 use crate::{Callback, Lifecycle, Listener, Node, NodeConfig, RegistrationState};
 
 static NOTHING_KNOWN: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
@@ -139,9 +140,13 @@ impl Node {
 
     fn registrar_state(&self) -> RegistrationState {
         let metadata = self.listeners.metadata.as_ref();
-        metadata.map_or(RegistrationState::Settled, |metadata| {
-            metadata.registrar.state()
-        })
+        let registrar = metadata.and_then(|metadata| metadata.registrar.as_ref());
+        registrar.map_or(RegistrationState::Settled, Registrar::state)
+    }
+
+    /// The broker, if the process has one.
+    pub fn broker(&self) -> Option<&Broker> {
+        self.listeners.metadata.as_ref()?.broker.as_deref()
     }
 
     /// Whether the node is an observer that will add itself to the voters.
@@ -169,5 +174,8 @@ impl Node {
         digest.write_u64(self.image().hash());
         let controller = self.controller();
         digest.write_u64(controller.map_or(0, |controller| controller.image().hash()));
+        if let Some(broker) = self.broker() {
+            digest.write_u64(broker.state() as u64);
+        }
     }
 }

@@ -198,7 +198,10 @@ fn check_everybody_supports(
         view.supported_range(&change.feature),
     )?;
     let cluster = view.image().cluster();
-    for broker in cluster.brokers() {
+    for broker in cluster
+        .brokers()
+        .filter(|_| !releases::mutant!(view.rules, UpgradeIgnoresBrokers))
+    {
         let found = broker
             .features
             .iter()

@@ -119,8 +119,10 @@ pub(crate) fn fence_broker(
         let text = format!("there is no registration of broker {broker}");
         return Err(WriteFailure::Unexpected(text));
     };
-    let in_sync = view.state.in_sync.of(broker.0);
-    move_broker(view, BrokerMove::Leaves(broker), &in_sync, records)?;
+    if !releases::mutant!(view.rules, FencedBrokerLeads) {
+        let in_sync = view.state.in_sync.of(broker.0);
+        move_broker(view, BrokerMove::Leaves(broker), &in_sync, records)?;
+    }
     let epoch = known.broker_epoch;
     records.push(if view.can(Capability::BrokerRegistrationChangeRecord) {
         let record = BrokerRegistrationChangeRecord {

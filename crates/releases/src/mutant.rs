@@ -36,11 +36,13 @@ pub enum Damage {
     Images,
     /// Elections, replication, voter changes and bootstrap records.
     Quorum,
+    /// The lifecycle of brokers, and the leaders and ISRs of partitions.
+    Brokers,
 }
 
 impl Damage {
     /// All kinds, in the order of the page.
-    pub const ALL: [Damage; 9] = [
+    pub const ALL: [Damage; 10] = [
         Damage::Memory,
         Damage::Transactions,
         Damage::PowerLoss,
@@ -50,6 +52,7 @@ impl Damage {
         Damage::PreVote,
         Damage::Images,
         Damage::Quorum,
+        Damage::Brokers,
     ];
 
     /// The heading on the page.
@@ -64,6 +67,7 @@ impl Damage {
             Damage::PreVote => "Pre-votes",
             Damage::Images => "Images",
             Damage::Quorum => "Elections, replication and bootstrap",
+            Damage::Brokers => "Brokers and partitions",
         }
     }
 }
@@ -275,6 +279,16 @@ mutants! {
             "The storage tool writes metadata.version after the other features.";
         FormatLosesAFeature "FORMAT-LOSES-A-FEATURE" in "storage-tool/src/plan.rs":
             "The storage tool leaves out the last feature.";
+    }
+    Brokers {
+        BrokerMissesConfigs "BROKER-MISSES-CONFIGS" in "node/src/broker/broker.rs":
+            "A broker advances its metadata offset, but keeps its old image if only configs have changed.";
+        UpgradeIgnoresBrokers "UPGRADE-IGNORES-BROKERS" in "quorum-controller/src/feature_control.rs":
+            "A controller finalizes a feature level that a registered broker does not support.";
+        HeartbeatNotRepeated "HEARTBEAT-NOT-REPEATED" in "node/src/broker/lifecycle.rs":
+            "A broker sends no further heartbeat after one has failed.";
+        FencedBrokerLeads "FENCED-BROKER-LEADS" in "quorum-controller/src/replication_control.rs":
+            "A controller fences a broker, and leaves it in its ISRs and its leaderships.";
     }
 }
 

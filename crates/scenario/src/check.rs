@@ -186,6 +186,7 @@ impl Checker {
                 self.join(nodes)?;
             }
             Declaration::Observers(nodes) => self.join(nodes)?,
+            Declaration::Brokers(nodes) => self.join_brokers(nodes, span)?,
             Declaration::With(quirk) | Declaration::Without(quirk) => {
                 Rules::known_bug(&quirk.value)
                     .map_err(|error| Problem::new(quirk.span.clone(), error.to_string()))?;
@@ -202,6 +203,7 @@ impl Checker {
             declaration,
             Declaration::Controllers(_)
                 | Declaration::Observers(_)
+                | Declaration::Brokers(_)
                 | Declaration::Seed(_)
                 | Declaration::Quorum(_)
                 | Declaration::Clock(_)
@@ -227,6 +229,25 @@ impl Checker {
             .suggesting("move it above the first command that does something"));
         }
         Ok(())
+    }
+
+    /// A controller that is named again is a combined node.
+    fn join_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> Checked {
+        if self.controllers.is_none() {
+            return Err(
+                Problem::new(span.clone(), "no controllers are named before this line")
+                    .suggesting("move it below a line such as `controllers 1 2 3`"),
+            );
+        }
+        let controllers = std::mem::take(&mut self.members);
+        self.join(nodes)?;
+        self.members = controllers;
+        let new: Vec<_> = nodes
+            .iter()
+            .filter(|node| !self.members.contains(&node.value))
+            .cloned()
+            .collect();
+        self.join(&new)
     }
 
     fn join(&mut self, nodes: &[Spanned<NodeId>]) -> Checked {
@@ -379,6 +400,8 @@ impl Checker {
             | ClientAction::DeleteTopic(_)
             | ClientAction::SetTopicConfig { .. }
             | ClientAction::BrokerHeartbeat(_)
+            | ClientAction::StartBroker(..)
+            | ClientAction::StopBroker(_)
             | ClientAction::MeetBug => Ok(()),
             ClientAction::UpdateFeature { feature, level, .. } => {
                 // An unknown name is only a warning: a scenario can test the response to it.
@@ -418,6 +441,8 @@ impl Checker {
             | Fact::MovedOn(nodes, _)
             | Fact::Exited(nodes, _)
             | Fact::Registered(nodes)
+            | Fact::Unfenced(nodes)
+            | Fact::Fenced(nodes)
             | Fact::SameLog(nodes)
             | Fact::SameImage(nodes) => self.nodes(nodes),
             Fact::LogEnd(_, on)
@@ -432,7 +457,12 @@ impl Checker {
                 known::file(&file.value.path, &file.span)
             }
             Fact::Voter(id) | Fact::NonVoter(id) | Fact::Leads(id, _) => self.number(id),
-            Fact::Quiet | Fact::Answered | Fact::Epoch(_) | Fact::Working | Fact::InStep => Ok(()),
+            Fact::Partitions(..)
+            | Fact::Quiet
+            | Fact::Answered
+            | Fact::Epoch(_)
+            | Fact::Working
+            | Fact::InStep => Ok(()),
         }
     }
 }

@@ -71,6 +71,31 @@ impl Count {
     }
 }
 
+/// The states in which `kafka-topics --describe` can list partitions.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum PartitionState {
+    /// It has no leader.
+    Offline,
+    /// It has a leader, and its ISR is smaller than `min.insync.replicas`.
+    UnderMinIsr,
+    /// Its ISR lacks a replica.
+    UnderReplicated,
+}
+
+impl PartitionState {
+    /// The words in scenarios.
+    pub const NAMES: [(&str, PartitionState); 3] = [
+        ("offline", Self::Offline),
+        ("under-min-isr", Self::UnderMinIsr),
+        ("under-replicated", Self::UnderReplicated),
+    ];
+
+    pub fn name(self) -> &'static str {
+        Self::NAMES[self as usize].0
+    }
+}
+
 /// A fact about the world.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fact {
@@ -98,8 +123,14 @@ pub enum Fact {
     Down(Nodes),
     /// The processes ended by themselves. If a text is given, the reason must contain it.
     Exited(Nodes, Option<String>),
-    /// The committed metadata contains the registrations of these controllers.
+    /// The committed metadata contains the registrations of these nodes.
     Registered(Nodes),
+    /// These brokers run, and the active controller has committed that their processes are unfenced.
+    Unfenced(Nodes),
+    /// The active controller has committed that these brokers are fenced.
+    Fenced(Nodes),
+    /// Number of partitions in a state, in the committed metadata of the active controller.
+    Partitions(PartitionState, Count),
     /// There is no activity except timers and no-op records.
     Quiet,
     /// All requests were answered.

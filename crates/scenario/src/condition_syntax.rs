@@ -13,7 +13,7 @@ use super::grammar::{
 use super::known as words;
 use super::nodes::{node, nodes};
 use super::token::{quoted, word_or_quoted};
-use crate::condition::{Clause, Condition, Count, Fact, On, Sense};
+use crate::condition::{Clause, Condition, Count, Fact, On, PartitionState, Sense};
 use invariants::SourceKind;
 
 /// Parses a condition: clauses with `and` between them.
@@ -64,6 +64,16 @@ fn processes(input: &mut Input<'_>) -> Parsed<Fact> {
         after("down", nodes).map(Fact::Down),
         after("exited", (nodes, opt(quoted_text))).map(|(nodes, words)| Fact::Exited(nodes, words)),
         after("registered", nodes).map(Fact::Registered),
+        after("unfenced", nodes).map(Fact::Unfenced),
+        after("fenced", nodes).map(Fact::Fenced),
+        after(
+            "partitions",
+            (
+                one_of("a state of partitions", &PartitionState::NAMES),
+                count,
+            ),
+        )
+        .map(|(state, count)| Fact::Partitions(state, count)),
         keyword("quiet").value(Fact::Quiet),
         keyword("answered").value(Fact::Answered),
     ))
@@ -195,6 +205,9 @@ impl fmt::Display for Fact {
             Fact::Exited(nodes, None) => write!(f, "exited {nodes}"),
             Fact::Exited(nodes, Some(words)) => write!(f, "exited {nodes} {}", quoted(words)),
             Fact::Registered(nodes) => write!(f, "registered {nodes}"),
+            Fact::Unfenced(nodes) => write!(f, "unfenced {nodes}"),
+            Fact::Fenced(nodes) => write!(f, "fenced {nodes}"),
+            Fact::Partitions(state, count) => write!(f, "partitions {} {count}", state.name()),
             Fact::Quiet => f.write_str("quiet"),
             Fact::Answered => f.write_str("answered"),
             Fact::Epoch(count) => write!(f, "epoch {count}"),

@@ -16,6 +16,8 @@ impl fmt::Display for NodeSelector {
             NodeSelector::OldLeader => f.write_str("old-leader"),
             NodeSelector::Followers => f.write_str("followers"),
             NodeSelector::Active => f.write_str("active"),
+            NodeSelector::Brokers => f.write_str("brokers"),
+            NodeSelector::Controllers => f.write_str("controllers"),
             NodeSelector::All => f.write_str("all"),
         }
     }
@@ -42,6 +44,8 @@ pub(crate) fn node(input: &mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
         part("old-leader", NodeSelector::OldLeader),
         part("followers", NodeSelector::Followers),
         part("active", NodeSelector::Active),
+        part("brokers", NodeSelector::Brokers),
+        part("controllers", NodeSelector::Controllers),
         part("all", NodeSelector::All),
     ))
     .parse_next(input)

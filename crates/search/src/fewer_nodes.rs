@@ -30,6 +30,7 @@ fn declared(declaration: &Declaration, gone: NodeId) -> Option<Declaration> {
     match declaration {
         Declaration::Controllers(ids) => left(ids).map(Declaration::Controllers),
         Declaration::Observers(ids) => left(ids).map(Declaration::Observers),
+        Declaration::Brokers(ids) => left(ids).map(Declaration::Brokers),
         Declaration::Set { node, .. } | Declaration::Unset { node, .. } if is_gone(node) => None,
         Declaration::Set { node, key, value } => {
             // Lists of servers name every node.

@@ -71,7 +71,9 @@ impl Script {
 
     fn all_nodes(&self) -> Vec<NodeId> {
         self.nodes(|declaration| match declaration {
-            Declaration::Controllers(ids) | Declaration::Observers(ids) => Some(ids),
+            Declaration::Controllers(ids)
+            | Declaration::Observers(ids)
+            | Declaration::Brokers(ids) => Some(ids),
             _ => None,
         })
     }

@@ -146,6 +146,10 @@ fn details(what: &JournalEvent, batches: &mut Batches) -> Value {
         JournalEvent::Claimed(epoch) => json!(["claim", epoch]),
         JournalEvent::Active(epoch, text) => json!(["active", epoch, text]),
         JournalEvent::Warned(text) => json!(["warn", text]),
+        JournalEvent::Broker(id, state) => json!(["broker", id.0, state.words()]),
+        JournalEvent::BrokerExited(id, reason) => {
+            json!(["broker", id.0, format!("exits: {reason}")])
+        }
         JournalEvent::Renounced(epoch) => json!(["renounce", epoch]),
         JournalEvent::BootstrapCommitted(end) => json!(["bootstrap", end]),
         JournalEvent::Truncated { from, to } => json!(["cut", from, to]),

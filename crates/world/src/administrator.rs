@@ -38,5 +38,9 @@ pub enum AdminResponse {
 pub(super) struct Administrator {
     pub(super) asked: u32,
     pub(super) answered: u32,
+    /// The requests of brokers without a machine. They are numbered from [`FIRST_OF_BROKERS`], and nobody waits for all of them.
+    pub(super) of_brokers: u32,
     pub(super) answers: Vec<(u32, AdminResponse)>,
 }
+
+pub(super) const FIRST_OF_BROKERS: u32 = 1 << 30;

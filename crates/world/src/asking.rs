@@ -4,17 +4,31 @@ use node::{Destination, Payload, RequestId};
 use records::NodeId;
 
 use super::World;
-use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
+use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_OF_BROKERS};
 use super::pending_message::{Carried, Envelope};
 use super::wire::Wire;
 use protocol::transit;
+use quorum_controller::ControllerRequest;
 
 /// Sends requests like the tools of an administrator.
 impl World {
     /// Sends a request to a node, with tools of the same release. Returns its number, which the response also has.
     pub fn ask(&mut self, to: NodeId, question: AdminRequest) -> u32 {
         self.administrator.asked += 1;
-        let number = self.administrator.asked;
+        self.send_numbered(to, question, self.administrator.asked)
+    }
+
+    /// Like [`Self::ask`], for a broker without a machine. Its requests do not count as [unanswered](Self::unanswered).
+    pub fn ask_as_broker(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
+        self.administrator.of_brokers += 1;
+        self.send_numbered(
+            to,
+            AdminRequest::Controller(request),
+            FIRST_OF_BROKERS + self.administrator.of_brokers,
+        )
+    }
+
+    fn send_numbered(&mut self, to: NodeId, question: AdminRequest, number: u32) -> u32 {
         let payload = match question {
             AdminRequest::Raft(request) => Payload::RaftRequest {
                 correlation_id: number.cast_signed(),
@@ -75,7 +89,11 @@ impl World {
                 }
             }
         };
-        self.administrator.answered += 1;
+        self.administrator.answered += u32::from(
+            answer
+                .as_ref()
+                .is_none_or(|(number, _)| *number < FIRST_OF_BROKERS),
+        );
         self.administrator.answers.extend(answer);
     }
 }

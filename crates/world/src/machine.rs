@@ -210,6 +210,11 @@ impl Machine {
             .reached_at(address)
     }
 
+    /// Whether the configuration for the next process has this role.
+    pub fn has_role(&self, role: config::ProcessRole) -> bool {
+        self.config.server().has_role(role)
+    }
+
     /// The rules of the running process, or, if there is none, of the next one.
     pub fn rules(&self) -> &Rules {
         &self.rules

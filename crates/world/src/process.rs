@@ -21,7 +21,8 @@ impl World {
     /// Starts a process. If it refuses to start, this is a state of the machine, not an error: see
     /// [`super::Machine::down`].
     pub fn start(&mut self, id: NodeId) {
-        self.start_with(id, |rng| (Parts::Server, NodeRng::from_rng(rng)));
+        let parts = self.parts;
+        self.start_with(id, |rng| (parts, NodeRng::from_rng(rng)));
     }
 
     pub(super) fn start_with(&mut self, id: NodeId, made_of: impl FnOnce(Rng) -> (Parts, NodeRng)) {

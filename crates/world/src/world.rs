@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use determinism::{Digest, Rng, Time};
-use node::NodeConfig;
+use node::{NodeConfig, Parts};
 use records::NodeId;
 use releases::Rules;
 
@@ -55,6 +55,8 @@ pub struct World {
     pub(super) lag: Time,
     /// Whether any machine ever had a configuration with which requests can be rejected.
     pub(super) may_reject: bool,
+    /// What [`Self::start`] starts.
+    pub(super) parts: Parts,
 }
 
 impl World {
@@ -82,6 +84,7 @@ impl World {
             sights: TraceBuffer::default(),
             lag: Time::ZERO,
             may_reject: false,
+            parts: Parts::Server,
         }
     }
 
@@ -128,6 +131,11 @@ impl World {
     /// The network with its delays, cuts and dropped messages.
     pub fn network_mut(&mut self) -> &mut Network {
         &mut self.network
+    }
+
+    /// Processes that start from now on run their broker role too, and controllers let the sessions of brokers expire.
+    pub fn run_brokers(&mut self) {
+        self.parts = Parts::AllRoles;
     }
 
     /// Sets whether messages are encoded and decoded from now on.

@@ -12,6 +12,7 @@ use releases::controller::CheckpointState;
 use releases::raft::VoteMemory;
 
 use super::activation;
+use super::journal::JournalEvent;
 use super::observer::Look;
 use super::seen::{Leading, Seen};
 use invariants::Observed;
@@ -285,6 +286,30 @@ impl Look<'_> {
             if let Some(state) = offsets.timeline().state_at(stable) {
                 self.know(Observed::Stable, stable, state.image(), node);
             }
+        }
+    }
+
+    /// Reports the process, the state and the metadata of a broker.
+    pub(super) fn broker(&mut self, seen: &mut Seen, node: &Node) {
+        let Some(broker) = node.broker() else { return };
+        if seen.broker_state.is_none() {
+            self.check(Observed::BrokerStarted {
+                incarnation: broker.incarnation(),
+                rules: node.rules(),
+            });
+        }
+        if seen.broker_state.replace(broker.state()) != Some(broker.state()) {
+            self.note(JournalEvent::Broker(node.id(), broker.state()));
+        }
+        for warning in &broker.warnings()
+            [std::mem::replace(&mut seen.broker_warnings, broker.warnings().len())..]
+        {
+            self.note(JournalEvent::Warned(warning.clone()));
+        }
+        if let Some((image, offset)) = broker.metadata()
+            && seen.broker_offset.replace(offset) != Some(offset)
+        {
+            self.know(Observed::BrokerImage, offset, image, node);
         }
     }
 

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use determinism::Time;
-use node::{Callback, Listener};
+use node::{BrokerState, Callback, Listener};
 use raft_log::batch::Batch;
 use records::NodeId;
 
@@ -48,6 +48,10 @@ pub enum JournalEvent {
     Renounced(i32),
     /// The bootstrap records of the activation are committed up to this offset.
     BootstrapCommitted(i64),
+    /// A broker has reached a state. The entry of a broker without a machine has no node.
+    Broker(NodeId, BrokerState),
+    /// A broker without a machine has exited, for this reason.
+    BrokerExited(NodeId, String),
     /// The log was truncated.
     Truncated {
         /// The old end offset.
@@ -97,6 +101,7 @@ impl JournalEvent {
             JournalEvent::Warned(_) => "warning",
             JournalEvent::Renounced(_) => "renounce",
             JournalEvent::BootstrapCommitted(_) => "bootstrap-committed",
+            JournalEvent::Broker(..) | JournalEvent::BrokerExited(..) => "broker",
             JournalEvent::Truncated { .. } => "truncation",
             JournalEvent::Appended(_) => "append",
             JournalEvent::HighWatermark(_) => "high-watermark",
@@ -119,6 +124,8 @@ impl JournalEvent {
             | JournalEvent::BootstrapCommitted(_)
             | JournalEvent::Truncated { .. }
             | JournalEvent::Answered { .. }
+            | JournalEvent::Broker(_, BrokerState::Running)
+            | JournalEvent::BrokerExited(..)
             | JournalEvent::Violation(_) => Weight::Headline,
             JournalEvent::Started(_)
             | JournalEvent::DiskChanged
@@ -128,6 +135,7 @@ impl JournalEvent {
             | JournalEvent::Appended(..)
             | JournalEvent::HighWatermark(_)
             | JournalEvent::Callback(..)
+            | JournalEvent::Broker(..)
             | JournalEvent::Saw(_) => Weight::Detail,
         }
     }
@@ -146,7 +154,11 @@ impl JournalEvent {
 
 impl fmt::Display for JournalEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some(node) = self.node else {
+        let broker = match self.what {
+            JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => Some(id),
+            _ => None,
+        };
+        let Some(node) = self.node.or(broker) else {
             return match &self.what {
                 JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
                 JournalEvent::Acted(command) => write!(f, "command: {command}"),
@@ -161,6 +173,8 @@ impl fmt::Display for JournalEntry {
             JournalEvent::Acted(command) => write!(f, "command for node {node}: {command}"),
             JournalEvent::Role(role, epoch) => write!(f, "node {node} is {role} in epoch {epoch}"),
             JournalEvent::Leads(epoch) => write!(f, "node {node} leads epoch {epoch}"),
+            JournalEvent::Broker(_, state) => write!(f, "broker {node} {}", state.words()),
+            JournalEvent::BrokerExited(_, reason) => write!(f, "broker {node} exits: {reason}"),
             JournalEvent::Claimed(epoch) => write!(f, "node {node} claims epoch {epoch}"),
             JournalEvent::Active(epoch, text) => {
                 write!(f, "node {node} is active in epoch {epoch}: {text}")

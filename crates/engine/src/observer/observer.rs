@@ -104,6 +104,11 @@ impl Observer {
         self.notes.note(at, Some(node), what);
     }
 
+    /// Adds an event that belongs to no machine.
+    pub(crate) fn note_of_cluster(&mut self, at: Time, what: JournalEvent) {
+        self.notes.note(at, None, what);
+    }
+
     /// Writes a command of the scenario to the journal.
     pub(crate) fn note_action(&mut self, at: Time, command: String, kind: CommandKind) {
         self.notes.note_data(
@@ -161,7 +166,7 @@ pub(super) struct Look<'a> {
 }
 
 impl Look<'_> {
-    fn note(&mut self, what: JournalEvent) {
+    pub(super) fn note(&mut self, what: JournalEvent) {
         self.notes.note(self.now, Some(self.id), what);
     }
 
@@ -243,6 +248,7 @@ impl Look<'_> {
         self.callbacks(seen, node);
         self.controller(seen, node);
         self.knowledge(seen, node);
+        self.broker(seen, node);
         self.request_versions(seen, node);
         self.bootstrap(seen);
     }

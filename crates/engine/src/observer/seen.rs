@@ -27,6 +27,9 @@ pub(super) struct Seen {
     pub(super) stored: Option<QuorumStateFile>,
     pub(super) log: LogReader,
     pub(super) deep: SeenDeep,
+    pub(super) broker_state: Option<node::BrokerState>,
+    pub(super) broker_offset: Option<i64>,
+    pub(super) broker_warnings: usize,
     pub(super) voters: StoredVoters,
     pub(super) last_callbacks: LastCallbacks,
     /// Number of disk operations when the files were last examined.

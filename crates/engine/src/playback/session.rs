@@ -83,6 +83,7 @@ impl<'l, 's> Session<'l, 's> {
         // The world was made from the header, so it would have neither these nodes nor these settings.
         if let Command::Declaration(
             Declaration::Observers(_)
+            | Declaration::Brokers(_)
             | Declaration::Clock(_)
             | Declaration::SmallAppends(_)
             | Declaration::Wire(_)

@@ -59,7 +59,13 @@ impl Run {
             check_stopped(self.turns)?;
             let event = self.world.next_at().unwrap_or(Time::MAX);
             let action = agent.next_at().unwrap_or(Time::MAX).max(self.now());
-            if event <= action && event <= deadline {
+            let broker = self.registered.next_at().max(self.now());
+            if broker < event && broker <= action.min(deadline) {
+                self.turns += 1;
+                self.world.pass_to(broker);
+                self.poll_registered_broker();
+                agent.touched(self, None)?;
+            } else if event <= action && event <= deadline {
                 self.turns += 1;
                 self.world.step();
                 self.note_trace();

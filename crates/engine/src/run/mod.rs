@@ -11,8 +11,10 @@ mod agent;
 mod answers;
 mod facts;
 mod liveness;
+mod partitions;
 mod perform;
 mod quirks;
+mod registered_brokers;
 mod roles;
 #[expect(
     clippy::module_inception,
@@ -26,7 +28,9 @@ mod sharing;
 mod stopping;
 
 pub use agent::Agent;
+pub use partitions::PartitionStates;
 pub use quirks::Quirks;
+pub use registered_brokers::RegisteredBroker;
 pub use roles::Roles;
 pub use run::{Files, Run};
 pub use said::Said;

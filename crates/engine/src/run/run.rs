@@ -6,6 +6,7 @@ use records::NodeId;
 use releases::Rules;
 
 use super::answers::{code, words};
+use super::registered_brokers::RegisteredBrokers;
 use super::roles::Roles;
 use super::said::Said;
 use super::setting::{Delays, Setting};
@@ -54,6 +55,7 @@ pub struct Run {
     said: Vec<Said>,
     sights: u64,
     pub(super) turns: u64,
+    pub(super) registered: RegisteredBrokers,
 }
 
 impl Run {
@@ -73,6 +75,9 @@ impl Run {
         world.set_wire(setting.wire);
         if setting.connection_errors {
             world.fail_all_lost_requests();
+        }
+        if !setting.brokers.is_empty() {
+            world.run_brokers();
         }
         if setting.delays == Delays::Random {
             let rng = world.stream("delays");
@@ -97,6 +102,7 @@ impl Run {
             said: Vec::new(),
             sights: 0,
             turns: 0,
+            registered: RegisteredBrokers::default(),
         }
     }
 
@@ -213,6 +219,7 @@ impl Run {
         let touched = self.world.touched().map(Machine::id);
         if let Some(machine) = self.world.touched() {
             self.observer.look(self.world.now(), machine);
+            self.registered.publish(self.world.now(), machine);
         } else {
             self.hear_answers();
         }
@@ -232,7 +239,7 @@ impl Run {
                     response,
                 );
                 self.answers.push((command, answer));
-            } else {
+            } else if !self.registered.answered(self.world.now(), number, &answer) {
                 self.quiet_answers.push(answer);
             }
         }

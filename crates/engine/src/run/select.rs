@@ -1,5 +1,6 @@
 //! Finds the nodes that a selector means now.
 
+use config::ProcessRole;
 use node::Node;
 use records::NodeId;
 
@@ -26,7 +27,13 @@ impl Run {
             NodeSelector::Leader => self.leader() == Some(id),
             NodeSelector::OldLeader => self.old_leader() == Some(id),
             NodeSelector::Active => self.active() == Some(id),
-            NodeSelector::Followers => self.is_up(id) && self.leader() != Some(id),
+            NodeSelector::Followers => {
+                self.is_up(id)
+                    && self.leader() != Some(id)
+                    && self.has_role(id, ProcessRole::Controller)
+            }
+            NodeSelector::Brokers => self.has_role(id, ProcessRole::Broker),
+            NodeSelector::Controllers => self.has_role(id, ProcessRole::Controller),
         }
     }
 
@@ -63,9 +70,21 @@ impl Run {
 
     /// The node with the active controller of the highest epoch.
     pub fn active(&self) -> Option<NodeId> {
+        self.active_node().map(Node::id)
+    }
+
+    /// Whether the configuration of a node has a role.
+    pub fn has_role(&self, id: NodeId, role: ProcessRole) -> bool {
+        self.world()
+            .machine(id)
+            .is_some_and(|machine| machine.has_role(role))
+    }
+
+    /// The process of the [active](Self::active) controller.
+    pub fn active_node(&self) -> Option<&Node> {
         let nodes = self.world().machines().filter_map(Machine::node);
         let active = nodes.filter(|node| is_active(node));
-        active.max_by_key(|node| node.epoch()).map(Node::id)
+        active.max_by_key(|node| node.epoch())
     }
 
     /// The highest high watermark that any process knows; 0 if there is none.

@@ -17,6 +17,7 @@ use world::{EPOCH_MS, Wire};
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";
 /// The port of every controller listener.
 const PORT: u16 = 9093;
+const BROKER_PORT: u16 = 9092;
 /// The directory of the metadata log on every node.
 pub const DIRECTORY: &str = "/data";
 
@@ -27,6 +28,8 @@ pub struct Setting {
     pub controllers: Vec<NodeId>,
     /// Controllers that are not voters.
     pub observers: Vec<NodeId>,
+    /// The nodes with the broker role, combined ones too. If there is none, no broker runs.
+    pub brokers: Vec<NodeId>,
     pub quorum: QuorumKind,
     /// The initial time of every node's clock, in ms since 1970.
     pub clock_ms: i64,
@@ -86,6 +89,7 @@ impl Default for Setting {
             seed: 1,
             controllers: Vec::new(),
             observers: Vec::new(),
+            brokers: Vec::new(),
             quorum: QuorumKind::Static,
             clock_ms: EPOCH_MS,
             delays: Delays::Fixed,
@@ -127,6 +131,7 @@ impl Setting {
             declaration,
             Declaration::Controllers(_)
                 | Declaration::Observers(_)
+                | Declaration::Brokers(_)
                 | Declaration::Set { .. }
                 | Declaration::Unset { .. }
         ) {
@@ -138,6 +143,7 @@ impl Setting {
             Declaration::Seed(seed) => self.seed = *seed,
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),
             Declaration::Observers(nodes) => self.observers = ids(nodes),
+            Declaration::Brokers(nodes) => self.brokers = ids(nodes),
             Declaration::Release(release) => self.release = *release,
             Declaration::Quorum(kind) => self.quorum = *kind,
             Declaration::Clock(ms) => self.clock_ms = *ms,
@@ -170,11 +176,19 @@ impl Setting {
 
     /// All nodes, voters first.
     pub fn nodes(&self) -> Vec<NodeId> {
+        let brokers = self.brokers.iter().filter(|id| self.is_only_broker(**id));
         self.controllers
             .iter()
             .chain(&self.observers)
+            .chain(brokers)
             .copied()
             .collect()
+    }
+
+    fn is_only_broker(&self, node: NodeId) -> bool {
+        self.brokers.contains(&node)
+            && !self.controllers.contains(&node)
+            && !self.observers.contains(&node)
     }
 
     /// The release of a tool. `named` is the release in the command, if there is one.
@@ -214,6 +228,19 @@ impl Setting {
             self.quorum
         };
         let mut entries = properties(node, &self.controllers, quorum);
+        if self.brokers.contains(&node) {
+            let listener = format!("PLAINTEXT://node-{node}:{BROKER_PORT}");
+            let (roles, listeners) = if self.is_only_broker(node) {
+                ("broker", listener)
+            } else {
+                (
+                    "broker,controller",
+                    format!("{listener},{}", entries["listeners"]),
+                )
+            };
+            entries.insert("process.roles".to_owned(), roles.to_owned());
+            entries.insert("listeners".to_owned(), listeners);
+        }
         for property in self.properties_set(node) {
             match &property.value {
                 Some(value) => entries.insert(property.key.clone(), value.clone()),
@@ -259,10 +286,12 @@ impl Setting {
             let what = format!("node {node} cannot be configured: {error}");
             Problem::new(self.blamed(node, &error), what)
         })?;
-        if !server.has_role(ProcessRole::Controller) {
-            let what = format!("node {node} is no controller, and brokers are not modelled");
+        if !server.has_role(ProcessRole::Controller) && !self.brokers.contains(&node) {
+            let what = format!("node {node} is no controller, and is not among the `brokers`");
             let problem = Problem::new(self.blamed(node, "process.roles"), what);
-            return Err(problem.suggesting("process.roles names controller"));
+            return Err(problem.suggesting(format!(
+                "declare it with `brokers {node}`, or let process.roles name controller"
+            )));
         }
         Ok(NodeConfig::new(server).with_small_appends(self.small_appends))
     }

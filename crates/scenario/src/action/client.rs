@@ -53,6 +53,11 @@ pub enum ClientAction {
     },
     /// `broker-heartbeat ID`: a broker registers, or, if it is registered, says that it lives.
     BrokerHeartbeat(NodeId),
+    /// `start-broker ID [on RELEASE]`: simulates a broker that has no node from its registration. Without a release it has the
+    /// registered features, and if it is unfenced, it continues as the registered process.
+    StartBroker(NodeId, Option<Release>),
+    /// `stop-broker ID`: the controlled shutdown of such a broker.
+    StopBroker(NodeId),
     /// `describe-features NODE`: the finalized features according to any node.
     DescribeFeatures(Spanned<NodeSelector>),
     /// `meet-bug`: the active controller meets an unexpected error.

@@ -17,6 +17,8 @@ pub enum Declaration {
     Controllers(Vec<Spanned<NodeId>>),
     /// `observers 4`: controllers that are not voters.
     Observers(Vec<Spanned<NodeId>>),
+    /// `brokers 11 12`: nodes with the broker role. One that is also a controller is a combined node.
+    Brokers(Vec<Spanned<NodeId>>),
     /// `release 4.4.0`: the default release for running and formatting.
     Release(Release),
     /// `quorum static`: how nodes learn the voters.

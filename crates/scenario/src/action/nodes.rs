@@ -15,6 +15,10 @@ pub enum NodeSelector {
     Followers,
     /// `active`: the node with the active controller of the highest epoch.
     Active,
+    /// `brokers`: all nodes with the broker role.
+    Brokers,
+    /// `controllers`: all nodes with the controller role.
+    Controllers,
     /// `all`: all nodes of the world.
     All,
 }

@@ -38,6 +38,8 @@ fn node() -> Made<Spanned<NodeSelector>> {
         NodeSelector::Leader,
         NodeSelector::OldLeader,
         NodeSelector::Followers,
+        NodeSelector::Brokers,
+        NodeSelector::Controllers,
         NodeSelector::Active,
         NodeSelector::All,
     ]);
@@ -123,6 +125,8 @@ fn condition() -> Made<Condition> {
         nodes().prop_map(Fact::Running),
         (nodes(), option::of(any_text())).prop_map(|(nodes, words)| Fact::Exited(nodes, words)),
         nodes().prop_map(Fact::Registered),
+        nodes().prop_map(Fact::Unfenced),
+        nodes().prop_map(Fact::Fenced),
         Just(Fact::Quiet),
         Just(Fact::Answered),
         count().prop_map(Fact::Epoch),
@@ -163,6 +167,7 @@ fn declaration() -> Made<Declaration> {
         any::<u64>().prop_map(Declaration::Seed),
         vec(id(), 1..4).prop_map(Declaration::Controllers),
         vec(id(), 1..4).prop_map(Declaration::Observers),
+        vec(id(), 1..4).prop_map(Declaration::Brokers),
         release().prop_map(Declaration::Release),
         select(vec![QuorumKind::Static, QuorumKind::Dynamic]).prop_map(Declaration::Quorum),
         (option::of(id()), made(word()), any_text())

@@ -1,6 +1,6 @@
 //! The requests of an administrator to the leader: `add-voter`, `remove-voter`, `upgrade-feature`,
 //! `downgrade-feature`, `unregister-controller`, `register-brokers`, `describe-quorum`, `describe-features`; and those of
-//! other clients: `create-topic`, `delete-topic`, `set-topic-config`, `broker-heartbeat`, `meet-bug`.
+//! other clients: `create-topic`, `delete-topic`, `set-topic-config`, `broker-heartbeat`, `start-broker`, `stop-broker`, `meet-bug`.
 
 use std::fmt;
 
@@ -79,6 +79,9 @@ fn others(input: &mut Input<'_>) -> Parsed<ClientAction> {
         }),
         keyword("meet-bug").value(ClientAction::MeetBug),
         after("broker-heartbeat", node_number).map(|id| ClientAction::BrokerHeartbeat(id.value)),
+        after("start-broker", (node_number, opt(after("on", release))))
+            .map(|(id, release)| ClientAction::StartBroker(id.value, release)),
+        after("stop-broker", node_number).map(|id| ClientAction::StopBroker(id.value)),
         after("delete-topic", topic()).map(ClientAction::DeleteTopic),
         after(
             "set-topic-config",
@@ -129,6 +132,11 @@ impl fmt::Display for ClientAction {
             }
             ClientAction::BrokerHeartbeat(id) => write!(f, "broker-heartbeat {id}"),
             ClientAction::DescribeFeatures(node) => write!(f, "describe-features {node}"),
+            ClientAction::StartBroker(id, None) => write!(f, "start-broker {id}"),
+            ClientAction::StartBroker(id, Some(release)) => {
+                write!(f, "start-broker {id} on {release}")
+            }
+            ClientAction::StopBroker(id) => write!(f, "stop-broker {id}"),
             ClientAction::MeetBug => f.write_str("meet-bug"),
             ClientAction::UpdateFeature {
                 feature,

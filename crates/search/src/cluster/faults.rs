@@ -148,6 +148,12 @@ impl Faults {
         !self.fragile.is_empty()
     }
 
+    /// Brokers are no voters, so all of them may lose unsynced data.
+    pub(crate) fn with_fragile(mut self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
+        self.fragile.extend(brokers);
+        self
+    }
+
     /// Allows at most one node to lose unsynced data, which is a minority of any three voters.
     pub(crate) fn with_one_fragile(mut self) -> Self {
         while self.fragile.len() > 1 {

@@ -19,6 +19,10 @@ pub struct ClusterShape {
     nodes: Vec<(NodeId, Rules)>,
     /// Number of initial voters; they are the first nodes.
     voters: usize,
+    /// Nodes that are only brokers.
+    brokers: Vec<(NodeId, Release)>,
+    /// Whether the voters are brokers too.
+    is_combined: bool,
     /// Lines for the `server.properties` of every node.
     settings: Vec<(&'static str, &'static str)>,
     /// Whether controllers outside the voter set add themselves, in releases that support this.
@@ -61,6 +65,8 @@ const TRANSACTION_BUGS: [&str; 3] = [
     "ABORTED-RECORDS",
     "FORGOTTEN-TRANSACTION",
 ];
+
+const FIRST_BROKER: i32 = 11;
 
 /// An idle leader writes a record after this time.
 const SILENCE: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
@@ -126,6 +132,8 @@ impl ClusterShape {
             quorum,
             nodes,
             voters: size as usize,
+            brokers: Vec::new(),
+            is_combined: false,
             settings: Vec::new(),
             auto_join: AutoJoin::Disabled,
             small_appends: None,
@@ -171,6 +179,33 @@ impl ClusterShape {
             self.auto_join = AutoJoin::Enabled;
         }
         self
+    }
+
+    /// Adds a broker for each release, with ids from 11. Topics get three replicas, or as many as there are brokers, and need two in sync.
+    #[must_use]
+    pub fn with_brokers(mut self, releases: &[Release], is_combined: bool) -> Self {
+        self.brokers = (FIRST_BROKER..)
+            .map(NodeId)
+            .zip(releases.iter().copied())
+            .collect();
+        self.is_combined = is_combined;
+        let (replicas, min_isr) = match self.broker_ids().len() {
+            0 => return self,
+            1 => ("1", "1"),
+            2 => ("2", "2"),
+            _ => ("3", "2"),
+        };
+        self.with_settings(&[
+            ("default.replication.factor", replicas),
+            ("min.insync.replicas", min_isr),
+        ])
+    }
+
+    fn broker_ids(&self) -> Vec<NodeId> {
+        let combined = self.members().0.into_iter().filter(|_| self.is_combined);
+        combined
+            .chain(self.brokers.iter().map(|(id, _)| *id))
+            .collect()
     }
 
     /// Adds lines to the `server.properties` of every node.
@@ -252,7 +287,11 @@ impl ClusterShape {
     /// Makes the cluster with formatted nodes, and starts none of them.
     pub fn cluster(&self, supervision: Supervision) -> Cluster {
         let releases = self.nodes.iter().map(|(id, rules)| (*id, rules.release));
-        Cluster::new(self.preamble(), releases.collect(), supervision)
+        Cluster::new(
+            self.preamble(),
+            releases.chain(self.brokers.iter().copied()).collect(),
+            supervision,
+        )
     }
 
     fn ids(&self) -> Vec<NodeId> {
@@ -272,6 +311,10 @@ impl ClusterShape {
         if !observers.is_empty() {
             declarations.push(Declaration::Observers(made(&observers)));
         }
+        let brokers = self.broker_ids();
+        if !brokers.is_empty() {
+            declarations.push(Declaration::Brokers(made(&brokers)));
+        }
         declarations.push(Declaration::Quorum(self.quorum));
         declarations.push(Declaration::RandomDelays);
         declarations.extend(self.small_appends.map(Declaration::SmallAppends));
@@ -285,6 +328,9 @@ impl ClusterShape {
         let mut formats = vec![self.format(voters, flag)];
         if !observers.is_empty() {
             formats.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
+        }
+        if !self.brokers.is_empty() {
+            formats.push(self.format(self.brokers.iter().map(|(id, _)| *id).collect(), None));
         }
         let formats = formats.into_iter().map(DiskAction::Format);
         declarations
@@ -313,7 +359,12 @@ impl ClusterShape {
         let (_, observers) = self.members();
         // Up to 4.1, an observer that lost its leader asks only these servers, so they must include the next leader.
         let servers: Vec<String> = self.ids().into_iter().map(address).collect();
-        for id in &observers {
+        let brokers = self
+            .brokers
+            .iter()
+            .map(|(id, _)| id)
+            .filter(|_| self.quorum == QuorumKind::Dynamic && !observers.is_empty());
+        for id in observers.iter().chain(brokers) {
             let key = "controller.quorum.bootstrap.servers";
             lines.push(set(Some(*id), key, servers.join(",")));
         }
@@ -337,7 +388,9 @@ impl ClusterShape {
 
     fn oldest_release(&self) -> Option<Release> {
         let releases = self.nodes.iter().map(|(_, rules)| rules.release);
-        releases.min()
+        releases
+            .chain(self.brokers.iter().map(|(_, release)| *release))
+            .min()
     }
 
     fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
@@ -364,6 +417,17 @@ impl fmt::Display for ClusterShape {
         if self.voters < releases.len() {
             let others = releases[self.voters..].join(" ");
             write!(f, " with {others} beside it")?;
+        }
+        if self.is_combined {
+            f.write_str(", combined")?;
+        }
+        if !self.brokers.is_empty() {
+            let releases: Vec<&str> = self
+                .brokers
+                .iter()
+                .map(|(_, release)| release.name())
+                .collect();
+            write!(f, ", brokers on {}", releases.join(" "))?;
         }
         if self.auto_join == AutoJoin::Enabled {
             f.write_str(", auto-join")?;

@@ -4,13 +4,13 @@ use determinism::{Rng, Time};
 use releases::{Release, RuleInForce, Rules, UnknownQuirk};
 
 use super::liveness::{self, LIVENESS_BOUND, LIVES};
-use super::membership;
 use super::outcome::SeedOutcome;
 use super::profile::Profile;
 use super::reached::{self, Reached};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
+use super::{brokers, membership};
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
 };
@@ -25,6 +25,9 @@ const FAULTS_AFTER: Time = Time::from_secs(5);
 const FIRST_STARTS: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
 /// How many voters a quorum has before they are changed.
 const CHANGED: &[u64] = &[3, 4, 5];
+
+/// How many voters a cluster with brokers has.
+const WITH_BROKERS: &[u64] = &[1, 3, 3];
 
 /// So many voters cannot be brought into that situation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -131,6 +134,12 @@ impl Exploration {
             SeedKind::Profile(Profile::Bootstrap) => self.bootstrap(seed),
             SeedKind::Profile(Profile::Quorum) => self.quorum(seed),
             SeedKind::Profile(Profile::Membership) => self.membership(seed),
+            SeedKind::Profile(profile @ (Profile::Brokers | Profile::Combined)) => brokers::seed(
+                seed,
+                self.shape(seed, WITH_BROKERS),
+                &self.rules,
+                *profile == Profile::Combined,
+            ),
             SeedKind::Recipe(recipe, plan) => {
                 recipe.seed(seed, plan, (&self.rules, &self.quirks), &self.selection)
             }

@@ -22,6 +22,7 @@
 //! # Ok::<(), releases::UnknownQuirk>(())
 //! ```
 
+mod brokers;
 mod disk_damage;
 mod exploration;
 mod liveness;

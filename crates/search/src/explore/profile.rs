@@ -10,17 +10,29 @@ pub enum Profile {
     Quorum,
     /// Voters are added, removed and moved, and kraft.version is upgraded, while faults strike.
     Membership,
+    /// Controllers and separate brokers with topics, while faults strike and releases and features are upgraded.
+    Brokers,
+    /// The same with combined nodes.
+    Combined,
 }
 
 impl Profile {
-    pub const ALL: [Profile; 3] = [Profile::Bootstrap, Profile::Quorum, Profile::Membership];
+    pub const ALL: [Profile; 5] = [
+        Profile::Bootstrap,
+        Profile::Quorum,
+        Profile::Membership,
+        Profile::Brokers,
+        Profile::Combined,
+    ];
 
-    /// `bootstrap`, `quorum`, `membership`.
+    /// The name on the command line.
     pub fn name(self) -> &'static str {
         match self {
             Profile::Bootstrap => "bootstrap",
             Profile::Quorum => "quorum",
             Profile::Membership => "membership",
+            Profile::Brokers => "brokers",
+            Profile::Combined => "combined",
         }
     }
 }
@@ -33,7 +45,7 @@ impl fmt::Display for Profile {
 
 /// No such profile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown profile `{0}`: there are bootstrap, quorum and membership")]
+#[error("unknown profile `{0}`: there are bootstrap, quorum, membership, brokers and combined")]
 pub struct UnknownProfile(String);
 
 impl FromStr for Profile {

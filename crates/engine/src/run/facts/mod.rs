@@ -1,5 +1,6 @@
 //! Checks conditions, and describes the actual state.
 
+mod brokers;
 mod quorum;
 
 use node::{Node, RegistrationState};
@@ -87,6 +88,13 @@ impl Run {
                 exited(machine, words.as_deref(), found)
             }),
             Fact::Registered(nodes) => self.each(nodes, found, registered),
+            Fact::Unfenced(nodes) => self.each(nodes, found, |machine, found| {
+                self.is_unfenced(machine, found)
+            }),
+            Fact::Fenced(nodes) => self.each(nodes, found, |machine, found| {
+                self.is_fenced(machine, found)
+            }),
+            Fact::Partitions(state, count) => self.partitions(*state, *count, found),
             Fact::Answered => self.answered(found),
             Fact::Epoch(count) => self.epoch(*count, found),
             Fact::LogEnd(count, on) => {
@@ -361,12 +369,15 @@ fn registered(machine: &Machine, found: &mut Found<'_>) -> bool {
         found.say(|| "it is down".to_owned());
         return false;
     };
-    if node.registration_state() == RegistrationState::Pending {
+    let lacks_broker = node
+        .broker()
+        .is_some_and(|broker| broker.registration().is_none());
+    if lacks_broker || node.registration_state() == RegistrationState::Pending {
         found.say(|| "its registration is not in the log".to_owned());
         return false;
     }
     found.say(|| "metadata.version has no registrations".to_owned());
-    node.image().cluster().controller(node.id()).is_some()
+    node.controller().is_none() || node.image().cluster().controller(node.id()).is_some()
 }
 
 /// The name of a metadata.version, such as `4.4-IV2`, from the newest line that knows the level.

@@ -125,6 +125,15 @@ impl Run {
             found.say(|| format!("node {} is not registered yet", node.id()));
             return false;
         }
+        if let Some(broker) = self.brokers().find(|broker| !broker.is_settled()) {
+            found.say(|| {
+                format!(
+                    "broker {} is fenced, or has partitions to update",
+                    broker.id()
+                )
+            });
+            return false;
+        }
         // No-op records are written all the time, so they do not count.
         let logs = self.observer().invariants().logs();
         let end = logs.of(active).map_or(0, |log| log.end_before(is_no_op));

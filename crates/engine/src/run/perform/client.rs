@@ -4,6 +4,7 @@
 
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
+use node::broker_features;
 use quorum_controller::request::{
     BrokerHeartbeat, BrokerRegistration, BrokerWish, ConfigResource, Endpoint, Execution,
     FeatureUpdate, NewTopic, ResourceKind, SetConfigs, UpgradeType,
@@ -12,11 +13,10 @@ use quorum_controller::{Controller, ControllerRequest, UpdateFeatures};
 use raft::message::{AddRaftVoterRequest, Errors, RemoveRaftVoterRequest, Request};
 use records::feature::{
     Capability, FeatureTable, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
-    VersionRange,
 };
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
-use releases::{Release, Rules};
+use releases::Release;
 
 use crate::observer::CommandKind;
 use crate::run::Run;
@@ -40,6 +40,10 @@ impl Run {
             }
             return Ok(());
         }
+        if let ClientAction::StopBroker(id) = action {
+            self.stop_registered_broker(*id, span);
+            return Ok(());
+        }
         let Some(leader) = self.leader() else {
             self.warn(span, "nobody leads: there is nobody to ask".to_owned());
             return Ok(());
@@ -57,12 +61,17 @@ impl Run {
                 self.register_brokers(leader, *release, amends, span);
                 None
             }
+            ClientAction::StartBroker(id, release) => {
+                self.start_registered_broker(*id, *release, span);
+                None
+            }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
             ClientAction::BrokerHeartbeat(id) => self.heartbeat(leader, *id),
             ClientAction::CreateTopic { .. }
             | ClientAction::DeleteTopic(_)
             | ClientAction::SetTopicConfig { .. }
             | ClientAction::DescribeFeatures(_)
+            | ClientAction::StopBroker(_)
             | ClientAction::MeetBug => plain_request(action).map(AdminRequest::Controller),
             ClientAction::UpdateFeature {
                 feature,
@@ -147,7 +156,10 @@ impl Run {
     /// Sends one registration for each broker. Only the process id and the supported features differ from the
     /// existing registration.
     fn register_brokers(&mut self, leader: NodeId, release: Release, amends: bool, span: &Span) {
-        let features = broker_features(&self.setting().rules(release));
+        let features = broker_features(
+            &self.setting().rules(release),
+            UnstableFeatureVersions::Disabled,
+        );
         let node = self.world().machine(leader).and_then(Machine::node);
         let known = node.map(|node| node.image().cluster().brokers().cloned().collect());
         let known: Vec<RegisterBrokerRecord> = known.unwrap_or_default();
@@ -208,7 +220,7 @@ impl Run {
                     port: 9092,
                     security_protocol: 0,
                 }],
-                features: broker_features(node.rules()),
+                features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
                 log_dirs: vec![Uuid::from_bytes(ids.bytes16())],
                 previous_epoch: None,
             })
@@ -259,14 +271,6 @@ impl Run {
         let meta = MetaProperties::parse(meta_properties::FILE_NAME, &file).ok()?;
         meta.directory_id
     }
-}
-
-/// The features that a broker with these rules supports, for its registration.
-fn broker_features(rules: &Rules) -> Vec<(String, VersionRange)> {
-    let features = rules.features;
-    let features = features.supported_features(UnstableFeatureVersions::Disabled);
-    let owned = |(name, range): (&str, VersionRange)| (name.to_owned(), range);
-    features.into_iter().map(owned).collect()
 }
 
 /// The request for an action that depends on nothing else.

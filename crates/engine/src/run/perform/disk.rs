@@ -234,7 +234,12 @@ impl Run {
         let release = self.setting().tool_release(format.release);
         for id in self.chosen(&format.nodes, span) {
             self.must_be_down(id, span)?;
-            let request = self.request(format);
+            let mut request = self.request(format);
+            // So that `format all initial-controllers` formats the brokers too.
+            let is_controller = self.has_role(id, config::ProcessRole::Controller);
+            if !is_controller {
+                request.quorum = QuorumFlag::None;
+            }
             if format.formatted == Some(Formatted::Again) {
                 self.replace_disk(id, SimDisk::new(), span)?;
             }
@@ -267,7 +272,7 @@ impl Run {
             disk.recover();
             disk.settle();
             self.changed(id);
-            if let Some(version) = written {
+            if let Some(version) = written.filter(|_| is_controller) {
                 self.report_format(id, format, version, &rules);
             }
             self.say(format!("node {id}: {said}"));

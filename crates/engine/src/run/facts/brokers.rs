@@ -1,0 +1,69 @@
+//! Facts about brokers and partitions.
+
+use node::{BrokerState, Node};
+use scenario::condition::{Count, PartitionState};
+use world::Machine;
+
+use super::{Found, number};
+use crate::run::{PartitionStates, Run};
+
+impl Run {
+    /// Why a broker does not serve clients; `None` if it does.
+    pub fn why_fenced(&self, broker: &node::Broker) -> Option<String> {
+        let known = self
+            .active_node()
+            .and_then(|node| node.image().cluster().broker(broker.id()));
+        let is_unfenced = known
+            .is_some_and(|known| !known.fenced && known.incarnation_id == broker.incarnation());
+        Some(match broker.refusal() {
+            _ if is_unfenced && broker.state() == BrokerState::Running => return None,
+            Some(refusal) => format!("the controller refuses it: {refusal}"),
+            None if self.active().is_none() => "no controller is active".to_owned(),
+            None if broker.state() == BrokerState::Running => {
+                "its heartbeats do not reach the controller".to_owned()
+            }
+            None if broker.registration().is_none() => {
+                "it has not read its own registration".to_owned()
+            }
+            None => format!("it {}", broker.state().words()),
+        })
+    }
+
+    pub(super) fn is_unfenced(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
+        let Some(broker) = machine.node().and_then(Node::broker) else {
+            found.say(|| "no broker runs there".to_owned());
+            return false;
+        };
+        self.why_fenced(broker)
+            .map(|why| found.say(|| why))
+            .is_none()
+    }
+
+    pub(super) fn is_fenced(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
+        let known = self
+            .active_node()
+            .and_then(|node| node.image().cluster().broker(machine.id()));
+        found.say(|| {
+            known
+                .map_or(
+                    "no active controller has its registration",
+                    |_| "it is unfenced",
+                )
+                .to_owned()
+        });
+        known.is_some_and(|known| known.fenced)
+    }
+
+    pub(super) fn partitions(
+        &self,
+        state: PartitionState,
+        count: Count,
+        found: &mut Found<'_>,
+    ) -> bool {
+        let loaded = self
+            .active_node()
+            .filter(|node| node.loader().is_some_and(|loader| !loader.is_catching_up()));
+        let actual = loaded.map(|node| PartitionStates::of(self, node).count(state));
+        number(state.name(), count, actual, found)
+    }
+}

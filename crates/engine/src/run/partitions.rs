@@ -1,0 +1,78 @@
+//! Which partitions cannot be read or written.
+
+use image::MetadataImage;
+use image::parts::configs::{BROKER, TOPIC};
+use node::Node;
+use records::NodeId;
+use scenario::condition::PartitionState;
+
+use super::run::Run;
+
+const MIN_ISR: &str = "min.insync.replicas";
+
+/// The partitions of one image.
+#[derive(Clone, Copy, Debug)]
+pub struct PartitionStates<'a> {
+    run: &'a Run,
+    node: &'a Node,
+}
+
+impl<'a> PartitionStates<'a> {
+    /// The partitions in the committed metadata of this node.
+    pub fn of(run: &'a Run, node: &'a Node) -> Self {
+        PartitionStates { run, node }
+    }
+
+    /// Calls `visit` with the topic, the number and the worst state of each partition that lacks a replica or a leader. The brokers in
+    /// `down` count as out of sync, even if the controller has not noticed it yet.
+    pub fn visit(self, down: &[NodeId], mut visit: impl FnMut(&'a str, i32, PartitionState)) {
+        let image = self.node.image();
+        for topic in image.topics().iter() {
+            for partition in topic.partitions() {
+                let in_sync = partition
+                    .isr
+                    .iter()
+                    .filter(|id| !down.contains(&NodeId(**id)))
+                    .count();
+                let state = if partition.leader < 0 || in_sync == 0 {
+                    PartitionState::Offline
+                } else if in_sync >= partition.replicas.len() {
+                    continue;
+                } else if in_sync < self.min_isr(image, topic.name(), NodeId(partition.leader)) {
+                    PartitionState::UnderMinIsr
+                } else {
+                    PartitionState::UnderReplicated
+                };
+                visit(topic.name(), partition.partition_id, state);
+            }
+        }
+    }
+
+    /// The number of partitions in a state. As for Kafka's tools, every one that lacks a replica is under-replicated.
+    pub fn count(self, wanted: PartitionState) -> i64 {
+        let mut count = 0;
+        self.visit(&[], |_, _, state| {
+            count += i64::from(state == wanted || wanted == PartitionState::UnderReplicated)
+        });
+        count
+    }
+
+    /// The file of a leader without a machine is unknown, so that of the controller stands in for it.
+    fn min_isr(self, image: &MetadataImage, topic: &str, leader: NodeId) -> usize {
+        let configs = image.configs();
+        let dynamic = configs
+            .get(TOPIC, topic, MIN_ISR)
+            .or_else(|| configs.get(BROKER, &leader.to_string(), MIN_ISR))
+            .or_else(|| configs.get(BROKER, "", MIN_ISR));
+        dynamic
+            .and_then(|value| value.trim().parse().ok())
+            .unwrap_or_else(|| {
+                let config = self
+                    .run
+                    .world()
+                    .machine(leader)
+                    .map_or(self.node.config(), world::Machine::config);
+                config.server().min_insync_replicas.unsigned_abs() as usize
+            })
+    }
+}

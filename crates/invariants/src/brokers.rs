@@ -1,0 +1,151 @@
+//! BRK-1 and BRK-2.
+
+use std::collections::BTreeMap;
+
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions, VersionRange};
+use records::{NodeId, Uuid};
+use releases::Release;
+
+use super::ladders::Rung;
+use super::logs::Logs;
+use super::{Breach, Checker, Observation, Observed};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct BrokerImage {
+    /// The highest high watermark of a leader. A broker's own one proves nothing.
+    committed: i64,
+}
+
+impl Checker for BrokerImage {
+    fn id(&self) -> &'static str {
+        "BRK-1"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "The metadata on which a broker acts are a replay of a committed prefix of the log."
+    }
+
+    fn source(&self) -> &'static str {
+        "KIP-500; KIP-631"
+    }
+
+    #[inline]
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+        match seen.what {
+            Observed::Commits { offset, .. } => self.committed = self.committed.max(offset),
+            Observed::BrokerImage(known) => {
+                let (offset, committed) = (known.offset, self.committed);
+                if offset >= committed {
+                    return Err(Breach::BrokerAhead { offset, committed });
+                }
+                let replayed = logs
+                    .ladders()
+                    .rung(&known)
+                    .filter(|_| logs.begins_at_zero());
+                if matches!(replayed, Some(Rung::Hash(hash)) if hash != known.hash) {
+                    return Err(Breach::BrokerImageDiffers { offset });
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+/// Takes the supported levels from the release of a process, and not from its registration.
+#[derive(Clone, Debug, Default)]
+pub(super) struct BrokerFeatures {
+    processes: BTreeMap<Uuid, (Release, Vec<(&'static str, VersionRange)>)>,
+    checked: u64,
+}
+
+impl Checker for BrokerFeatures {
+    fn id(&self) -> &'static str {
+        "BRK-2"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "The release of every unfenced broker supports all finalized feature levels."
+    }
+
+    fn source(&self) -> &'static str {
+        "KIP-584; KIP-778"
+    }
+
+    #[inline]
+    fn check(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+        match seen.what {
+            Observed::BrokerStarted { incarnation, rules } => {
+                let supported = rules
+                    .features
+                    .supported_features(UnstableFeatureVersions::Enabled);
+                self.processes
+                    .insert(incarnation, (rules.release, supported));
+            }
+            Observed::Image(known) if !self.processes.is_empty() && self.checked != known.hash => {
+                self.checked = known.hash;
+                let features = known.image.features();
+                let version = features
+                    .metadata_version()
+                    .map(|version| (METADATA_VERSION, version.0));
+                for broker in known
+                    .image
+                    .cluster()
+                    .brokers()
+                    .filter(|broker| !broker.fenced)
+                {
+                    let Some((release, supported)) = self.processes.get(&broker.incarnation_id)
+                    else {
+                        continue;
+                    };
+                    let lacks = |(name, level): &(&str, i16)| {
+                        *name != KRAFT_VERSION
+                            && !supported
+                                .iter()
+                                .any(|(own, range)| own == name && range.contains(*level))
+                    };
+                    if let Some((name, level)) = features.levels().chain(version).find(lacks) {
+                        return Err(Breach::BrokerLacksFeature {
+                            broker: NodeId(broker.broker_id),
+                            release: *release,
+                            name: name.to_owned(),
+                            level,
+                        });
+                    }
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::observation::{KnownUpTo, Voters};
+    use super::super::testing::Bench;
+    use super::{BrokerImage, Observed, Release};
+
+    #[test]
+    fn a_broker_that_acts_on_uncommitted_records() {
+        let (image, rules) = (&image::MetadataImage::empty(), &Release::V4_4_0.rules());
+        let mut bench = Bench::<BrokerImage>::new();
+        let voters = Voters {
+            count: 1,
+            at_home: &[],
+        };
+        bench
+            .see(1, Observed::Commits { offset: 5, voters })
+            .unwrap();
+        let known = |offset| {
+            Observed::BrokerImage(KnownUpTo {
+                offset,
+                hash: 0,
+                image,
+                rules,
+            })
+        };
+        assert_eq!(bench.see(11, known(4)), Ok(()));
+        assert!(bench.see(11, known(5)).is_err());
+    }
+}

@@ -1,0 +1,203 @@
+//! BRK-3.
+
+use std::collections::BTreeSet;
+
+use image::MetadataImage;
+use records::metadata::PartitionRecord;
+
+use super::logs::Logs;
+use super::{Breach, Checker, Observation, Observed};
+
+const NO_LEADER: i32 = -1;
+const RECOVERING: i8 = 1;
+
+/// Compares each image with the one before it, so that it judges only what the simulated controllers have changed.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Partitions {
+    has_brokers: bool,
+    last: Option<(i64, MetadataImage)>,
+}
+
+impl Checker for Partitions {
+    fn id(&self) -> &'static str {
+        "BRK-3"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "A leader is an unfenced member of the ISR, and only an unclean election takes it from outside the ISR and the ELR; an ISR has \
+         no fenced member except its last one; a new leader has a higher leader epoch, and no epoch decreases."
+    }
+
+    fn source(&self) -> &'static str {
+        "KIP-631; KIP-841; KIP-966"
+    }
+
+    #[inline]
+    fn check(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+        match seen.what {
+            Observed::BrokerStarted { .. } => self.has_brokers = true,
+            Observed::Image(known)
+                if self.has_brokers
+                    && self.last.as_ref().is_none_or(|(at, _)| *at < known.offset) =>
+            {
+                let before = self.last.replace((known.offset, known.image.clone()));
+                if let Some((_, before)) = before.filter(|(_, before)| before.hash() != known.hash)
+                {
+                    return compare(&before, known.image, known.offset);
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+fn compare(before: &MetadataImage, now: &MetadataImage, offset: i64) -> Result<(), Breach> {
+    let unfenced = |image: &MetadataImage| -> BTreeSet<i32> {
+        image
+            .cluster()
+            .brokers()
+            .filter(|one| !one.fenced)
+            .map(|one| one.broker_id)
+            .collect()
+    };
+    let (was_unfenced, is_unfenced) = (unfenced(before), unfenced(now));
+    let fenced: Vec<&i32> = was_unfenced.difference(&is_unfenced).collect();
+    for topic in now.topics().iter() {
+        let old_topic = before.topics().with_id(topic.id());
+        // Images share what has not changed.
+        if fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
+            continue;
+        }
+        for new in topic.partitions() {
+            let old = old_topic.and_then(|topic| topic.partition(new.partition_id));
+            if old == Some(new) && !fenced.iter().any(|id| new.isr.contains(id)) {
+                continue;
+            }
+            if let Some(what) = wrong_state(new, &is_unfenced).or_else(|| wrong_change(old?, new)) {
+                let partition = format!("{}-{}", topic.name(), new.partition_id);
+                return Err(Breach::PartitionState {
+                    partition,
+                    offset,
+                    what,
+                });
+            }
+        }
+    }
+    Ok(())
+}
+
+fn wrong_state(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
+    let (isr, leader) = (&partition.isr, partition.leader);
+    Some(if isr.iter().any(|id| !partition.replicas.contains(id)) {
+        "its ISR has a broker that is no replica"
+    } else if (1..isr.len()).any(|at| isr[..at].contains(&isr[at])) {
+        "its ISR has a broker twice"
+    } else if partition
+        .eligible_leader_replicas
+        .iter()
+        .flatten()
+        .any(|id| isr.contains(id))
+    {
+        "a broker is in its ISR and in its ELR"
+    } else if leader != NO_LEADER && !isr.contains(&leader) {
+        "its leader is not in its ISR"
+    } else if leader != NO_LEADER && !unfenced.contains(&leader) {
+        "its leader is fenced"
+    } else if isr.len() > 1 && isr.iter().any(|id| !unfenced.contains(id)) {
+        "its ISR has a fenced broker"
+    } else {
+        return None;
+    })
+}
+
+fn wrong_change(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static str> {
+    let is_elected = new.leader != old.leader && new.leader != NO_LEADER;
+    // The end of a reassignment changes the ISR and the leader in one record.
+    let mut candidates = old
+        .isr
+        .iter()
+        .chain(old.eligible_leader_replicas.iter().flatten())
+        .chain(&old.adding_replicas);
+    let is_one_change = new.partition_epoch == old.partition_epoch.wrapping_add(1);
+    Some(
+        if new.leader_epoch < old.leader_epoch || new.partition_epoch < old.partition_epoch {
+            "an epoch has decreased"
+        } else if new != old && new.partition_epoch == old.partition_epoch {
+            "it has changed within a partition epoch"
+        } else if new.leader != old.leader && new.leader_epoch == old.leader_epoch {
+            "its leader has changed within a leader epoch"
+        } else if is_elected
+            && is_one_change
+            && new.leader_recovery_state != RECOVERING
+            && !candidates.any(|id| *id == new.leader)
+        {
+            "its new leader was not in sync, and the election is not marked as unclean"
+        } else {
+            return None;
+        },
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{PartitionRecord, wrong_change, wrong_state};
+
+    fn partition(
+        leader: i32,
+        isr: &[i32],
+        (leader_epoch, partition_epoch): (i32, i32),
+    ) -> PartitionRecord {
+        PartitionRecord {
+            replicas: vec![1, 2, 3],
+            leader,
+            isr: isr.to_vec(),
+            leader_epoch,
+            partition_epoch,
+            ..Default::default()
+        }
+    }
+
+    #[test]
+    fn each_wrong_state_is_found() {
+        let wrong =
+            |leader, isr: &[i32]| wrong_state(&partition(leader, isr, (0, 0)), &[1, 2, 4].into());
+        assert_eq!((wrong(1, &[1, 2]), wrong(-1, &[3])), (None, None));
+        for (leader, isr, words) in [
+            (1, &[1, 4][..], "no replica"),
+            (1, &[1, 1], "twice"),
+            (2, &[1], "not in its ISR"),
+            (3, &[3], "leader is fenced"),
+            (1, &[1, 3], "a fenced broker"),
+        ] {
+            assert!(wrong(leader, isr).unwrap().contains(words), "{words}");
+        }
+        let both = PartitionRecord {
+            eligible_leader_replicas: Some(vec![1]),
+            ..partition(1, &[1], (0, 0))
+        };
+        assert!(wrong_state(&both, &[1].into()).is_some());
+    }
+
+    #[test]
+    fn each_wrong_change_is_found() {
+        let wrong = |leader, isr: &[i32], epochs| {
+            wrong_change(
+                &partition(1, &[1, 2], (5, 7)),
+                &partition(leader, isr, epochs),
+            )
+        };
+        assert_eq!(wrong(2, &[2], (6, 8)), None);
+        for (leader, isr, epochs, words) in [
+            (1, &[1][..], (4, 8), "decreased"),
+            (1, &[1], (5, 7), "partition epoch"),
+            (2, &[2], (5, 8), "leader epoch"),
+            (3, &[3], (6, 8), "unclean"),
+        ] {
+            assert!(
+                wrong(leader, isr, epochs).unwrap().contains(words),
+                "{words}"
+            );
+        }
+    }
+}

@@ -1,0 +1,440 @@
+use std::sync::Arc;
+
+use determinism::Time;
+use disk::{Disk, DiskError};
+use image::MetadataImage;
+use protocol::controller::{
+    AlterPartition, AlterPartitionForm, AssignReplicas, BrokerRegistration, Endpoint,
+};
+use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
+use records::feature::{Capability, FeatureTable, UnstableFeatureVersions, VersionRange};
+use records::metadata::RegisterBrokerRecord;
+use records::{NodeId, Uuid};
+use releases::{Mutants, Rules, mutant};
+
+use super::fault::BrokerFault;
+use super::lifecycle::{BrokerState, Lifecycle, Status};
+use super::log_dirs::LogDirs;
+use super::metadata_checks::{check_topic_configs, ignored_broker_configs};
+use super::replicas::IsrExpansions;
+use crate::NodeConfig;
+use crate::config::endpoint_of;
+use crate::controller_channel::{Polled, RETRY_TIMEOUT, RequestChannel};
+
+/// From a change of the metadata until the broker has created its replicas and its followers have caught up.
+const REPLICA_DELAY: Time = Time::from_millis(500);
+
+/// One broker, without I/O. A [`Node`](crate::Node) gives it the images of its own loader and its own disk. A broker that is
+/// [known only by its registration](Self::of_registration) has neither, and gets the images of another node.
+#[derive(Clone, Debug)]
+pub struct Broker {
+    config: Arc<NodeConfig>,
+    /// `None` if its release is unknown.
+    rules: Option<Arc<Rules>>,
+    features: &'static FeatureTable,
+    lifecycle: Lifecycle,
+    log_dirs: Option<LogDirs>,
+    cordoned: Vec<Uuid>,
+    image: MetadataImage,
+    offset: Option<i64>,
+    has_loaded_logs: bool,
+    /// When it next compares its replicas with the image.
+    replicas_due: Option<Time>,
+    replica_channel: RequestChannel<ControllerRequest>,
+    /// A change of the state that needs [`Self::poll`].
+    woken: Option<Time>,
+    is_stopped: bool,
+    warnings: Vec<String>,
+}
+
+/// The feature ranges that a broker of a release registers.
+pub fn broker_features(
+    rules: &Rules,
+    unstable: UnstableFeatureVersions,
+) -> Vec<(String, VersionRange)> {
+    let features = rules.features.supported_features(unstable).into_iter();
+    features
+        .map(|(name, range)| (name.to_owned(), range))
+        .collect()
+}
+
+impl Broker {
+    /// `directories` are the readable ones of `log.dirs`, with their ids.
+    pub(crate) fn start(
+        config: Arc<NodeConfig>,
+        rules: Arc<Rules>,
+        (incarnation_id, directories): (Uuid, Vec<(String, Uuid)>),
+        now: Time,
+        disk: &mut dyn Disk,
+    ) -> Result<Self, DiskError> {
+        let server = config.server();
+        let log_dirs = LogDirs::new(server.node_id, directories, server.log_dirs.len());
+        let mut ids = log_dirs.ids(|_, _| true);
+        ids.sort_unstable();
+        let listeners = server
+            .advertised_listeners
+            .as_ref()
+            .unwrap_or(&server.listeners)
+            .iter();
+        let listeners =
+            listeners.filter(|one| !server.controller_listener_names.contains(&one.name));
+        let registration = BrokerRegistration {
+            broker_id: server.node_id,
+            incarnation_id,
+            endpoints: listeners.cloned().map(endpoint_of).collect(),
+            features: broker_features(&rules, server.unstable_feature_versions),
+            log_dirs: ids,
+            previous_epoch: log_dirs.previous_epoch(disk)?,
+        };
+        let cordoned = server
+            .lines
+            .get("cordoned.log.dirs")
+            .map_or("", String::as_str);
+        let cordoned = log_dirs.ids(|path, _| {
+            cordoned
+                .split(',')
+                .any(|one| [path, "*"].contains(&one.trim()))
+        });
+        let features = rules.features;
+        Ok(Broker {
+            log_dirs: Some(log_dirs),
+            cordoned,
+            ..Broker::new(config, Some(rules), features, registration, now)
+        })
+    }
+
+    /// A broker of which only the registration is known. It has the timeouts of `host`, which also provides its images.
+    ///
+    /// Without `rules`, it has the registered features, and an unfenced one is the process that has registered. Otherwise it is a
+    /// new process after a clean shutdown. `ids` are for that process, and for a log directory if none is registered.
+    pub fn of_registration(
+        known: &RegisterBrokerRecord,
+        rules: Option<Arc<Rules>>,
+        (host, features): (Arc<NodeConfig>, &'static FeatureTable),
+        ids: [Uuid; 2],
+        now: Time,
+    ) -> Self {
+        let continues = rules.is_none() && !known.fenced && !known.in_controlled_shutdown;
+        let registered = known.features.iter().map(|one| {
+            (
+                one.name.clone(),
+                VersionRange {
+                    min: one.min_supported_version,
+                    max: one.max_supported_version,
+                },
+            )
+        });
+        let endpoints = known.end_points.iter().map(|one| Endpoint {
+            name: one.name.clone(),
+            host: one.host.clone(),
+            port: one.port,
+            security_protocol: one.security_protocol,
+        });
+        let registration = BrokerRegistration {
+            broker_id: NodeId(known.broker_id),
+            incarnation_id: if continues {
+                known.incarnation_id
+            } else {
+                ids[0]
+            },
+            endpoints: endpoints.collect(),
+            features: match &rules {
+                Some(rules) => broker_features(rules, UnstableFeatureVersions::Disabled),
+                None => registered.collect(),
+            },
+            log_dirs: if known.log_dirs.is_empty() {
+                vec![ids[1]]
+            } else {
+                known.log_dirs.clone()
+            },
+            previous_epoch: Some(known.broker_epoch),
+        };
+        let features = rules.as_ref().map_or(features, |rules| rules.features);
+        let mut broker = Broker::new(host, rules, features, registration, now);
+        broker.cordoned = known.cordoned_log_dirs.clone().unwrap_or_default();
+        if continues {
+            broker.lifecycle.resume(known.broker_epoch);
+        }
+        broker
+    }
+
+    fn new(
+        config: Arc<NodeConfig>,
+        rules: Option<Arc<Rules>>,
+        features: &'static FeatureTable,
+        registration: BrokerRegistration,
+        now: Time,
+    ) -> Self {
+        let mutants = rules
+            .as_ref()
+            .map_or(Mutants::default(), |rules| rules.mutants);
+        Broker {
+            lifecycle: Lifecycle::new(registration, config.server(), mutants, now),
+            config,
+            rules,
+            features,
+            log_dirs: None,
+            cordoned: Vec::new(),
+            image: MetadataImage::empty(),
+            offset: None,
+            has_loaded_logs: false,
+            replicas_due: None,
+            replica_channel: RequestChannel::new(RETRY_TIMEOUT),
+            woken: None,
+            is_stopped: false,
+            warnings: Vec::new(),
+        }
+    }
+
+    /// The loader has published the metadata up to this offset.
+    pub fn image_published(&mut self, now: Time, image: &MetadataImage, offset: i64) {
+        let is_first = self.offset.replace(offset).is_none();
+        let skips = self
+            .rules
+            .as_ref()
+            .is_some_and(|rules| mutant!(rules, BrokerMissesConfigs))
+            && image.configs() != self.image.configs()
+            && image.topics() == self.image.topics();
+        if !is_first && (image.hash() == self.image.hash() || skips) {
+            return;
+        }
+        let had_directories = self.can(Capability::DirectoryAssignment);
+        self.image = image.clone();
+        self.replicas_due.get_or_insert(now + REPLICA_DELAY);
+        if is_first {
+            self.woken = Some(now);
+        }
+        // `4.4:metadata/…/publisher/BrokerRegistrationTracker.java`
+        let lacks_directories = self
+            .registration()
+            .is_some_and(|own| own.log_dirs.is_empty());
+        if lacks_directories && !had_directories && self.can(Capability::DirectoryAssignment) {
+            self.lifecycle.register_again(now);
+        }
+    }
+
+    /// The response to the request with this number; `None` if its connection was lost.
+    pub fn answered(
+        &mut self,
+        now: Time,
+        number: u32,
+        outcome: Option<&Result<ControllerResponse, RequestError>>,
+    ) {
+        if number % 2 == 1 {
+            if self.replica_channel.answered(now, number / 2, outcome) {
+                self.replicas_due.get_or_insert(now + REPLICA_DELAY);
+            }
+        } else if self.lifecycle.channel.answered(now, number / 2, outcome)
+            && let Some(outcome) = outcome
+        {
+            self.lifecycle.answered(now, outcome);
+            self.woken = Some(now);
+        }
+    }
+
+    /// Begins a shutdown, which is controlled if the broker has been unfenced.
+    pub fn begin_stop(&mut self, now: Time) {
+        let setting = self.config.server().lines.get("controlled.shutdown.enable");
+        let is_controlled = setting.is_none_or(|value| value.trim().eq_ignore_ascii_case("true"));
+        match self.state() {
+            BrokerState::PendingControlledShutdown => {}
+            BrokerState::Running if is_controlled => self.lifecycle.begin_controlled_shutdown(now),
+            _ => (self.lifecycle.state, self.woken) = (BrokerState::ShuttingDown, Some(now)),
+        }
+    }
+
+    /// The time at which [`Self::poll`] has work.
+    pub fn next_at(&self) -> Option<Time> {
+        let replicas = self
+            .replicas_due
+            .filter(|_| self.has_loaded_logs && !self.replica_channel.is_busy());
+        let all = [
+            self.woken,
+            self.lifecycle.next_at(),
+            replicas,
+            self.replica_channel.next_at(),
+        ];
+        all.into_iter().flatten().min().filter(|_| !self.is_stopped)
+    }
+
+    /// Does the work that is due, and returns the requests to send, with their receivers and numbers. `leader` is the leader that
+    /// raft knows. After an error, the broker must not run again.
+    pub fn poll(
+        &mut self,
+        now: Time,
+        leader: Option<NodeId>,
+        mut disk: Option<&mut dyn Disk>,
+        expansions: &mut IsrExpansions,
+    ) -> Result<Vec<(NodeId, u32, ControllerRequest)>, BrokerFault> {
+        self.woken = None;
+        if self.state() == BrokerState::ShuttingDown {
+            let epoch = self
+                .lifecycle
+                .epoch
+                .filter(|_| self.has_loaded_logs && !self.is_stopped);
+            if let (Some(dirs), Some(disk), Some(epoch)) = (&mut self.log_dirs, disk, epoch) {
+                dirs.close(disk, epoch)?;
+            }
+            self.is_stopped = true;
+            return Ok(Vec::new());
+        }
+        // Kafka sends the registration before it installs its publishers.
+        let has_asked = self.lifecycle.epoch.is_some() || self.lifecycle.refusal.is_some();
+        if !self.has_loaded_logs && self.offset.is_some() && has_asked {
+            self.load_logs(disk.as_mut().map(|disk| &mut **disk as &mut dyn Disk))?;
+        }
+        if self.has_loaded_logs {
+            self.lifecycle.logs_are_loaded(now);
+            if !self.replica_channel.is_busy()
+                && self.replicas_due.take_if(|at| *at <= now).is_some()
+            {
+                self.follow_replicas(now, disk, expansions)?;
+            }
+        }
+        let cordons = self.rules.is_some()
+            && self.state() != BrokerState::Starting
+            && self.can(Capability::CordonedLogDirs);
+        self.lifecycle.poll(now, || Status {
+            metadata_offset: self.offset.unwrap_or(-1),
+            offline_log_dirs: self
+                .log_dirs
+                .as_ref()
+                .map_or(Vec::new(), |dirs| dirs.ids(|_, is_online| !is_online)),
+            cordoned_log_dirs: cordons.then(|| self.cordoned.clone()),
+        })?;
+        let mut requests = Vec::new();
+        match self.lifecycle.channel.poll(now, leader) {
+            Polled::Nothing => {}
+            Polled::Send(to, number, request) => requests.push((to, number * 2, request)),
+            Polled::TimedOut => self.lifecycle.failed(now),
+        }
+        match self.replica_channel.poll(now, leader) {
+            Polled::Nothing => {}
+            Polled::Send(to, number, request) => requests.push((to, number * 2 + 1, request)),
+            Polled::TimedOut => self.replicas_due = Some(now),
+        }
+        Ok(requests)
+    }
+
+    fn load_logs(&mut self, disk: Option<&mut dyn Disk>) -> Result<(), BrokerFault> {
+        let server = self.config.server();
+        if let Some(rules) = &self.rules {
+            check_topic_configs(&self.image, rules)?;
+            self.warnings.extend(ignored_broker_configs(
+                &self.image,
+                self.id(),
+                server,
+                rules,
+            ));
+        }
+        let has_directories = self.can(Capability::DirectoryAssignment);
+        if let (Some(dirs), Some(disk)) = (&mut self.log_dirs, disk) {
+            // `4.4:metadata/…/MetadataVersionConfigValidator.java` has a fault handler that is not fatal.
+            if server.log_dirs.len() > 1 && !has_directories {
+                let what = "several log.dirs (JBOD) need metadata.version 3.7-IV2: until then, the controller does not learn of a failed directory";
+                self.warnings.push(what.to_owned());
+            }
+            dirs.load(
+                disk,
+                &self.image,
+                self.lifecycle.registration.incarnation_id,
+            )?;
+        }
+        self.has_loaded_logs = true;
+        Ok(())
+    }
+
+    fn follow_replicas(
+        &mut self,
+        now: Time,
+        disk: Option<&mut dyn Disk>,
+        expansions: &mut IsrExpansions,
+    ) -> Result<(), BrokerFault> {
+        let directories = match (&mut self.log_dirs, disk) {
+            (Some(dirs), Some(disk)) => dirs.follow(disk, &self.image)?,
+            _ => Vec::new(),
+        };
+        // An image without its registration shows the partitions of an earlier process.
+        let Some(own) = self.registration() else {
+            return Ok(());
+        };
+        let (broker, broker_epoch) = (own.broker_id, own.broker_epoch);
+        let topics = expansions.of(&self.image, self.id());
+        let request = if !directories.is_empty() && !own.log_dirs.is_empty() {
+            ControllerRequest::AssignReplicas(AssignReplicas {
+                broker,
+                broker_epoch,
+                directories,
+            })
+        } else if !topics.is_empty() {
+            ControllerRequest::AlterPartition(AlterPartition {
+                broker,
+                broker_epoch,
+                form: AlterPartitionForm::ById,
+                topics,
+            })
+        } else {
+            return Ok(());
+        };
+        self.replica_channel.enqueue(now, request);
+        Ok(())
+    }
+
+    fn can(&self, capability: Capability) -> bool {
+        let version = self.image.features().metadata_version();
+        version.is_some_and(|version| self.features.supports(version, capability))
+    }
+
+    /// The registration of this process in its own image.
+    pub fn registration(&self) -> Option<&RegisterBrokerRecord> {
+        self.image
+            .cluster()
+            .broker(self.id())
+            .filter(|own| own.incarnation_id == self.incarnation())
+    }
+
+    pub fn id(&self) -> NodeId {
+        self.lifecycle.registration.broker_id
+    }
+
+    /// The id of this process.
+    pub fn incarnation(&self) -> Uuid {
+        self.lifecycle.registration.incarnation_id
+    }
+
+    /// The rules of its release, if that is known.
+    pub fn rules(&self) -> Option<&Arc<Rules>> {
+        self.rules.as_ref()
+    }
+
+    pub fn state(&self) -> BrokerState {
+        self.lifecycle.state
+    }
+
+    /// Whether its shutdown is complete.
+    pub fn is_stopped(&self) -> bool {
+        self.is_stopped
+    }
+
+    /// Whether it runs, and has nothing to tell the controller except heartbeats.
+    pub fn is_settled(&self) -> bool {
+        self.state() == BrokerState::Running
+            && self.replicas_due.is_none()
+            && !self.replica_channel.is_busy()
+    }
+
+    /// The error of the last response to a registration or a heartbeat.
+    pub fn refusal(&self) -> Option<&RequestError> {
+        self.lifecycle.refusal.as_ref()
+    }
+
+    /// The metadata on which it acts, and the offset of their last record.
+    pub fn metadata(&self) -> Option<(&MetadataImage, i64)> {
+        self.offset.map(|offset| (&self.image, offset))
+    }
+
+    /// The errors that it has logged and survived.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+}

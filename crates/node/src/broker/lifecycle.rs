@@ -1,0 +1,230 @@
+//! Registration, heartbeats and controlled shutdown (`4.4:server/…/BrokerLifecycleManager.java`).
+
+use config::ServerConfig;
+use determinism::Time;
+use protocol::controller::{BrokerHeartbeat, BrokerRegistration, BrokerWish, HeartbeatReply};
+use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
+use records::Uuid;
+use releases::{Mutants, mutant};
+
+use super::fault::BrokerFault;
+use crate::controller_channel::RequestChannel;
+
+const CATCH_UP_INTERVAL: Time = Time::from_millis(10);
+const FIRST_SHUTDOWN_INTERVAL: Time = Time::from_millis(50);
+const REGISTRATION_TIMEOUT_MS: u64 = 60_000;
+
+/// Kafka's `BrokerState`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum BrokerState {
+    /// It registers, and reads the metadata up to its registration.
+    Starting,
+    /// It has caught up, and is still fenced.
+    Recovery,
+    /// It was unfenced. The controller may have fenced it again since.
+    Running,
+    PendingControlledShutdown,
+    ShuttingDown,
+}
+
+impl BrokerState {
+    /// The state in words, after "the broker".
+    pub fn words(self) -> &'static str {
+        match self {
+            BrokerState::Starting => "starts",
+            BrokerState::Recovery => "has caught up",
+            BrokerState::Running => "is unfenced",
+            BrokerState::PendingControlledShutdown => "asks for a controlled shutdown",
+            BrokerState::ShuttingDown => "shuts down",
+        }
+    }
+}
+
+/// What a heartbeat says about the rest of the broker.
+pub(super) struct Status {
+    pub(super) metadata_offset: i64,
+    pub(super) offline_log_dirs: Vec<Uuid>,
+    pub(super) cordoned_log_dirs: Option<Vec<Uuid>>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Lifecycle {
+    pub(super) registration: BrokerRegistration,
+    pub(super) state: BrokerState,
+    pub(super) epoch: Option<i64>,
+    /// The error of the last response.
+    pub(super) refusal: Option<RequestError>,
+    pub(super) channel: RequestChannel<ControllerRequest>,
+    interval: Time,
+    registration_deadline: Time,
+    is_registered: bool,
+    is_ready: bool,
+    has_shutdown_response: bool,
+    next_request: Option<Time>,
+    /// A request became due while another one was in flight.
+    is_overdue: bool,
+    mutants: Mutants,
+}
+
+impl Lifecycle {
+    pub(super) fn new(
+        registration: BrokerRegistration,
+        config: &ServerConfig,
+        mutants: Mutants,
+        now: Time,
+    ) -> Self {
+        let interval = config
+            .quorum
+            .broker_heartbeat_interval_ms
+            .max(1)
+            .unsigned_abs();
+        let interval = Time::from_millis(interval.into());
+        let timeout = config.lines.get("initial.broker.registration.timeout.ms");
+        let timeout = timeout.and_then(|ms| ms.trim().parse::<u32>().ok());
+        Lifecycle {
+            registration,
+            state: BrokerState::Starting,
+            epoch: None,
+            refusal: None,
+            channel: RequestChannel::new(interval),
+            interval,
+            registration_deadline: now
+                + Time::from_millis(timeout.map_or(REGISTRATION_TIMEOUT_MS, u64::from)),
+            is_registered: false,
+            is_ready: false,
+            has_shutdown_response: false,
+            next_request: Some(now),
+            is_overdue: false,
+            mutants,
+        }
+    }
+
+    /// Continues a process that is registered and unfenced.
+    pub(super) fn resume(&mut self, epoch: i64) {
+        (self.state, self.epoch) = (BrokerState::Running, Some(epoch));
+        (self.is_registered, self.is_ready) = (true, true);
+    }
+
+    pub(super) fn next_at(&self) -> Option<Time> {
+        let deadline = self.epoch.is_none().then_some(self.registration_deadline);
+        [self.next_request, self.channel.next_at(), deadline]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+
+    /// The logs are loaded, so the broker stops asking to stay fenced once it has caught up.
+    pub(super) fn logs_are_loaded(&mut self, now: Time) {
+        if self.state == BrokerState::Recovery && !std::mem::replace(&mut self.is_ready, true) {
+            self.schedule(now, Time::ZERO);
+        }
+    }
+
+    /// The same incarnation registers again, with its log directories.
+    pub(super) fn register_again(&mut self, now: Time) {
+        self.is_registered = false;
+        self.schedule(now, Time::ZERO);
+    }
+
+    pub(super) fn begin_controlled_shutdown(&mut self, now: Time) {
+        self.state = BrokerState::PendingControlledShutdown;
+        self.schedule(now, Time::ZERO);
+    }
+
+    pub(super) fn schedule(&mut self, now: Time, delay: Time) {
+        let is_overdue = std::mem::take(&mut self.is_overdue);
+        self.next_request = Some(if is_overdue { now } else { now + delay });
+    }
+
+    /// Puts the request that is due into the channel.
+    pub(super) fn poll(
+        &mut self,
+        now: Time,
+        status: impl FnOnce() -> Status,
+    ) -> Result<(), BrokerFault> {
+        if self.epoch.is_none() && now >= self.registration_deadline {
+            let why = self.refusal.as_ref().map_or(
+                "no active controller responded".to_owned(),
+                ToString::to_string,
+            );
+            return Err(BrokerFault::NotRegistered { why });
+        }
+        if self.next_request.take_if(|at| *at <= now).is_none() {
+            return Ok(());
+        }
+        if self.channel.is_busy() {
+            self.is_overdue = true;
+            return Ok(());
+        }
+        let request = match self.epoch.filter(|_| self.is_registered) {
+            None => ControllerRequest::RegisterBroker(self.registration.clone()),
+            Some(broker_epoch) => {
+                let status = status();
+                ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
+                    broker_id: self.registration.broker_id,
+                    broker_epoch,
+                    metadata_offset: status.metadata_offset,
+                    wish: match self.state {
+                        BrokerState::PendingControlledShutdown => BrokerWish::ShutDown,
+                        _ if self.is_ready => BrokerWish::Serve,
+                        _ => BrokerWish::Fence,
+                    },
+                    offline_log_dirs: status.offline_log_dirs,
+                    cordoned_log_dirs: status.cordoned_log_dirs,
+                })
+            }
+        };
+        self.channel.enqueue(now, request);
+        Ok(())
+    }
+
+    /// After a failure, the next request always waits for a whole interval.
+    pub(super) fn failed(&mut self, now: Time) {
+        self.is_overdue = false;
+        if !mutant!(self.mutants, HeartbeatNotRepeated) {
+            self.schedule(now, self.interval);
+        }
+    }
+
+    pub(super) fn answered(
+        &mut self,
+        now: Time,
+        outcome: &Result<ControllerResponse, RequestError>,
+    ) {
+        self.refusal = outcome.as_ref().err().cloned();
+        match outcome {
+            Ok(ControllerResponse::BrokerRegistered { epoch }) => {
+                (self.epoch, self.is_registered) = (Some(*epoch), true);
+                self.schedule(now, Time::ZERO);
+            }
+            Ok(ControllerResponse::Heartbeat(reply)) => {
+                let delay = self.heartbeat_answered(*reply);
+                self.schedule(now, delay);
+            }
+            Ok(_) | Err(_) => self.failed(now),
+        }
+    }
+
+    /// Returns the delay of the next heartbeat.
+    fn heartbeat_answered(&mut self, reply: HeartbeatReply) -> Time {
+        match self.state {
+            BrokerState::Starting => {
+                if reply.is_caught_up {
+                    self.state = BrokerState::Recovery;
+                }
+                return CATCH_UP_INTERVAL;
+            }
+            BrokerState::Recovery if !reply.is_fenced => self.state = BrokerState::Running,
+            BrokerState::PendingControlledShutdown if reply.should_shut_down => {
+                self.state = BrokerState::ShuttingDown
+            }
+            BrokerState::PendingControlledShutdown if !self.has_shutdown_response => {
+                self.has_shutdown_response = true;
+                return FIRST_SHUTDOWN_INTERVAL;
+            }
+            _ => {}
+        }
+        self.interval
+    }
+}

@@ -1,0 +1,336 @@
+//! The partition folders in `log.dirs` (`4.4:storage/…/log/LogManager.java`). A folder holds only its `partition.metadata`.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use disk::{Disk, DiskError, EntryKind, path};
+use image::MetadataImage;
+use raft_log::file::{read_if_exists, remove_if_exists};
+use raft_log::partition_metadata::{self, PartitionMetadata};
+use records::{NodeId, Uuid};
+
+use super::fault::BrokerFault;
+
+const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
+const METADATA_TOPIC: &str = "__cluster_metadata";
+const REMOTE_INDEX_CACHE: &str = "remote-log-index-cache";
+
+/// The id of a topic, and the number of a partition.
+type Partition = (Uuid, i32);
+
+/// For each directory id, the partitions that the metadata does not assign to it yet.
+pub(super) type Assignments = Vec<(Uuid, Vec<(Uuid, Vec<i32>)>)>;
+
+#[derive(Clone, Debug)]
+struct LogDir {
+    path: String,
+    id: Uuid,
+    is_online: bool,
+    partitions: usize,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct LogDirs {
+    broker: NodeId,
+    dirs: Vec<LogDir>,
+    /// Whether the `meta.properties` of a directory was unreadable, so that its id is unknown.
+    lacks_directory: bool,
+    /// The index of the directory, and the path of the folder.
+    folders: BTreeMap<Partition, (usize, String)>,
+}
+
+impl LogDirs {
+    /// `ids` has the readable ones of `configured` directories.
+    pub(super) fn new(broker: NodeId, ids: Vec<(String, Uuid)>, configured: usize) -> Self {
+        let dir = |(path, id)| LogDir {
+            path,
+            id,
+            is_online: true,
+            partitions: 0,
+        };
+        LogDirs {
+            broker,
+            lacks_directory: ids.len() < configured,
+            dirs: ids.into_iter().map(dir).collect(),
+            folders: BTreeMap::new(),
+        }
+    }
+
+    /// The ids of the directories for which `is_meant` holds, given their paths and whether they are online.
+    pub(super) fn ids(&self, is_meant: impl Fn(&str, bool) -> bool) -> Vec<Uuid> {
+        self.dirs
+            .iter()
+            .filter(|dir| is_meant(&dir.path, dir.is_online))
+            .map(|dir| dir.id)
+            .collect()
+    }
+
+    /// The broker epoch of the last clean shutdown, if all directories agree on it.
+    pub(super) fn previous_epoch(&self, disk: &mut dyn Disk) -> Result<Option<i64>, DiskError> {
+        let mut epochs = Vec::new();
+        for dir in &self.dirs {
+            let file = read_if_exists(disk, &path::join(&dir.path, CLEAN_SHUTDOWN_FILE))?;
+            epochs.push(file.and_then(|bytes| {
+                let (_, rest) = std::str::from_utf8(&bytes)
+                    .ok()?
+                    .split_once("\"brokerEpoch\":")?;
+                rest.split([',', '}']).next()?.trim().parse::<i64>().ok()
+            }));
+        }
+        epochs.dedup();
+        Ok(epochs
+            .first()
+            .copied()
+            .flatten()
+            .filter(|_| epochs.len() == 1 && !self.lacks_directory))
+    }
+
+    pub(super) fn close(&mut self, disk: &mut dyn Disk, epoch: i64) -> Result<(), BrokerFault> {
+        self.in_each(|dirs, at| {
+            let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
+            write(
+                disk,
+                &path::join(&dirs.dirs[at].path, CLEAN_SHUTDOWN_FILE),
+                &content.into(),
+            )
+            .map_err(BrokerFault::Disk)
+        })
+    }
+
+    /// Finds the partitions, and renames those that the image does not give this broker. `unique` is a part of the new names.
+    pub(super) fn load(
+        &mut self,
+        disk: &mut dyn Disk,
+        image: &MetadataImage,
+        unique: Uuid,
+    ) -> Result<(), BrokerFault> {
+        self.in_each(|dirs, at| {
+            let dir = dirs.dirs[at].path.clone();
+            remove_if_exists(disk, &path::join(&dir, CLEAN_SHUTDOWN_FILE))
+                .map_err(BrokerFault::Disk)?;
+            for entry in disk.list(&dir).map_err(BrokerFault::Disk)? {
+                if entry.kind != EntryKind::Directory || entry.name == REMOTE_INDEX_CACHE {
+                    continue;
+                }
+                let path = path::join(&dir, &entry.name);
+                match partition_of(&entry.name) {
+                    None => return Err(BrokerFault::UnknownFolder { path }),
+                    Some((METADATA_TOPIC, ..) | (.., Some(_))) => {}
+                    Some((_, number, None)) => {
+                        dirs.load_folder(disk, image, (at, path), number, unique)?
+                    }
+                }
+            }
+            Ok(())
+        })
+    }
+
+    fn load_folder(
+        &mut self,
+        disk: &mut dyn Disk,
+        image: &MetadataImage,
+        (at, folder): (usize, String),
+        number: i32,
+        unique: Uuid,
+    ) -> Result<(), BrokerFault> {
+        let file = path::join(&folder, partition_metadata::FILE_NAME);
+        let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
+        let id = bytes.and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
+        let Some(partition) = id
+            .map(|id| (id.topic_id, number))
+            .filter(|one| self.has_replica(image, *one))
+        else {
+            let stray = format!(
+                "{folder}.{:032x}-stray",
+                u128::from_be_bytes(*unique.as_bytes())
+            );
+            return rename_folder(disk, &folder, &stray).map_err(BrokerFault::Disk);
+        };
+        self.dirs[at].partitions += 1;
+        match self.folders.insert(partition, (at, folder.clone())) {
+            Some((_, first)) => Err(BrokerFault::DuplicatePartition {
+                first,
+                second: folder,
+            }),
+            None => Ok(()),
+        }
+    }
+
+    fn has_replica(&self, image: &MetadataImage, (topic, number): Partition) -> bool {
+        let partition = image
+            .topics()
+            .with_id(topic)
+            .and_then(|topic| topic.partition(number));
+        partition.is_some_and(|partition| partition.replicas.contains(&self.broker.0))
+    }
+
+    /// Creates and deletes folders as the image says.
+    pub(super) fn follow(
+        &mut self,
+        disk: &mut dyn Disk,
+        image: &MetadataImage,
+    ) -> Result<Assignments, BrokerFault> {
+        let gone: Vec<Partition> = self
+            .folders
+            .keys()
+            .copied()
+            .filter(|one| !self.has_replica(image, *one))
+            .collect();
+        for partition in gone {
+            if let Some((at, folder)) = self
+                .folders
+                .remove(&partition)
+                .filter(|(at, _)| self.dirs[*at].is_online)
+            {
+                self.dirs[at].partitions -= 1;
+                self.check(at, disk.remove_dir(&folder).map_err(BrokerFault::Disk))?;
+            }
+        }
+        let mut wrong: BTreeMap<Uuid, BTreeMap<Uuid, Vec<i32>>> = BTreeMap::new();
+        for topic in image.topics().iter() {
+            for partition in topic.partitions() {
+                let Some(place) = partition
+                    .replicas
+                    .iter()
+                    .position(|id| *id == self.broker.0)
+                else {
+                    continue;
+                };
+                let (key, assigned) = (
+                    (topic.id(), partition.partition_id),
+                    partition.directories[place],
+                );
+                if !self.folders.contains_key(&key) {
+                    self.create(disk, topic.name(), key, assigned)?;
+                }
+                let actual = self.folders.get(&key).map(|(at, _)| self.dirs[*at].id);
+                if let Some(actual) = actual.filter(|actual| *actual != assigned) {
+                    wrong
+                        .entry(actual)
+                        .or_default()
+                        .entry(key.0)
+                        .or_default()
+                        .push(key.1);
+                }
+            }
+        }
+        Ok(wrong
+            .into_iter()
+            .map(|(dir, topics)| (dir, topics.into_iter().collect()))
+            .collect())
+    }
+
+    /// A replica that may lie in a failed directory stays offline.
+    fn create(
+        &mut self,
+        disk: &mut dyn Disk,
+        topic: &str,
+        partition: Partition,
+        assigned: Uuid,
+    ) -> Result<(), BrokerFault> {
+        let online = || (0..self.dirs.len()).filter(|at| self.dirs[*at].is_online);
+        let may_move =
+            assigned.is_reserved() || !self.lacks_directory && online().count() == self.dirs.len();
+        let emptiest = online()
+            .min_by_key(|at| self.dirs[*at].partitions)
+            .filter(|_| may_move);
+        let Some(at) = online()
+            .find(|at| self.dirs[*at].id == assigned)
+            .or(emptiest)
+        else {
+            return Ok(());
+        };
+        let folder = path::join(&self.dirs[at].path, &format!("{topic}-{}", partition.1));
+        let content = PartitionMetadata {
+            version: 0,
+            topic_id: partition.0,
+        }
+        .to_bytes();
+        let created = disk.create_dir_all(&folder).and_then(|()| {
+            write(
+                disk,
+                &path::join(&folder, partition_metadata::FILE_NAME),
+                &content,
+            )
+        });
+        self.dirs[at].partitions += 1;
+        self.folders.insert(partition, (at, folder));
+        self.check(at, created.map_err(BrokerFault::Disk))
+    }
+
+    fn in_each(
+        &mut self,
+        mut work: impl FnMut(&mut Self, usize) -> Result<(), BrokerFault>,
+    ) -> Result<(), BrokerFault> {
+        for at in 0..self.dirs.len() {
+            if self.dirs[at].is_online {
+                let result = work(self, at);
+                self.check(at, result)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// An I/O error takes a directory offline. It is fatal only for the last one.
+    fn check(&mut self, at: usize, result: Result<(), BrokerFault>) -> Result<(), BrokerFault> {
+        if matches!(&result, Err(BrokerFault::Disk(error)) if *error != DiskError::Crash) {
+            self.dirs[at].is_online = false;
+            if self.dirs.iter().any(|dir| dir.is_online) {
+                return Ok(());
+            }
+        }
+        result
+    }
+}
+
+fn write(disk: &mut dyn Disk, file: &str, content: &Bytes) -> Result<(), DiskError> {
+    disk.create(file)?;
+    disk.append(file, content)?;
+    disk.sync(file)
+}
+
+/// [`Disk`] renames only files.
+fn rename_folder(disk: &mut dyn Disk, from: &str, to: &str) -> Result<(), DiskError> {
+    disk.create_dir_all(to)?;
+    for entry in disk.list(from)? {
+        disk.rename(&path::join(from, &entry.name), &path::join(to, &entry.name))?;
+    }
+    disk.remove_dir(from)
+}
+
+/// The topic, the partition and the suffix in the name of a folder (`parseTopicPartitionName` in `4.4:storage/…/log/LocalLog.java`).
+fn partition_of(folder: &str) -> Option<(&str, i32, Option<&str>)> {
+    let suffix = ["-delete", "-future", "-stray"]
+        .into_iter()
+        .find(|suffix| folder.ends_with(suffix));
+    let name = if suffix.is_some() {
+        folder.rsplit_once('.')?.0
+    } else {
+        folder
+    };
+    let (topic, number) = name
+        .rsplit_once('-')
+        .filter(|(topic, _)| !topic.is_empty())?;
+    Some((topic, number.parse().ok()?, suffix))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::partition_of;
+
+    #[test]
+    fn names_of_folders() {
+        assert_eq!(partition_of("a-b.c-12"), Some(("a-b.c", 12, None)));
+        assert_eq!(partition_of("a-3.0f-stray"), Some(("a", 3, Some("-stray"))));
+        for name in [
+            "lost+found",
+            "-1",
+            "a-",
+            "a-1.bak",
+            "a-1-delete",
+            "a-99999999999",
+        ] {
+            assert_eq!(partition_of(name), None, "{name}");
+        }
+    }
+}

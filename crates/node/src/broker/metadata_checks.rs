@@ -1,0 +1,71 @@
+//! Content of the metadata that a broker's release rejects.
+
+use config::{ConfigError, ServerConfig};
+use image::MetadataImage;
+use image::parts::configs::{BROKER, TOPIC};
+use records::NodeId;
+use releases::Rules;
+use releases::topic_configs::{ConfigKind, TopicConfig};
+
+use super::fault::BrokerFault;
+
+/// The log manager parses the configs of all topics at its start, also of those without a replica on this broker
+/// (`fetchTopicConfigOverrides` in `4.4:storage/…/log/LogManager.java`). It ignores unknown keys.
+pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Result<(), BrokerFault> {
+    for (resource, topic, key, value) in image.configs().iter() {
+        let config = TopicConfig::named(rules.features.line, key).filter(|_| resource == TOPIC);
+        let Some(kind) = config.map(|config| config.kind) else {
+            continue;
+        };
+        if is_valid(kind, value) || image.topics().named(topic).is_none() {
+            continue;
+        }
+        let why = match (kind, value.trim().parse::<i64>()) {
+            (ConfigKind::Number(min, _), Ok(number)) if number < min => {
+                format!("below the minimum of {min}")
+            }
+            _ => format!("which {} does not accept", rules.release),
+        };
+        let [topic, key, value] = [topic, key, value].map(str::to_owned);
+        return Err(BrokerFault::TopicConfig {
+            topic,
+            key,
+            value,
+            why,
+        });
+    }
+    Ok(())
+}
+
+fn is_valid(kind: ConfigKind, value: &str) -> bool {
+    match kind {
+        ConfigKind::Number(min, max) => value
+            .trim()
+            .parse()
+            .is_ok_and(|number: i64| (min..=max).contains(&number)),
+        _ => true,
+    }
+}
+
+/// A broker logs an error for an invalid dynamic config, and runs without it (`fromPersistentProps` in
+/// `4.4:core/…/server/DynamicBrokerConfig.scala`).
+pub(super) fn ignored_broker_configs(
+    image: &MetadataImage,
+    id: NodeId,
+    config: &ServerConfig,
+    rules: &Rules,
+) -> Vec<String> {
+    let own = id.to_string();
+    let dynamic = image
+        .configs()
+        .of(BROKER, "")
+        .chain(image.configs().of(BROKER, &own));
+    let ignored = dynamic.filter_map(|(name, value)| {
+        let mut lines = config.lines.clone();
+        lines.insert(name.to_owned(), value.to_owned());
+        let error = ServerConfig::parse(rules, lines).err()?;
+        matches!(&error, ConfigError::Value { key, .. } if key == name)
+            .then(|| format!("{} ignores a dynamic broker config: {error}", rules.release))
+    });
+    ignored.collect()
+}

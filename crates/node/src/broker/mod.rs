@@ -1,0 +1,19 @@
+//! The part of a broker that concerns the quorum: its lifecycle, its log directories, and the ISRs of its partitions.
+//!
+//! There are no messages and no replication. Source: `4.4:core/…/server/BrokerServer.scala`.
+
+#[expect(
+    clippy::module_inception,
+    reason = "the main type's file bears its name"
+)]
+mod broker;
+mod fault;
+mod lifecycle;
+mod log_dirs;
+mod metadata_checks;
+mod replicas;
+
+pub use broker::{Broker, broker_features};
+pub use fault::BrokerFault;
+pub use lifecycle::BrokerState;
+pub use replicas::IsrExpansions;

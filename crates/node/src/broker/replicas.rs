@@ -1,0 +1,83 @@
+//! What leaders tell the controller about their ISRs (`4.4:core/…/cluster/Partition.scala`).
+//!
+//! No data is replicated, so a follower counts as caught up once it is unfenced and its log directory is online.
+
+use std::collections::BTreeMap;
+
+use image::MetadataImage;
+use protocol::controller::{AlteredTopic, InSync};
+use records::NodeId;
+use records::metadata::{PartitionRecord, RegisterBrokerRecord};
+
+const RECOVERED: i8 = 0;
+
+/// The `AlterPartition` changes that an image calls for, by leader. Brokers that read the same image share one search.
+#[derive(Clone, Debug, Default)]
+pub struct IsrExpansions {
+    image_hash: Option<u64>,
+    by_leader: BTreeMap<i32, Vec<AlteredTopic>>,
+}
+
+impl IsrExpansions {
+    pub(super) fn of(&mut self, image: &MetadataImage, leader: NodeId) -> Vec<AlteredTopic> {
+        if self.image_hash.replace(image.hash()) != Some(image.hash()) {
+            self.search(image);
+        }
+        self.by_leader.get(&leader.0).cloned().unwrap_or_default()
+    }
+
+    fn search(&mut self, image: &MetadataImage) {
+        let brokers = image
+            .cluster()
+            .brokers()
+            .filter(|one| !one.fenced && !one.in_controlled_shutdown);
+        let brokers: BTreeMap<_, _> = brokers.map(|one| (one.broker_id, one)).collect();
+        self.by_leader.clear();
+        for topic in image.topics().iter() {
+            for partition in topic.partitions() {
+                let Some(change) = change(partition, &brokers) else {
+                    continue;
+                };
+                let topics = self.by_leader.entry(partition.leader).or_default();
+                match topics.last_mut().filter(|last| last.id == topic.id()) {
+                    Some(last) => last.partitions.push(change),
+                    None => topics.push(AlteredTopic {
+                        name: topic.name().to_owned(),
+                        id: topic.id(),
+                        partitions: vec![change],
+                    }),
+                }
+            }
+        }
+    }
+}
+
+/// After an unclean election, a leader first reports that it has recovered.
+fn change(
+    partition: &PartitionRecord,
+    in_service: &BTreeMap<i32, &RegisterBrokerRecord>,
+) -> Option<InSync> {
+    let is_recovered = partition.leader_recovery_state == RECOVERED;
+    if is_recovered && partition.isr.len() == partition.replicas.len() {
+        return None;
+    }
+    let replicas = partition.replicas.iter().zip(&partition.directories);
+    let caught_up = replicas.filter(|(id, directory)| {
+        let is_online = |broker: &&RegisterBrokerRecord| {
+            directory.is_reserved()
+                || broker.log_dirs.is_empty()
+                || broker.log_dirs.contains(directory)
+        };
+        is_recovered && !partition.isr.contains(id) && in_service.get(id).is_some_and(is_online)
+    });
+    let isr = partition.isr.iter().chain(caught_up.map(|(id, _)| id));
+    let isr = isr.map(|id| Some((*id, in_service.get(id)?.broker_epoch)));
+    let isr: Vec<(i32, i64)> = isr.collect::<Option<_>>()?;
+    (!is_recovered || isr.len() > partition.isr.len()).then_some(InSync {
+        partition: partition.partition_id,
+        leader_epoch: partition.leader_epoch,
+        partition_epoch: partition.partition_epoch,
+        isr,
+        recovery_state: RECOVERED,
+    })
+}

@@ -1,0 +1,130 @@
+//! The profiles `brokers` and `combined`.
+
+use config::ProcessRole;
+use determinism::{Rng, Time};
+use quorum_controller::request::Execution;
+use records::NodeId;
+use records::feature::METADATA_VERSION;
+use releases::{Release, Rules};
+use scenario::action::{Change, ClientAction, NodeSelector, Nodes};
+use scenario::condition::{Count, Fact, PartitionState};
+use scenario::{Condition, Spanned};
+
+use super::liveness::{self, LIVENESS_BOUND, LIVES};
+use super::outcome::SeedOutcome;
+use crate::cluster::{Cluster, ClusterShape, Faults, Strikes, Supervision};
+
+const BROKERS_SERVE: &str = "LIVE-2";
+
+/// Shorter than Kafka's defaults, so that faults outlast sessions, and leaders return to their preferred replicas.
+const SETTINGS: [(&str, &str); 3] = [
+    ("broker.session.timeout.ms", "3000"),
+    ("broker.heartbeat.interval.ms", "1000"),
+    ("leader.imbalance.check.interval.seconds", "7"),
+];
+
+const TOPIC_CONFIGS: [(&str, &str); 4] = [
+    ("min.insync.replicas", "1"),
+    ("min.insync.replicas", "3"),
+    ("unclean.leader.election.enable", "true"),
+    ("retention.ms", "1000"),
+];
+
+/// A cluster that serves; then faults, changes of topics, and upgrades; then none of these.
+pub(super) fn seed(
+    seed: u64,
+    shape: ClusterShape,
+    rules: &[Rules],
+    is_combined: bool,
+) -> SeedOutcome {
+    let mut rng = Rng::from_seed(seed).fork("brokers");
+    let releases: Vec<Release> = rules.iter().map(|rules| rules.release).collect();
+    let count = if is_combined {
+        rng.range(0, 2)
+    } else {
+        rng.range(2, 5)
+    };
+    let brokers: Vec<Release> = (0..count)
+        .filter_map(|_| rng.pick(&releases).copied())
+        .collect();
+    let shape = shape
+        .with_drawn_checkpoints(rules)
+        .with_brokers(&brokers, is_combined)
+        .with_settings(&SETTINGS);
+    let mut cluster = shape.cluster(Supervision::OfAll);
+    cluster.start_all(|| Time::from_millis(rng.below(3_000)));
+    let (voters, others): (Vec<NodeId>, Vec<NodeId>) = cluster
+        .ids()
+        .into_iter()
+        .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
+    let faults = Faults::drawn(
+        cluster.run.world().stream("faults"),
+        voters,
+        Strikes::AtStages,
+    )
+    .with_fragile(others);
+    let drawn = format!("{shape}; {faults}");
+    let mut recovered_in = cluster
+        .wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))
+        .and_then(|_| serve(&mut cluster));
+    if recovered_in.is_some() {
+        // Every node is registered, so the controller refuses a feature level that one of them lacks.
+        cluster.wait(Fact::Quiet, LIVENESS_BOUND, Some(LIVES));
+        let end = cluster.run.now() + Time::from_millis(rng.range(10_000, 30_000));
+        cluster.director.begin_faults(cluster.run.now(), faults);
+        while cluster.run.now() < end {
+            change(&mut cluster, &mut rng, &releases);
+            cluster.run_for(Time::from_millis(rng.range(50, 2_000)));
+        }
+        recovered_in =
+            liveness::phase(&mut cluster).and_then(|quorum| Some(quorum + serve(&mut cluster)?));
+    }
+    SeedOutcome::of(cluster, seed, drawn, recovered_in)
+}
+
+fn serve(cluster: &mut Cluster) -> Option<Time> {
+    let brokers = Nodes(vec![Spanned::made(NodeSelector::Brokers)]);
+    let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
+    cluster.wait(
+        Condition::all([Fact::Unfenced(brokers), in_sync]),
+        LIVENESS_BOUND,
+        Some(BROKERS_SERVE),
+    )
+}
+
+fn change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
+    let made = |text: &str| Spanned::made(text.to_owned());
+    let topic = made(&format!("t{}", rng.below(4)));
+    let release = *rng.pick(releases).expect("some release is explored");
+    match rng.below(10) {
+        0..4 => cluster.act(ClientAction::CreateTopic {
+            name: topic,
+            partitions: rng.range(1, 4) as u32,
+        }),
+        4 => cluster.act(ClientAction::DeleteTopic(topic)),
+        5..8 => {
+            let (key, value) = rng.pick(&TOPIC_CONFIGS).expect("there are some");
+            cluster.act(ClientAction::SetTopicConfig {
+                topic,
+                key: made(key),
+                value: made(value),
+            });
+        }
+        8 => cluster.act(ClientAction::UpdateFeature {
+            feature: made(METADATA_VERSION),
+            level: made(&release.rules().features.latest_production.0.to_string()),
+            change: Change::Upgrade,
+            execution: Execution::Apply,
+        }),
+        // To the newest release, so that no node is ever downgraded.
+        _ => {
+            let id = rng
+                .pick(&cluster.ids())
+                .copied()
+                .expect("a cluster has nodes");
+            cluster
+                .director
+                .next_runs(id, releases.iter().copied().fold(release, Release::max));
+        }
+    }
+}
