@@ -3,7 +3,7 @@ use std::fmt::Write as _;
 
 use engine::run::Quirks;
 use invariants::Violation;
-use rehearse::upgrade::{Outcome, Path, Scope, run_with};
+use rehearse::upgrade::{BrokerPath, Outcome, Path, Scope, Topology, run_with};
 use releases::{Release, RuleInForce};
 use scenario::Scenario;
 use search::explore::{Exploration, Reached};
@@ -20,11 +20,26 @@ enum Kind {
         exploration: Box<Exploration>,
         new_only: bool,
     },
-    Paths {
-        releases: Vec<Release>,
-        scope: Scope,
-        quirks: Quirks,
-    },
+    Paths(Paths),
+}
+
+#[derive(Clone, Debug)]
+struct Paths {
+    releases: Vec<Release>,
+    scope: Scope,
+    quirks: Quirks,
+    with_brokers: bool,
+}
+
+impl Paths {
+    fn run(&self, seed: u64) -> Outcome {
+        let path = Path::drawn_among(seed, self.scope, &self.releases);
+        if self.with_brokers {
+            BrokerPath::new(path, Topology::drawn(seed)).run(seed, &self.quirks)
+        } else {
+            run_with(&path, seed, &self.quirks)
+        }
+    }
 }
 
 /// The run of a seed, in full.
@@ -51,11 +66,21 @@ impl Campaign {
 
     /// Upgrade paths through these releases.
     pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: Quirks) -> Self {
-        Campaign(Kind::Paths {
+        Campaign(Kind::Paths(Paths {
             releases,
             scope,
             quirks,
-        })
+            with_brokers: false,
+        }))
+    }
+
+    /// The same paths in clusters with brokers or combined nodes. Other campaigns stay as they are.
+    #[must_use]
+    pub fn with_brokers(mut self) -> Self {
+        if let Kind::Paths(paths) = &mut self.0 {
+            paths.with_brokers = true;
+        }
+        self
     }
 
     /// What enough seeds must reach.
@@ -66,7 +91,7 @@ impl Campaign {
                 .into_iter()
                 .map(Point::from)
                 .collect(),
-            Kind::Paths { .. } => BTreeSet::new(),
+            Kind::Paths(_) => BTreeSet::new(),
         }
     }
 
@@ -74,7 +99,7 @@ impl Campaign {
     pub fn rules(&self) -> Vec<RuleInForce> {
         match &self.0 {
             Kind::Faults { exploration, .. } => exploration.rules_in_force(),
-            Kind::Paths { .. } => Vec::new(),
+            Kind::Paths(_) => Vec::new(),
         }
     }
 
@@ -110,15 +135,7 @@ impl Campaign {
                     recovery_us: outcome.recovered_in.map(determinism::Time::as_micros),
                 }
             }
-            Kind::Paths {
-                releases,
-                scope,
-                quirks,
-            } => path_result(&run_with(
-                &Path::drawn_among(seed, *scope, releases),
-                seed,
-                quirks,
-            )),
+            Kind::Paths(paths) => path_result(&paths.run(seed)),
         }
     }
 
@@ -141,12 +158,8 @@ impl Campaign {
                 }
                 (outcome.hash, outcome.scenario(), text, outcome.violations)
             }
-            Kind::Paths {
-                releases,
-                scope,
-                quirks,
-            } => {
-                let outcome = run_with(&Path::drawn_among(seed, *scope, releases), seed, quirks);
+            Kind::Paths(paths) => {
+                let outcome = paths.run(seed);
                 (
                     outcome.rehearsal.hash,
                     outcome.scenario(),
@@ -194,7 +207,7 @@ fn path_result(outcome: &Outcome) -> SeedResult {
     SeedResult {
         seed: outcome.rehearsal.seed,
         hash: outcome.rehearsal.hash,
-        drawn: outcome.path.to_string(),
+        drawn: format!("{}{}", outcome.topology, outcome.path),
         reached: points.collect::<BTreeSet<_>>().into_iter().collect(),
         path: Some(PathResult {
             end,

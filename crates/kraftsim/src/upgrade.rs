@@ -1,4 +1,4 @@
-//! Upgrade paths as properties: `paths` and `any_paths` (feature `proptest`) draw them, [`run`] tries one under a seed.
+//! Upgrade paths as properties: `paths`, `any_paths` and `broker_paths` (feature `proptest`) draw them, [`run`] tries one under a seed.
 //!
 //! A path that fails is shrunk to few nodes and few steps, and [`write_scenario`] writes its run as a scenario file.
 //!
@@ -18,13 +18,13 @@ use std::fs;
 mod strategy;
 
 #[cfg(feature = "proptest")]
-pub use strategy::{Paths, Shrinking, any_paths, paths};
+pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
 
 pub use simulator::rehearse::Step;
 pub use simulator::run::Quirks;
 pub use simulator::upgrade::{
-    Beyond, CRASH_POINTS, Checkpoints, Ending, Leg, Outcome, Path, PathBuilder, PathError, Scope,
-    Standing, Start, run, run_with,
+    Beyond, BrokerPath, CRASH_POINTS, Checkpoints, Ending, Leg, Outcome, Path, PathBuilder,
+    PathError, Scope, Standing, Start, Topology, run, run_with,
 };
 
 /// Writes the run as a scenario with its output into `file`, and says what went wrong. While a path is shrunk each shorter one

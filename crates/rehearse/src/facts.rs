@@ -1,6 +1,6 @@
 //! What the leader of a quorum knows of it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use node::Node;
 use records::NodeId;
@@ -10,8 +10,6 @@ use records::feature::{
 use releases::Rules;
 
 use super::diagnose::{is_led, key_of};
-use super::inventory::OldBroker;
-use super::plan::Step;
 use engine::run::{Run, version_name};
 use world::Machine;
 
@@ -117,25 +115,6 @@ pub(super) fn needs(run: &Run, ids: &[NodeId]) -> bool {
         let others = others.filter(|node| !ids.contains(&node.id()) && is_led(run.world(), node));
         others.filter(|node| voters.is_voter(key_of(node))).count() <= voters.len() / 2
     })
-}
-
-/// The brokers whose registrations do not allow a step. A combined node is upgraded with its controller.
-pub(super) fn old_brokers(run: &Run, step: Option<&Step>) -> BTreeSet<OldBroker> {
-    let (Some(Step::UpdateFeature { feature, level, .. }), Some(leader)) =
-        (step, run.leading_node())
-    else {
-        return BTreeSet::new();
-    };
-    let brokers = leader.image().cluster().brokers().map(|broker| {
-        let known = broker.features.iter().find(|known| known.name == *feature);
-        OldBroker {
-            id: NodeId(broker.broker_id),
-            max_level: known.map_or(0, |known| known.max_supported_version),
-        }
-    });
-    brokers
-        .filter(|broker| broker.max_level < *level && run.world().machine(broker.id).is_none())
-        .collect()
 }
 
 fn voters(node: &Node) -> Vec<NodeId> {

@@ -2,22 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use config::ProcessRole;
 use determinism::Time;
-use image::parts::topics::TopicImage;
 use node::NodeConfig;
 use quorum_controller::request::Execution;
 use records::NodeId;
-use records::feature::UnstableFeatureVersions;
-use records::metadata::RegisterBrokerRecord;
 use releases::Release;
 
+use super::broker_outcome::BrokerWatch;
 use super::facts::needs;
 use super::loss::LogsHeld;
 use super::plan::{
     Beat, CrashPoint, Edit, Exchange, PhaseFault, Plan, RollOrder, StartOrder, Step,
 };
 use super::preamble;
-use super::quiet::Quiet;
+use super::quiet::{Quiet, brokers_to_start, time_to_register};
 use engine::observer::log_reader;
 use engine::run::{Run, Setting};
 use scenario::Command;
@@ -32,13 +31,6 @@ use world::{Machine, STOP_LIMIT, World};
 
 /// The longest time between the first start of a node and the last, where chance decides.
 const START_SPREAD: Time = Time::from_secs(3);
-/// With more partitions, the registrations are amended. A new incarnation would leave every ISR, and these records, which no two
-/// seeds can share, have no effect on the feature levels that the controller accepts.
-const MAX_PARTITIONS_FOR_BROKER_RESTARTS: usize = 5_000;
-/// How often brokers try to register.
-const BROKER_TRIES: u32 = 3;
-/// The longest time after a session's end until the controller has seen it.
-const SESSION_CHECK: Time = Time::from_secs(3);
 /// How long an administrator waits before asking again.
 const BETWEEN_ATTEMPTS: Time = Time::from_secs(5);
 /// How long an administrator waits for an answer: `request.timeout.ms` of Kafka's tools.
@@ -55,6 +47,7 @@ pub(super) struct Journey<'a> {
     pub(super) quiet_since: Time,
     /// The nodes that this phase took down although the quorum needed them.
     pub(super) no_quorum_without: BTreeSet<NodeId>,
+    pub(super) brokers: BrokerWatch,
 }
 
 impl<'a> Journey<'a> {
@@ -94,6 +87,7 @@ impl<'a> Journey<'a> {
             stopped_after: None,
             quiet_since: Time::ZERO,
             no_quorum_without: BTreeSet::new(),
+            brokers: BrokerWatch::default(),
         };
         journey.plan_crash();
         journey
@@ -166,19 +160,30 @@ impl<'a> Journey<'a> {
         match step {
             Step::Restart(exchange, order) => {
                 let all = self.cluster.ids();
-                self.stop(&all);
+                // A controlled shutdown needs the quorum.
+                let (controllers, brokers): (Vec<_>, Vec<_>) =
+                    all.iter().partition(|id| self.is_controller(**id));
+                self.stop(&brokers);
+                self.stop(&controllers);
                 for id in &all {
                     self.exchange(*id, exchange);
                 }
                 self.start(&all, order);
             }
             Step::Roll(exchange, order) => self.roll(exchange, order),
+            Step::RollBrokers(release) => self.roll_brokers(&self.separate_brokers(), *release),
+            Step::CreateTopic(name, partitions) => self.ask(ClientAction::CreateTopic {
+                name: Spanned::made(name.clone()),
+                partitions: *partitions,
+            }),
             Step::UpdateFeature {
                 feature,
                 level,
                 change,
             } => {
-                self.roll_brokers();
+                if !self.roll_old_brokers(feature, *level) {
+                    return;
+                }
                 self.ask_until_granted(&ClientAction::UpdateFeature {
                     feature: Spanned::made(feature.clone()),
                     level: Spanned::made(level.to_string()),
@@ -249,6 +254,7 @@ impl<'a> Journey<'a> {
             .act(ProcessAction::Stop(Nodes::some(running.clone()), None));
         let all_down = |run: &Run| running.iter().all(|id| !run.is_up(*id));
         self.cluster.run_until(STOP_LIMIT, all_down);
+        self.brokers.note_outage(&self.cluster.run, &running);
     }
 
     /// The node's next process runs, and reads, what is new for it.
@@ -270,12 +276,21 @@ impl<'a> Journey<'a> {
         self.cluster.run.world_mut().add(config.clone(), rules);
     }
 
-    fn roll(&mut self, exchange: &Exchange, order: &RollOrder) {
+    pub(super) fn is_controller(&self, id: NodeId) -> bool {
+        self.run().has_role(id, ProcessRole::Controller)
+    }
+
+    pub(super) fn roll(&mut self, exchange: &Exchange, order: &RollOrder) {
         let order = match order {
             RollOrder::Given(ids) => ids.clone(),
             RollOrder::LeaderLast => {
                 let leader = self.run().leader();
                 let mut ids = self.cluster.ids();
+                ids.retain(|id| {
+                    self.is_controller(*id)
+                        || exchange.releases.contains_key(id)
+                        || exchange.configs.contains_key(id)
+                });
                 ids.sort_by_key(|id| (Some(*id) == leader, *id));
                 ids
             }
@@ -285,57 +300,13 @@ impl<'a> Journey<'a> {
             self.exchange(id, exchange);
             self.start(&[id], &StartOrder::default());
             self.settle();
-            if self.run().active().is_none() || !self.run().is_up(id) {
+            let broker = self.cluster.machine(id).node().and_then(node::Node::broker);
+            let is_fenced = broker.is_some_and(|broker| self.run().why_fenced(broker).is_some());
+            if self.run().active().is_none() || !self.run().is_up(id) || is_fenced {
                 self.stopped_after = Some(id);
                 return;
             }
         }
-    }
-
-    /// Brokers are not simulated: before features change, they are taken to run what the active controller runs. Each registers
-    /// again once the session of its last process has ended; a controller that is new gives them another session.
-    fn roll_brokers(&mut self) {
-        for _ in 0..BROKER_TRIES {
-            let Some((release, session)) = self.brokers_behind() else {
-                return;
-            };
-            self.cluster.run_for(session + SESSION_CHECK);
-            let is_large = self.run().leading_node().is_some_and(|node| {
-                let mut partitions = node
-                    .image()
-                    .topics()
-                    .iter()
-                    .flat_map(TopicImage::partitions);
-                partitions.nth(MAX_PARTITIONS_FOR_BROKER_RESTARTS).is_some()
-            });
-            self.ask(if is_large {
-                ClientAction::AmendBrokers(release)
-            } else {
-                ClientAction::RegisterBrokers(release)
-            });
-        }
-    }
-
-    /// What the active controller runs, and how long sessions are, where a broker is registered with other levels of
-    /// metadata.version than that release supports.
-    fn brokers_behind(&self) -> Option<(Release, Time)> {
-        let machine = self.run().world().machine(self.run().active()?)?;
-        let rules = machine.rules();
-        let features = rules
-            .features
-            .supported_features(UnstableFeatureVersions::Disabled);
-        let newest = |name: &str| {
-            let known = features.iter().find(|(known, _)| *known == name);
-            known.map(|(_, range)| range.max)
-        };
-        let is_behind = |broker: &RegisterBrokerRecord| {
-            let mut own = broker.features.iter();
-            own.any(|own| Some(own.max_supported_version) != newest(&own.name))
-        };
-        let mut brokers = machine.node()?.image().cluster().brokers();
-        let timeout_ms = machine.config().server().quorum.broker_session_timeout_ms;
-        let session = Time::from_millis(u64::try_from(timeout_ms).unwrap_or_default());
-        brokers.any(is_behind).then_some((rules.release, session))
     }
 
     fn ask_until_granted(&mut self, request: &ClientAction) {
@@ -361,6 +332,7 @@ impl<'a> Journey<'a> {
         self.cluster.hold_down(id);
         let led = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.cluster.run_until(self.plan.phase_limit, led);
+        self.brokers.note_outage(&self.cluster.run, &[id]);
         self.start(&[id], &StartOrder::default());
     }
 
@@ -414,7 +386,25 @@ impl<'a> Journey<'a> {
     pub(super) fn settle(&mut self) -> bool {
         let mut quiet = Quiet::default();
         let limit = self.plan.phase_limit;
-        let is_quiet = self.cluster.run_until(limit, |run| quiet.is_reached(run));
+        let plan = self.plan;
+        let mut is_quiet = false;
+        // Only an active controller knows which other brokers there are.
+        self.cluster.run_until(limit, |run| {
+            is_quiet = quiet.is_reached(run);
+            is_quiet || !brokers_to_start(run, plan).is_empty()
+        });
+        let others = brokers_to_start(self.run(), plan);
+        if !others.is_empty() {
+            for id in others {
+                self.cluster.act(ClientAction::StartBroker(id, None));
+            }
+            self.cluster.run_for(Time::ZERO);
+            quiet = Quiet::default();
+            is_quiet = self.cluster.run_until(limit, |run| quiet.is_reached(run));
+        }
+        if let Some(more) = time_to_register(self.run()).filter(|_| !is_quiet) {
+            is_quiet = self.cluster.run_until(more, |run| quiet.is_reached(run));
+        }
         self.quiet_since = quiet.since();
         is_quiet
     }

@@ -4,6 +4,8 @@
 //! under one seed), [`Rehearsal`] (what happened), [`Inventory`] (what was given), [`Loss`] and [`Audit`] (what is gone), [`QuorumFacts`] (what the leader knows).
 
 mod apart;
+mod broker_outcome;
+mod broker_roll;
 mod crash;
 pub mod diagnose;
 mod edits;
@@ -24,6 +26,7 @@ pub mod upgrade;
 mod words;
 
 pub use apart::differences;
+pub use broker_outcome::{Availability, BrokerOutcome, PartitionList};
 pub use crash::crash_points;
 pub use facts::{QuorumFacts, level_name};
 pub use inventory::{

@@ -33,6 +33,8 @@ pub struct Rehearsal {
     pub violations: Vec<Violation>,
     /// The determinism hash of all phases.
     pub hash: u64,
+    /// How many records the metadata log has gained. The cost of a run grows with it.
+    pub written_records: u64,
 }
 
 /// What happened between one start of all nodes and the stop after it.
@@ -148,10 +150,13 @@ impl PhaseOutcome {
         !self.losses.is_empty() || !self.audit.missing.is_empty()
     }
 
-    /// The nodes that have exited, hang or know no leader at its end.
+    /// The nodes that have exited, hang, know no leader or have a fenced broker at its end.
     pub fn unhealthy(&self) -> impl Iterator<Item = NodeId> {
-        let unhealthy = self.nodes.iter().filter(|(_, node)| {
-            node.refusal.is_some() || node.hangs.is_some() || node.leader.is_none()
+        let unhealthy = self.nodes.iter().filter(|(id, node)| {
+            node.refusal.is_some()
+                || node.hangs.is_some()
+                || node.leader.is_none()
+                || self.audit.brokers.not_serving.contains_key(id)
         });
         unhealthy.map(|(id, _)| *id)
     }

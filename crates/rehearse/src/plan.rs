@@ -73,7 +73,12 @@ pub enum Step {
     /// One node after the other: a clean stop, a start, and a pause until the cluster is quiet. It ends at the first node
     /// after which no controller is active.
     Roll(Exchange, RollOrder),
-    /// An administrator asks for another feature level.
+    /// The same for the nodes that are only brokers, and for the brokers that only the metadata name, by id.
+    RollBrokers(Release),
+    /// A topic with so many partitions, and the default number of replicas.
+    CreateTopic(String, u32),
+    /// An administrator asks for another feature level. In a plan without [`Step::RollBrokers`], the brokers that do not support it
+    /// are rolled first.
     UpdateFeature {
         feature: String,
         level: i16,
@@ -161,7 +166,7 @@ pub enum Beat {
 /// In which order nodes are rolled.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum RollOrder {
-    /// By number, and who leads when the roll begins comes last.
+    /// The controllers, and the brokers that the exchange names: by number, and who leads when the roll begins comes last.
     #[default]
     LeaderLast,
     /// Nodes that are not named are not rolled.

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use records::NodeId;
 use releases::{is_known_key, may_be_secret};
 
-use super::plan::Plan;
-use engine::run::setting::properties;
+use super::plan::{Plan, Step};
+use config::ProcessRole;
+use engine::run::Setting;
 use scenario::Spanned;
 use scenario::action::{Declaration, QuorumKind};
 
@@ -15,24 +16,43 @@ type Lines = BTreeMap<String, String>;
 
 /// What the world is made of: the nodes with their configurations, and the clocks.
 pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
-    let ids: Vec<NodeId> = plan
-        .nodes
-        .iter()
-        .map(|node| node.config.node_id())
-        .collect();
+    let ids = |role| {
+        let later = plan.steps.iter().flat_map(|step| match step {
+            Step::Restart(exchange, _) | Step::Roll(exchange, _) => Some(exchange.configs.values()),
+            _ => None,
+        });
+        let configs = plan
+            .nodes
+            .iter()
+            .map(|node| &node.config)
+            .chain(later.flatten());
+        let mut ids: Vec<Spanned<NodeId>> = Vec::new();
+        for config in configs.filter(|config| config.server().has_role(role)) {
+            if ids.iter().all(|id| id.value != config.node_id()) {
+                ids.push(Spanned::made(config.node_id()));
+            }
+        }
+        ids
+    };
     let release = plan.nodes.first().map(|node| node.config.server().release);
     let mut declarations = vec![
         Declaration::Seed(plan.seed),
-        Declaration::Controllers(ids.iter().copied().map(Spanned::made).collect()),
+        Declaration::Controllers(ids(ProcessRole::Controller)),
     ];
+    let brokers = ids(ProcessRole::Broker);
+    declarations.extend((!brokers.is_empty()).then_some(Declaration::Brokers(brokers)));
     declarations.extend(release.map(Declaration::Release));
     declarations.push(Declaration::Quorum(QuorumKind::Static));
     declarations.push(Declaration::RandomDelays);
     declarations.push(Declaration::Clock(plan.clock_ms));
     declarations.extend(plan.quirks.declarations());
+    let mut setting = Setting::default();
+    for declaration in &declarations {
+        setting.take(declaration, &(0..0));
+    }
     for node in &plan.nodes {
         let id = node.config.node_id();
-        let usual = properties(id, &ids, QuorumKind::Static);
+        let usual = setting.properties_of(id);
         declarations.extend(changed(id, &usual, &node.config.server().lines));
     }
     declarations

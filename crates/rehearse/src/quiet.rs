@@ -1,8 +1,10 @@
 //! When a cluster has come to rest.
 
 use determinism::{Digest, Time};
-use node::RegistrationState;
+use node::{Broker, RegistrationState};
+use records::NodeId;
 
+use crate::plan::Plan;
 use engine::run::Run;
 use world::Machine;
 
@@ -62,6 +64,7 @@ impl Standing {
         settled &= nodes().all(|node| {
             node.registration_state() != RegistrationState::Pending && !node.waits_to_join()
         });
+        settled &= run.brokers().all(Broker::is_settled);
         digest.write_u64(live);
         Standing {
             digest: digest.value(),
@@ -69,4 +72,36 @@ impl Standing {
             ended: run.world().machines().all(has_ended),
         }
     }
+}
+
+/// The brokers that only the metadata name, until they are started.
+pub(super) fn brokers_to_start(run: &Run, plan: &Plan) -> Vec<NodeId> {
+    let active = run
+        .active_node()
+        .filter(|_| run.registered_brokers().is_empty());
+    let loaded = active
+        .and_then(node::Node::loader)
+        .filter(|loader| !loader.is_catching_up());
+    let ids = loaded
+        .into_iter()
+        .flat_map(|loader| loader.image().cluster().brokers())
+        .map(|broker| NodeId(broker.broker_id));
+    let is_given = |id: NodeId| {
+        run.world().machine(id).is_some()
+            || plan.nodes.iter().any(|node| node.config.node_id() == id)
+    };
+    ids.filter(|id| !is_given(*id)).collect()
+}
+
+/// How much longer than a phase a broker may need: it cannot register while the session of its last process lasts.
+pub(super) fn time_to_register(run: &Run) -> Option<Time> {
+    let settings = &run.active_node()?.config().server().quorum;
+    let [session, interval] = [
+        settings.broker_session_timeout_ms,
+        settings.broker_heartbeat_interval_ms,
+    ]
+    .map(|ms| u64::from(ms.unsigned_abs()));
+    run.brokers()
+        .next()
+        .map(|_| Time::from_millis(session + 5 * interval))
 }

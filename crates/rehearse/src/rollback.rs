@@ -74,6 +74,12 @@ fn barred_by(journey: &Journey<'_>, release: Release, mut auditor: Auditor<'_>) 
     let Some(active) = run.active() else {
         return Some("no controller becomes active".to_owned());
     };
+    if let Some((id, why)) = run
+        .brokers()
+        .find_map(|broker| Some((broker.id(), run.why_fenced(broker)?)))
+    {
+        return Some(format!("broker {id} is fenced: {why}"));
+    }
     let missing = auditor.compare(run, &mut Vec::new()).missing;
     if !missing.is_empty() {
         return Some(format!("it loses {}", entity_list(&missing)));

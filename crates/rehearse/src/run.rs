@@ -5,7 +5,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 
 use super::diagnose::{findings, is_led};
-use super::facts::{QuorumFacts, old_brokers, replaced};
+use super::facts::{QuorumFacts, replaced};
 use super::inventory::{Audit, Auditor, Inventory};
 use super::journey::Journey;
 use super::loss::{LogsHeld, losses};
@@ -39,6 +39,11 @@ pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
 fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
     let mut auditor = Auditor::new(given, plan);
     let mut went = Went::default();
+    let given_end = journey
+        .logs()
+        .values()
+        .filter_map(|log| Some(log.last()?.next_offset()))
+        .max();
     let phases = (0..=plan.steps.len()).map(|at| phase(&mut journey, &mut went, &mut auditor, at));
     let phases = phases.collect();
     let run = journey.run();
@@ -52,6 +57,9 @@ fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
         phases,
         violations,
         hash,
+        written_records: (run.high_watermark() - given_end.unwrap_or(0))
+            .max(0)
+            .unsigned_abs(),
         script: journey.cluster.into_script().0,
     }
 }
@@ -93,7 +101,6 @@ fn phase(
     if let Some(step) = step {
         auditor.took(step);
     }
-    let old_brokers = old_brokers(journey.run(), step);
     let mut quiet = journey.go(step);
     let troubled = trouble.is_some_and(|trouble| journey.end(trouble, faults));
     if troubled {
@@ -101,7 +108,9 @@ fn phase(
     }
     let mut outcome = looked_at(journey, &before, quiet);
     outcome.troubled = troubled;
+    let (brokers, old_brokers) = journey.brokers.end_phase(&journey.cluster.run);
     outcome.audit = Audit {
+        brokers,
         no_quorum_without: std::mem::take(&mut journey.no_quorum_without),
         old_brokers,
         ..auditor.compare(journey.run(), &mut outcome.losses)

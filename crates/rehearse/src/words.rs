@@ -34,6 +34,8 @@ impl fmt::Display for Step {
                 };
                 write!(f, "{verb} {feature} to {}", level_name(feature, *level))
             }
+            Step::RollBrokers(release) => write!(f, "roll brokers to {release}"),
+            Step::CreateTopic(name, _) => write!(f, "create topic {name}"),
             Step::AddVoter(id) => write!(f, "add voter {id}"),
             Step::RemoveVoter(id) => write!(f, "remove voter {id}"),
             Step::Kill(id) => write!(f, "kill node {id}"),

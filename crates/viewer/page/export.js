@@ -1,6 +1,6 @@
 // The run for other programs.
 
-const HEADLINES = ["refuse", "end", "role", "active", "renounce", "bootstrap", "cut", "answer", "violation"];
+const HEADLINES = ["refuse", "end", "role", "active", "renounce", "broker", "bootstrap", "cut", "answer", "violation"];
 const MOST_IN_DIAGRAM = 150, MAX_NOTE_LENGTH = 90;
 
 // For ui.perfetto.dev and chrome://tracing: one track for each node, an arrow for each message.

@@ -68,6 +68,7 @@ function words(run, [, node, kind, a, b]) {
     case "claim": return `${who}'s controller is told that it leads epoch ${a}`;
     case "active": return `${who} is the active controller in epoch ${a}: ${b}`;
     case "warn": return `${who} warns: ${a}`;
+    case "broker": return `broker ${a} ${b}`;
     case "renounce": return `${who} is no longer the active controller, which it was in epoch ${a}`;
     case "bootstrap": return `${who}'s bootstrap records are committed, up to offset ${a}`;
     case "cut": return b > a ? `${who} removes its log up to offset ${a}, and continues at offset ${b} after a snapshot` : `${who} truncates its log from offset ${a} to ${b}`;

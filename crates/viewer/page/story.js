@@ -1,6 +1,6 @@
 // The comments of a scenario tell what happens in it. Each chapter is a comment, with the most important events until the next one.
 
-const HEADLINE_KINDS = ["refuse", "end", "active", "renounce", "cut", "warn", "violation"];
+const HEADLINE_KINDS = ["refuse", "end", "active", "renounce", "broker", "cut", "warn", "violation"];
 const MOST_IN_CHAPTER = 8;
 
 // The paragraphs before the title, and the chapters: their text, and the indexes of their first event and of the event after them.

@@ -130,6 +130,7 @@ fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) ->
             ];
             vec![tool("metadata-quorum", &args)]
         }
+        Step::RollBrokers(_) | Step::CreateTopic(..) => unreachable!("these paths have no brokers"),
     }
 }
 

@@ -17,7 +17,7 @@ use self::remedy::{Search, findings_of};
 use self::report::Report;
 use super::rehearse::timings::Runner;
 use super::rehearse::verdict::{Kind, Status, Verdict};
-use super::rehearse::{CopiesArgs, no_result, prepare};
+use super::rehearse::{CopiesArgs, no_result, prepare_controllers};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
 use files::json;
@@ -52,15 +52,18 @@ pub struct DiagnoseArgs {
 
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let given = prepare(&args.copies, &[], console)?;
+    let given = prepare_controllers(&args.copies, console)?;
     let _log = args.log.begin();
-    let (plan, seeds) = (&given.plans[0], args.copies.seeds);
+    let plan = &given.plans[0];
     let runner = Runner::new(&given.inventory, args.copies.jobs)?;
-    let Some(runs) = runner.seeds(&given.plans, seeds, None) else {
+    let Some(runs) = runner.seeds(&given.plans, &args.copies, None) else {
         runner.finish();
         return no_result(console);
     };
-    let timings = &runs.timings[0];
+    let (timings, seeds) = (
+        &runs.timings[0],
+        runs.fewer_seeds.unwrap_or(args.copies.seeds),
+    );
     let now = Trial::of(timings);
     let mut found = diagnose::before_start(plan, &given.inventory);
     let logs_agree = found.is_empty() && given.inventory.differences().is_empty();
@@ -84,6 +87,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     }
     .remedies(&found);
 
+    verdict.notes.extend(runs.note());
     verdict.fails_from = Status::Unhealthy;
     verdict.add(runner.finish().then_some(Kind::Interrupted.into()));
     let facts: Vec<NodeFacts> = plan.nodes.iter().map(NodeFacts::of_planned).collect();

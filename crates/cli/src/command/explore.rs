@@ -65,6 +65,10 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     if args.beyond && !is_upgrade {
         return Err(Diagnosis::new("--beyond is for --profile upgrade"));
     }
+    if args.brokers && !is_upgrade {
+        return Err(Diagnosis::new("--brokers is for --profile upgrade")
+            .advice("for faults with brokers, use --profile brokers"));
+    }
     let files = [("--write", &args.write), ("--report", &args.report)];
     check_different(&[
         files[0],

@@ -18,6 +18,7 @@ pub(super) mod tool_outputs;
 pub(super) mod verdict;
 pub(super) mod words;
 
+use config::ProcessRole;
 use records::NodeId;
 use rehearse::{Inventory, catch_up};
 use releases::Rules;
@@ -46,7 +47,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let runs = if args.crash_each {
         runner.crashes(&given.plans[0])
     } else {
-        runner.seeds(&given.plans, args.copies.seeds, args.leader.map(NodeId))
+        runner.seeds(&given.plans, &args.copies, args.leader.map(NodeId))
     };
     let is_interrupted = runner.finish();
     let Some(runs) = runs else {
@@ -58,6 +59,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         .zip(&runs.timings)
         .map(|(plan, timings)| {
             let mut verdict = Verdict::of(&given, plan, timings);
+            verdict.notes.extend(runs.note());
             verdict.add(is_interrupted.then_some(Kind::Interrupted.into()));
             args.require.iter().for_each(|one| verdict.require(*one));
             verdict
@@ -88,6 +90,29 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
     let nodes: Vec<NodeId> = given.subjects.iter().map(Subject::node).collect();
     if let Some(stranger) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, stranger));
+    }
+    let is_controller = |id: &NodeId| {
+        given
+            .subjects
+            .iter()
+            .any(|one| one.node() == *id && one.server().has_role(ProcessRole::Controller))
+    };
+    let has_brokers = nodes
+        .iter()
+        .chain(&given.inventory.brokers())
+        .any(|id| !is_controller(id));
+    if !has_brokers
+        && args
+            .path
+            .steps
+            .iter()
+            .any(|step| matches!(step, TypedStep::RollBrokers(_)))
+    {
+        return Err(Diagnosis::new(
+            "there is no broker to roll: none is given, and the metadata name no other one",
+        )
+        .at("--roll-brokers")
+        .advice("--roll upgrades combined nodes"));
     }
     let folders = [("--write", &args.write), ("--keep", &args.keep)];
     check_different(&[folders[0], folders[1], ("--report", &args.report)])?;
@@ -176,14 +201,45 @@ pub(super) fn no_result(console: &mut Console) -> Result<Exit, CommandError> {
 }
 
 /// Reads the nodes, and makes the plans of their first start and these steps.
-pub(super) fn prepare(
+fn prepare(
     copies: &CopiesArgs,
     steps: &[TypedStep],
     console: &mut Console,
 ) -> Result<Given, CommandError> {
     let releases = rules_named(copies, steps)?;
+    let subjects = copies.nodes.read(&releases, console)?;
+    given(copies, steps, subjects, &releases)
+}
+
+/// The same without steps, and without the nodes that are only brokers.
+pub(super) fn prepare_controllers(
+    copies: &CopiesArgs,
+    console: &mut Console,
+) -> Result<Given, CommandError> {
+    let releases = rules_named(copies, &[])?;
     let mut subjects = copies.nodes.read(&releases, console)?;
-    let mut plans = plan::plans(copies, steps, &mut subjects, &releases)?;
+    let is_controller = |one: &Subject| one.server().has_role(ProcessRole::Controller);
+    let mut copies = copies.clone();
+    if subjects.iter().any(is_controller) {
+        for broker in subjects.extract_if(.., |one| !is_controller(one)) {
+            writeln!(
+                console.err,
+                "note: node {} is only a broker, so diagnose leaves it out; rehearse checks it",
+                broker.node()
+            )?;
+            copies.on.retain(|named| named.node != Some(broker.node()));
+        }
+    }
+    given(&copies, &[], subjects, &releases)
+}
+
+fn given(
+    copies: &CopiesArgs,
+    steps: &[TypedStep],
+    mut subjects: Vec<Subject>,
+    releases: &[Rules],
+) -> Result<Given, CommandError> {
+    let mut plans = plan::plans(copies, steps, &mut subjects, releases)?;
     let inventory = Inventory::of(&plans[0]);
     if let (true, [first, others @ ..]) = (copies.live_copies, plans.as_mut_slice()) {
         catch_up(first, &inventory);
@@ -206,11 +262,12 @@ fn rules_named(copies: &CopiesArgs, steps: &[TypedStep]) -> Result<Vec<Rules>, D
         TypedStep::Then(releases) | TypedStep::Roll(releases) => releases.0.as_slice(),
         _ => &[],
     });
-    let rules = copies
-        .on
-        .iter()
-        .chain(later)
-        .map(|named| quirks.rules(named.release));
+    let of_brokers = steps.iter().filter_map(|step| match step {
+        TypedStep::RollBrokers(release) => Some(*release),
+        _ => None,
+    });
+    let named = copies.on.iter().chain(later).map(|named| named.release);
+    let rules = named.chain(of_brokers).map(|release| quirks.rules(release));
     rules
         .collect::<Result<_, _>>()
         .map_err(|error| Diagnosis::new(error.to_string()))

@@ -133,7 +133,8 @@ fn controllers(
         let node = NodeSource::of_service(service, image)?;
         let has = |key| node.lines.get(key).is_some();
         match node.lines.get("process.roles").map(str::trim) {
-            Some("broker") => brokers.push(name),
+            // Its directories are often not copied, so it counts only if it is named.
+            Some("broker") if selected.is_none() => brokers.push(name),
             None if has("zookeeper.connect") => brokers.push(name),
             // A client that uses Kafka's image for its tools.
             None if !has("node.id") && node.service().is_some_and(Service::has_custom_command) => {

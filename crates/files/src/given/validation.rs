@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use config::providers::{Sources, resolve, resolve_available};
-use config::{ConfigError, ProcessRole, ServerConfig};
+use config::{ConfigError, ServerConfig};
 use releases::{Rules, is_known_key};
 use scenario::nearest_key;
 
@@ -84,13 +84,14 @@ pub(super) fn accepted(
             None => unusable(source, &error),
         }
     })?;
-    if !config.has_role(ProcessRole::Controller) {
+    if config.process_roles.is_empty() {
         let key = "process.roles";
-        let error = Diagnosis::new("this node is no controller, and brokers are not modelled")
-            .at(place(source, key))
-            .expected(format!("{key} with controller"))
-            .found(source.lines.get(key).unwrap_or("nothing"))
-            .advice("rehearse the controllers of the cluster");
+        let error =
+            Diagnosis::new("this node has no KRaft role, and ZooKeeper mode is not modelled")
+                .at(place(source, key))
+                .expected(format!("{key} with controller or broker"))
+                .found(source.lines.get(key).unwrap_or("nothing"))
+                .advice("rehearse the nodes of a KRaft cluster");
         return Err(with_notes(source, error));
     }
     if !keys.is_empty() && source.container.is_none() {

@@ -3,7 +3,7 @@
 use proptest::prelude::any;
 use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
-use simulator::upgrade::{Path, Scope};
+use simulator::upgrade::{BrokerPath, Path, Scope, Topology};
 
 /// Draws paths that Kafka's documentation supports.
 pub fn paths() -> Paths {
@@ -13,6 +13,17 @@ pub fn paths() -> Paths {
 /// Draws paths of which most lead, once, beyond what Kafka's documentation supports.
 pub fn any_paths() -> Paths {
     Paths(Scope::Beyond)
+}
+
+/// Draws supported paths of clusters with brokers or combined nodes, in both roll orders.
+pub fn broker_paths() -> impl Strategy<Value = BrokerPath> {
+    (paths(), any::<bool>(), 0..3_usize, any::<bool>()).prop_map(
+        |(path, is_combined, more, brokers_first)| {
+            let mut topology = Topology::of_brokers(usize::from(!is_combined) + more);
+            (topology.is_combined, topology.brokers_first) = (is_combined, brokers_first);
+            BrokerPath::new(path, topology)
+        },
+    )
 }
 
 /// Draws paths, and shrinks those that fail.

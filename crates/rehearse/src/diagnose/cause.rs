@@ -19,6 +19,7 @@ pub enum Cause {
     NotFormatted,
     EmptyLog,
     PartitionsElsewhere,
+    BrokerExits,
 }
 
 impl Cause {
@@ -47,6 +48,7 @@ impl Cause {
             NotFormatted,
             EmptyLog,
             Cause::PartitionsElsewhere,
+            Cause::BrokerExits,
         ])
     }
 
@@ -125,6 +127,10 @@ impl Cause {
             Cause::PartitionsElsewhere => (
                 "partitions-elsewhere",
                 "no broker reads a directory with partition folders",
+            ),
+            Cause::BrokerExits => (
+                "broker-exits",
+                "a broker rejects its log directories or a topic config, or cannot register",
             ),
             Cause::OwnWords => (
                 "own-words",

@@ -2,7 +2,7 @@
 
 use config::ProcessRole;
 use disk::path;
-use node::{DirectoryRefusal, StartRefusal};
+use node::{DirectoryRefusal, Ended, ExitReason, StartRefusal};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
 use raft_log::{FileKind, legacy};
 use records::feature::METADATA_VERSION;
@@ -29,6 +29,14 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     let verb = if down.hangs() { "hangs" } else { "ends" };
     let because =
         |cause: Cause, why: &str| Finding::of(cause, id, &format!("{verb} on {release}: {why}"));
+    // No change of the metadata log helps here, and the reason says what to do.
+    if let Some(
+        ExitReason::BrokerRegistration | ExitReason::PartitionFolders | ExitReason::TopicConfig,
+    ) = machine.exit_reason()
+        && let Down::Ended(Ended::Fault { reason, .. }) = down
+    {
+        return Some(because(Cause::BrokerExits, reason));
+    }
     if let Down::Refused(StartRefusal::Directories(refusal)) = down {
         let said = down.to_string();
         match refusal {

@@ -9,6 +9,7 @@ use records::NodeId;
 use super::contents::Lookup;
 use super::history::History;
 use super::{Entity, Inventory, Source};
+use crate::broker_outcome::BrokerOutcome;
 use crate::loss::{Loss, LossCause, matters};
 use crate::plan::{Plan, Step};
 use engine::run::Run;
@@ -24,8 +25,9 @@ pub struct Audit {
     pub missing: BTreeSet<Entity>,
     /// Nodes that the step takes down although the other voters are no majority.
     pub no_quorum_without: BTreeSet<NodeId>,
-    /// Brokers whose registrations would make the controller refuse the step. The rehearsal takes them as upgraded.
+    /// Brokers whose registrations would make the controller refuse the step. The rehearsal rolls them first.
     pub old_brokers: BTreeSet<OldBroker>,
+    pub brokers: BrokerOutcome,
 }
 
 /// A broker that does not support the feature level that a step asks for.

@@ -6,7 +6,7 @@ use releases::{Mutant, Quirk, Rules};
 
 use super::beyond::Beyond;
 use super::finding::{FINDINGS, failures_of};
-use super::outcome::{Ending, Outcome, run_with};
+use super::outcome::{Ending, Outcome, run_in};
 use crate::{PhaseVerdict, Step};
 use engine::observer::ResponseCode;
 use invariants::Symptom;
@@ -127,7 +127,7 @@ impl Outcome {
         })?;
         let mut path = self.path.clone();
         path.legs.truncate(leg);
-        let before = run_with(&path, self.rehearsal.seed, &self.quirks);
+        let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks);
         let mut causes = before.explained(depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);
         is_independent_of_mutants(self, failure).then_some(causes)
@@ -183,7 +183,7 @@ impl Outcome {
         if !self.quirks.with.is_empty() {
             let mut published = self.quirks.clone();
             published.with.clear();
-            let published = run_with(&self.path, self.rehearsal.seed, &published);
+            let published = run_in(&self.path, self.topology, self.rehearsal.seed, &published);
             published
                 .failures()
                 .iter()
@@ -205,7 +205,7 @@ impl Outcome {
         quirks
             .without
             .extend(bugs.iter().map(|id| (*id).to_owned()));
-        run_with(&self.path, seed, &quirks)
+        run_in(&self.path, self.topology, seed, &quirks)
     }
 }
 

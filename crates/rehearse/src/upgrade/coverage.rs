@@ -116,5 +116,7 @@ fn kind(step: &Step) -> &'static str {
         Step::RemoveVoter(_) => "remove voter",
         Step::Reformat(_) => "reformat",
         Step::Kill(_) => "kill",
+        Step::RollBrokers(_) => "roll brokers",
+        Step::CreateTopic(..) => "create topic",
     }
 }

@@ -16,6 +16,7 @@
 //! ```
 
 mod beyond;
+mod broker_path;
 mod builder;
 mod causes;
 mod coverage;
@@ -28,8 +29,10 @@ mod standing;
 mod table;
 #[cfg(test)]
 mod tests;
+mod topology;
 
 pub use beyond::Beyond;
+pub use broker_path::BrokerPath;
 pub use builder::{PathBuilder, PathError};
 pub use coverage::{Coverage, Passage, STEPS, troubles};
 pub use drawn::{CRASH_POINTS, Scope, published};
@@ -38,3 +41,4 @@ pub use outcome::{Ending, Outcome, run, run_with};
 pub use path::{Checkpoints, Leg, Path, Start};
 pub use standing::Standing;
 pub use table::Table;
+pub use topology::Topology;

@@ -5,6 +5,7 @@ use node::ExitReason;
 use super::beyond::Beyond;
 use super::path::Path;
 use super::standing::Standing;
+use super::topology::Topology;
 use crate::{PhaseVerdict, Rehearsal, rehearse_in};
 use engine::observer::ResponseCode;
 use engine::run::Quirks;
@@ -22,6 +23,7 @@ pub struct Outcome {
     pub rehearsal: Rehearsal,
     /// The bugs that were added and removed.
     pub quirks: Quirks,
+    pub topology: Topology,
 }
 
 /// How a path ends, the worst that is true of it.
@@ -94,7 +96,10 @@ impl Ending {
             _ if !rehearsal.violations.is_empty() => Ending::Violated,
             PhaseVerdict::NoLeader => Ending::NoLeader,
             PhaseVerdict::Exited => Ending::AllDown,
-            PhaseVerdict::Active if is_down => Ending::NodesDown,
+            PhaseVerdict::Active if is_down || !last.audit.brokers.not_serving.is_empty() => {
+                Ending::NodesDown
+            }
+            PhaseVerdict::Active if last.audit.brokers.under_replicated > 0 => Ending::NotAsAsked,
             PhaseVerdict::Active if last.facts.as_ref() == Some(&meant.facts) => Ending::AsAsked,
             PhaseVerdict::Active if is_as_refused(path, rehearsal) => Ending::Refused,
             PhaseVerdict::Active => Ending::NotAsAsked,
@@ -181,6 +186,10 @@ pub fn run(path: &Path, seed: u64) -> Outcome {
 ///
 /// If [`Path::check`] fails, or if a name in `quirks` is not known.
 pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
+    run_in(path, Topology::default(), seed, quirks)
+}
+
+pub(super) fn run_in(path: &Path, topology: Topology, seed: u64, quirks: &Quirks) -> Outcome {
     if let Err(error) = path.check() {
         panic!("{error}");
     }
@@ -188,7 +197,7 @@ pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
     if let Err(error) = quirks.rules(path.tool) {
         panic!("{error}");
     }
-    let cluster = path.cluster(seed, quirks);
+    let cluster = path.cluster(topology, seed, quirks);
     let rehearsal = rehearse_in(cluster, &path.plan(seed, quirks));
     Outcome {
         path: path.clone(),
@@ -196,6 +205,7 @@ pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
         ending: Ending::of(path, &rehearsal),
         rehearsal,
         quirks: quirks.clone(),
+        topology,
     }
 }
 
@@ -212,13 +222,16 @@ impl Outcome {
 
     /// The run as a scenario, which has the same events and the same hash.
     pub fn scenario(&self) -> Scenario {
-        Scenario::made(&self.path.to_string(), &self.rehearsal.script)
+        Scenario::made(
+            &format!("{}{}", self.topology, self.path),
+            &self.rehearsal.script,
+        )
     }
 }
 
 impl fmt::Display for Outcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}: {}", self.ending.name(), self.path)?;
+        writeln!(f, "{}: {}{}", self.ending.name(), self.topology, self.path)?;
         for violation in self.violations() {
             writeln!(f, "  {violation}")?;
         }
@@ -227,6 +240,9 @@ impl fmt::Display for Outcome {
                 if let Some(refusal) = node.refusal.as_ref().or(node.hangs.as_ref()) {
                     writeln!(f, "  node {id} on {} ends: {refusal}", node.release)?;
                 }
+            }
+            for (id, why) in &phase.audit.brokers.not_serving {
+                writeln!(f, "  broker {id} {why}")?;
             }
             for finding in &phase.findings {
                 writeln!(f, "  {finding}")?;

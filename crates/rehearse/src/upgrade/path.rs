@@ -6,6 +6,7 @@ use records::NodeId;
 use records::feature::MetadataVersion;
 use releases::Release;
 
+use super::topology::Topology;
 use crate::{PhaseFault, Plan, Step};
 use engine::run::Quirks;
 use engine::run::version_name;
@@ -73,6 +74,7 @@ impl Path {
             Step::Restart(exchange, _) | Step::Roll(exchange, _) => {
                 exchange.releases.values().copied().collect()
             }
+            Step::RollBrokers(release) => vec![*release],
             _ => Vec::new(),
         });
         exchanged.chain([self.tool, self.start.release]).collect()
@@ -95,7 +97,7 @@ impl Path {
     }
 
     /// The formatted nodes, none of them started.
-    pub(super) fn cluster(&self, seed: u64, quirks: &Quirks) -> Cluster {
+    pub(super) fn cluster(&self, topology: Topology, seed: u64, quirks: &Quirks) -> Cluster {
         let rules = self.start.release.rules();
         let shape = ClusterShape::plain(seed, self.quorum, self.voters as u64, &rules);
         let shape = (0..self.observers).fold(shape, |shape, _| shape.with_observer(rules.clone()));
@@ -103,6 +105,10 @@ impl Path {
             Checkpoints::Hourly => shape,
             Checkpoints::Often => shape.with_small_checkpoints(),
         };
+        let shape = shape.with_brokers(
+            &vec![self.start.release; topology.brokers],
+            topology.is_combined,
+        );
         let release_version = self.metadata_version.map(version_name);
         let shape = shape.formatted_by(self.tool, release_version);
         shape

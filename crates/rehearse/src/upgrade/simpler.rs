@@ -52,7 +52,11 @@ impl Path {
             Step::AddVoter(id) | Step::RemoveVoter(id) | Step::Kill(id) | Step::Reformat(id) => {
                 left.contains(id)
             }
-            Step::Restart(..) | Step::Roll(..) | Step::UpdateFeature { .. } => true,
+            Step::Restart(..)
+            | Step::Roll(..)
+            | Step::UpdateFeature { .. }
+            | Step::RollBrokers(_)
+            | Step::CreateTopic(..) => true,
         });
         self.start.trouble = self.start.trouble.take().filter(is_left);
         for Leg { step, trouble } in &mut self.legs {

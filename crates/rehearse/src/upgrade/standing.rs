@@ -120,7 +120,7 @@ impl Standing {
                 self.lost.remove(id);
                 self.voter_change(possible)
             }
-            Step::Kill(_) => Ok(()),
+            Step::Kill(_) | Step::RollBrokers(_) | Step::CreateTopic(..) => Ok(()),
             Step::Reformat(id) => self.reformat(*id),
         }
     }

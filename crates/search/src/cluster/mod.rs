@@ -27,4 +27,4 @@ pub use director::Supervision;
 pub use fault_kind::UnknownFault;
 pub use faults::FaultContract;
 pub use faults::{FaultPlan, Faults, Strikes};
-pub use shape::ClusterShape;
+pub use shape::{ClusterShape, FIRST_BROKER};

@@ -66,7 +66,8 @@ const TRANSACTION_BUGS: [&str; 3] = [
     "FORGOTTEN-TRANSACTION",
 ];
 
-const FIRST_BROKER: i32 = 11;
+/// The id of the first node that is only a broker.
+pub const FIRST_BROKER: i32 = 11;
 
 /// An idle leader writes a record after this time.
 const SILENCE: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");

@@ -25,7 +25,7 @@ use terminal::Diagnosis;
 const AFTER_HELP: &str = "\
 A seed draws a cluster, its faults and their times; the same seed is always the same run. The profiles: bootstrap, the \
 first start of one to five controllers with faults at every stage; quorum, one of ten situations after Kafka's simulation of \
-raft, then random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults. \
+raft, then random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults; brokers and combined, clusters with brokers and topics that are upgraded under faults. \
 After these faults comes a phase without any, in which a controller must become active. Profile upgrade, upgrade paths through all releases, \
 with a crash or a cut at most steps, must end as asked, or with a cause that is known; with --beyond, each has one \
 unsupported step.\n\n\
@@ -109,6 +109,9 @@ pub struct ExploreArgs {
     /// older than the tool that formatted its directory. Without this option, paths have supported steps only
     #[arg(long, conflicts_with = "table")]
     pub beyond: bool,
+    /// Give the clusters of profile upgrade brokers or combined nodes, and roll the brokers before or after the controllers
+    #[arg(long, conflicts_with_all = ["table", "beyond"])]
+    pub brokers: bool,
     /// Write each distinct failure (an invariant, violated at one place) to a new folder in DIR: the shortest scenario that
     /// fails in this way, the run of a seed, the events before the violation, and a summary
     #[arg(long, value_name = "DIR", default_value = "failures")]
@@ -201,7 +204,12 @@ impl ExploreArgs {
                 } else {
                     Scope::Supported
                 };
-                return Ok(Campaign::of_paths(releases.to_vec(), scope, quirks));
+                let paths = Campaign::of_paths(releases.to_vec(), scope, quirks);
+                return Ok(if self.brokers {
+                    paths.with_brokers()
+                } else {
+                    paths
+                });
             }
         };
         exploration
@@ -264,6 +272,7 @@ impl ExploreArgs {
             words.push(format!("--kafka {releases}"));
         }
         words.extend(self.new_only.then(|| "--new-only".to_owned()));
+        words.extend(self.brokers.then(|| "--brokers".to_owned()));
         if self.beyond {
             words.push("--beyond".to_owned());
         }

@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, ValueEnum};
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
 
 use super::arguments::Assignment;
 use super::steps::PathArgs;
@@ -15,7 +16,7 @@ use files::given::NodesArgs;
 const MAX_SEEDS: u64 = 10_000;
 
 const AFTER_HELP: &str = "\
-A phase ends when the controllers that run are active, registered and quiet, or after 12 s of simulated time. The \
+A phase ends when the nodes that run are registered and quiet, or after 12 s of simulated time; a broker gets a session more. The \
 rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
 has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
 Exit status: 0 the rehearsal was made; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage or input, such as a directory that does \
@@ -42,15 +43,47 @@ pub struct CopiesArgs {
     /// The first seed: it decides delays, elections and pauses between starts
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// How many seeds are tried, beginning with --seed; or a range: A..B without B, A..=B with it
+    /// How many seeds are tried, beginning with --seed; or a range: A..B without B, A..=B with it. Without it, fewer are
+    /// tried if brokers with very many partitions restart
     #[arg(long, value_name = "N|A..B", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     pub seeds: u64,
+    #[command(flatten)]
+    pub(in crate::command) seeds_source: SeedsSource,
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
     pub live_copies: bool,
     /// How many runs happen at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
+}
+
+/// Whether `--seeds` was typed. It adds no option.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::command) struct SeedsSource {
+    pub(super) is_given: bool,
+}
+
+impl Args for SeedsSource {
+    fn augment_args(command: Command) -> Command {
+        command
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        command
+    }
+}
+
+impl FromArgMatches for SeedsSource {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(SeedsSource {
+            is_given: matches.value_source("seeds") != Some(ValueSource::DefaultValue),
+        })
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
 }
 
 /// Arguments of `kraftsim rehearse`.
@@ -150,6 +183,8 @@ pub enum Requirement {
     /// After every phase the cluster can go back to the releases before
     #[value(alias = "rollback")]
     WayBack,
-    /// After every phase all nodes run and follow an active controller, and no request is refused
+    /// After every phase all nodes run and follow an active controller, every broker is unfenced, and no request is refused
     Healthy,
+    /// No partition is ever offline or below min.insync.replicas
+    Available,
 }

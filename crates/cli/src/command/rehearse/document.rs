@@ -1,7 +1,10 @@
 //! A rehearsal as one JSON document.
 
 use rehearse::diagnose::gathered;
-use rehearse::{Ending, Loss, NodeOutcome, PhaseEnd, PhaseOutcome, Plan, QuorumFacts, Rollback};
+use rehearse::{
+    Audit, Availability, Ending, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,
+    QuorumFacts, Rollback,
+};
 use serde_json::{Map, Value, json};
 
 use super::timings::Runs;
@@ -42,6 +45,8 @@ fn outcome(plan: &Plan, ending: &Ending) -> Value {
             "leader": phase.leader.map(|leader| leader.0),
             "losses": phase.losses.iter().map(loss).collect::<Vec<_>>(),
             "quorum": phase.facts.as_ref().map(quorum),
+            "brokers": brokers(&phase.audit),
+            "exited": phase.nodes.iter().filter(|(_, node)| node.refusal.is_some()).map(|(id, _)| id.0).collect::<Vec<_>>(),
             "answers": phase.answers.iter().map(|(command, answer)| json!({ "command": command, "answer": answer })).collect::<Vec<_>>(),
             "way_back": phase.way_back.iter().map(way_back).collect::<Vec<_>>(),
             "reasons": gathered(&phase.findings).iter().map(ToString::to_string).collect::<Vec<_>>(),
@@ -52,6 +57,21 @@ fn outcome(plan: &Plan, ending: &Ending) -> Value {
         "phases": phases.collect::<Vec<_>>(),
         "violations": ending.example.violations.iter().map(json::violation).collect::<Vec<_>>(),
         "hash": format!("{:016x}", ending.example.hash),
+    })
+}
+
+fn brokers(audit: &Audit) -> Value {
+    let brokers = &audit.brokers;
+    let list = |list: &PartitionList| json!({ "count": list.count, "first": list.first });
+    let lists = |of: &Availability| json!({ "offline": list(&of.offline), "under_min_isr": list(&of.under_min_isr) });
+    let rolled: Vec<i32> = audit.old_brokers.iter().map(|broker| broker.id.0).collect();
+    json!({
+        "not_serving": brokers.not_serving.iter().map(|(id, why)| (id.to_string(), why.as_str().into())).collect::<Map<_, _>>(),
+        "warnings": brokers.warnings.iter().map(|(id, text)| json!({ "broker": id.0, "text": text })).collect::<Vec<_>>(),
+        "during": lists(&brokers.during),
+        "at_end": lists(&brokers.at_end),
+        "under_replicated": brokers.under_replicated,
+        "implied_roll": brokers.implied_roll.map(|release| json!({ "release": release.name(), "brokers": rolled })),
     })
 }
 

@@ -39,7 +39,7 @@ fn suite(summary: &Summary) -> TestSuite {
                 status.set_description(all.join("\n"));
                 status
             });
-        let mut case = TestCase::new(format!("{}. {}", at + 1, phase.title), status);
+        let mut case = TestCase::new(format!("{}. {}", at + 1, phase.whole_title()), status);
         case.set_system_out(lines.join("\n"));
         suite.add_test_case(case);
     }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use config::ProcessRole;
 use node::{Advertised, NodeConfig};
 use records::NodeId;
 use rehearse::{Beat, Exchange, Plan, PlannedNode, RollOrder, StartOrder, Step};
@@ -28,12 +29,24 @@ pub(super) fn plans(
     rules: &[Rules],
 ) -> Result<Vec<Plan>, Diagnosis> {
     let nodes = distinct(subjects)?;
+    let controllers: Vec<NodeId> = subjects
+        .iter()
+        .filter(|one| one.server().has_role(ProcessRole::Controller))
+        .map(Subject::node)
+        .collect();
+    if controllers.is_empty() {
+        return Err(Diagnosis::new("no node is a controller")
+            .at(subjects[0].config_path.as_str())
+            .expected("process.roles with controller")
+            .advice("add the configurations of the controllers with -c"));
+    }
     let mut plan = Plan::new(planned(args, subjects, &nodes)?);
     plan.seed = args.seed;
     plan.clock_ms = args.nodes.clock_ms();
     plan.quirks = args.quirks.quirks()?;
     let mut steps = Steps {
         nodes: &nodes,
+        controllers: &controllers,
         subjects,
         image: args.nodes.image,
         rules,
@@ -56,10 +69,10 @@ pub(super) fn plans(
     let Some(at) = steps.every_order else {
         return Ok(vec![plan]);
     };
-    if nodes.len() > MAX_PERMUTED {
+    if controllers.len() > MAX_PERMUTED {
         let what = format!(
             "every order of {} nodes, and at most {MAX_PERMUTED} are permuted",
-            nodes.len()
+            controllers.len()
         );
         return Err(
             Diagnosis::new(what).advice("name some orders, one run each: --roll RELEASE 2,3,1")
@@ -72,7 +85,7 @@ pub(super) fn plans(
         }
         plan
     };
-    Ok(orders(&nodes).into_iter().map(ordered).collect())
+    Ok(orders(&controllers).into_iter().map(ordered).collect())
 }
 
 /// The nodes of the configurations, each once.
@@ -118,6 +131,7 @@ fn planned(
 /// Typed steps on their way to a plan's.
 struct Steps<'a> {
     nodes: &'a [NodeId],
+    controllers: &'a [NodeId],
     subjects: &'a mut [Subject],
     image: Option<Image>,
     rules: &'a [Rules],
@@ -144,12 +158,15 @@ impl Steps<'_> {
             self.restart_for_configs();
         }
         let next = match step {
-            TypedStep::Then(releases) => {
-                Step::Restart(self.exchange(&releases.0)?, StartOrder::default())
-            }
-            TypedStep::Roll(releases) => {
-                Step::Roll(self.exchange(&releases.0)?, RollOrder::default())
-            }
+            TypedStep::Then(releases) => Step::Restart(
+                self.exchange(&releases.0, self.nodes)?,
+                StartOrder::default(),
+            ),
+            TypedStep::Roll(releases) => Step::Roll(
+                self.exchange(&releases.0, self.controllers)?,
+                RollOrder::default(),
+            ),
+            TypedStep::RollBrokers(release) => Step::RollBrokers(*release),
             TypedStep::RollOrder(order) => return self.roll_order(order),
             TypedStep::Config(id, file) => {
                 let subject = self.subjects.iter_mut().find(|one| one.node() == *id);
@@ -182,13 +199,22 @@ impl Steps<'_> {
         Ok(())
     }
 
+    /// A release without an id is for the nodes in `all`. A broker that is not named keeps its release, which only the run knows.
     fn exchange(
         &mut self,
         releases: &[super::arguments::Assignment],
+        all: &[NodeId],
     ) -> Result<Exchange, Diagnosis> {
-        self.runs = assign(self.nodes, &self.runs, releases)?;
+        let is_named = |id: &NodeId| {
+            releases
+                .iter()
+                .any(|one| one.node.map_or(all.contains(id), |node| node == *id))
+        };
+        let mut runs = assign(self.nodes, &self.runs, releases)?;
+        runs.retain(|id, _| self.controllers.contains(id) || is_named(id));
+        self.runs.extend(&runs);
         Ok(Exchange {
-            releases: self.runs.clone(),
+            releases: runs,
             configs: std::mem::take(&mut self.waiting),
         })
     }
@@ -215,10 +241,16 @@ impl Steps<'_> {
 
     fn roll_order(&mut self, order: &TypedRollOrder) -> Result<(), Diagnosis> {
         let at = self.done.len().checked_sub(1);
-        let Some(Step::Roll(_, known)) = self.done.last_mut() else {
+        let Some(Step::Roll(exchange, known)) = self.done.last_mut() else {
             return Err(Diagnosis::new("this order of nodes must follow a release")
                 .expected("--roll RELEASE ORDER"));
         };
+        let named: Vec<NodeId> = exchange
+            .releases
+            .keys()
+            .chain(exchange.configs.keys())
+            .copied()
+            .collect();
         match order {
             TypedRollOrder::Every if self.every_order.is_some() => {
                 return Err(Diagnosis::new("two rolls are to be tried in every order")
@@ -233,7 +265,14 @@ impl Steps<'_> {
                 }
                 *known = RollOrder::Given(ids.clone());
                 for id in ids {
-                    self.known(*id)?;
+                    if !self.controllers.contains(&self.known(*id)?) && !named.contains(id) {
+                        return Err(Diagnosis::new(format!(
+                            "node {id} is only a broker, and this roll gives it no release"
+                        ))
+                        .advice(format!(
+                            "use --roll-brokers, or name it: --roll {id}=RELEASE {id}"
+                        )));
+                    }
                 }
             }
         }

@@ -4,6 +4,7 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use determinism::Time;
 use records::NodeId;
 use rehearse::Beat;
+use releases::Release;
 use scenario::duration;
 
 use super::arguments::Assignments;
@@ -15,6 +16,7 @@ pub enum TypedStep {
     Roll(Assignments),
     /// Behind `--roll RELEASE`.
     RollOrder(TypedRollOrder),
+    RollBrokers(Release),
     /// `--then-config ID=FILE`
     Config(NodeId, String),
     /// Feature and level, as written.
@@ -47,7 +49,7 @@ pub struct PathArgs {
 type Reader = fn(&str) -> Result<TypedStep, String>;
 
 /// Name, value's name, help, reader.
-const OPTIONS: [(&str, &str, &str, Reader); 11] = [
+const OPTIONS: [(&str, &str, &str, Reader); 12] = [
     (
         "then",
         "[ID=]RELEASE,…",
@@ -57,8 +59,18 @@ const OPTIONS: [(&str, &str, &str, Reader); 11] = [
     (
         "roll",
         "[ID=]RELEASE,… [ORDER|every-order]",
-        "Restart the nodes one by one on these releases: in this order of ids, in every order, or the leader last",
+        "Restart the controllers and combined nodes one by one on these releases: in this order of ids, in every order, or the leader last",
         roll,
+    ),
+    (
+        "roll-brokers",
+        "RELEASE",
+        "Restart the brokers one by one on this release: those that are given, and those that only the metadata name",
+        |text| {
+            text.parse::<Release>()
+                .map(TypedStep::RollBrokers)
+                .map_err(|error| error.to_string())
+        },
     ),
     (
         "then-config",

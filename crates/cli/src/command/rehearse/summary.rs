@@ -9,7 +9,7 @@ use rehearse::diagnose::gathered;
 use rehearse::{Ending, PhaseOutcome, PhaseVerdict, Rehearsal, Timings};
 
 use super::timings::Runs;
-use super::verdict::{Given, Kind, Problem, Status, Verdict};
+use super::verdict::{Given, Kind, Problem, Status, Verdict, named_brokers};
 use super::words;
 use files::given::standing::StandingFile;
 use files::given::subject::Subject;
@@ -17,9 +17,6 @@ use terminal::console::Tone;
 
 /// So many damaged files are listed on the first screen.
 const MAX_DAMAGED_FILES: usize = 8;
-
-/// How the registrations begin that a rehearsal asks for by itself: it asks until each is done.
-const BROKERS: &str = "register broker ";
 
 /// A line and how it is meant.
 pub(in crate::command) struct SummaryLine {
@@ -42,6 +39,8 @@ pub(super) struct Summary {
 
 /// What one phase comes to.
 pub(super) struct PhaseSummary {
+    /// The step that the path lacks before it.
+    pub(super) implied: Option<String>,
     /// What happens in it.
     pub(super) title: String,
     /// Who is active at its end, and how often.
@@ -91,7 +90,12 @@ impl Summary {
         };
         let phases = (1..).zip(&self.phases).flat_map(|(number, phase)| {
             let lines = phase.lines.iter().map(|line| format!("   {}", line.text));
-            std::iter::once(format!("{number}. {}: {}", phase.title, phase.active)).chain(lines)
+            std::iter::once(format!(
+                "{number}. {}: {}",
+                phase.whole_title(),
+                phase.active
+            ))
+            .chain(lines)
         });
         let details = self.details.iter().map(|line| line.text.clone());
         let advice = self
@@ -191,6 +195,14 @@ fn unused_bootstrap_files(subjects: &[Subject], timings: &Timings) -> Option<Sum
 }
 
 impl PhaseSummary {
+    /// The title with an implied step, for output that has one line for a phase.
+    pub(super) fn whole_title(&self) -> String {
+        self.implied.as_ref().map_or_else(
+            || self.title.clone(),
+            |implied| format!("{implied}, then {}", self.title),
+        )
+    }
+
     fn of(verdict: &Verdict, runs: &Runs, at: usize) -> Self {
         let (plan, timings) = (verdict.plan, verdict.timings);
         let step = at.checked_sub(1).map(|step| &plan.steps[step]);
@@ -220,7 +232,18 @@ impl PhaseSummary {
         }
         lines.extend(ways_back(&runs.first.phases[at]));
         let failure = problems().find(|one| one.kind.status() >= Status::Incomplete);
+        let implied = timings.endings.iter().find_map(|ending| {
+            let audit = &ending.example.phases[at].audit;
+            let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
+            ids.sort_unstable();
+            Some(format!(
+                "roll {} to {} (implied; write --roll-brokers to choose)",
+                named_brokers(&ids),
+                audit.brokers.implied_roll?
+            ))
+        });
         PhaseSummary {
+            implied,
             title: words::phase(plan, step),
             active: who(&timings.active[at], timings),
             lines,
@@ -254,11 +277,7 @@ fn troubles(timings: &Timings, at: usize) -> Vec<SummaryLine> {
 fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
     let mut lines = Vec::new();
     // What was done shows in what the quorum knows.
-    let asked = phase
-        .answers
-        .iter()
-        .zip(&phase.codes)
-        .filter(|((command, _), _)| !command.starts_with(BROKERS));
+    let asked = phase.answers.iter().zip(&phase.codes);
     for ((command, answer), code) in
         asked.filter(|(_, code)| **code != engine::observer::ResponseCode::NONE)
     {
@@ -270,8 +289,9 @@ fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         lines.push(line(Tone::Bad, text));
     }
     if let Some(id) = phase.stopped_after {
-        let text =
-            format!("the roll ends after node {id}: it does not run, or no controller is active");
+        let text = format!(
+            "the roll ends after node {id}: it does not run, it stays fenced, or no controller is active"
+        );
         lines.push(line(Tone::Bad, text));
     }
 

@@ -20,7 +20,20 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
         } else {
             phase.active.clone()
         };
-        writeln!(console.out, "{}. {title}: {active}", at + 1)?;
+        if let Some(implied) = &phase.implied {
+            writeln!(
+                console.out,
+                "{}a. {}",
+                at + 1,
+                console.paint(Tone::Strong, implied)
+            )?;
+        }
+        writeln!(
+            console.out,
+            "{}{}. {title}: {active}",
+            at + 1,
+            phase.implied.as_ref().map_or("", |_| "b")
+        )?;
         for line in &phase.lines {
             painted(console, "   ", line)?;
         }

@@ -9,12 +9,17 @@ use rehearse::{
     rehearse_against,
 };
 
+use super::args::CopiesArgs;
 use campaign::jobs::Jobs;
+use engine::describe::counted;
 use terminal::Diagnosis;
 use terminal::{progress_bar, until_interrupted};
 
 /// So many further seeds are looked at for runs in which a wanted node wins the first election.
 const ELECTIONS_TRIED: u64 = 64;
+
+/// Without `--seeds`, the runs of a plan together write about so many records at most. Only restarts of large brokers reach it.
+const MAX_RECORDS: u64 = 1_000_000;
 
 /// What came of all runs.
 pub(in crate::command) struct Runs {
@@ -22,6 +27,20 @@ pub(in crate::command) struct Runs {
     pub(in crate::command) first: Rehearsal,
     /// Of each plan that was begun before Ctrl-C.
     pub(in crate::command) timings: Vec<Timings>,
+    /// The number of seeds, if it is lower than the default.
+    pub(in crate::command) fewer_seeds: Option<u64>,
+}
+
+impl Runs {
+    pub(in crate::command) fn note(&self) -> Option<String> {
+        let (seeds, records) = (
+            counted(self.fewer_seeds?, "seed"),
+            self.first.written_records,
+        );
+        Some(format!(
+            "one run writes {records} records, so only {seeds} ran; --seeds asks for more"
+        ))
+    }
 }
 
 /// Runs rehearsals of the same directories, with a progress bar, until Ctrl-C.
@@ -55,18 +74,21 @@ impl<'a> Runner<'a> {
         self.jobs.interrupted()
     }
 
-    /// Runs each plan under `count` seeds from its own on. With a wanted leader: under the first seeds that let it win the first
+    /// Runs each plan under the seeds of `args`. With a wanted leader: under the first seeds that let it win the first
     /// election, or under the first ones if none does. `None` if Ctrl-C came before the end of the first run.
     pub(in crate::command) fn seeds(
         &self,
         plans: &[Plan],
-        count: u64,
+        args: &CopiesArgs,
         leader: Option<NodeId>,
     ) -> Option<Runs> {
         let groups = plans
             .iter()
-            .map(|plan| (plan, self.chosen_seeds(plan, count, leader)));
-        self.run(&groups.collect::<Vec<_>>())
+            .map(|plan| (plan, self.chosen_seeds(plan, args.seeds, leader)));
+        self.run(
+            &groups.collect::<Vec<_>>(),
+            (!args.seeds_source.is_given).then_some(MAX_RECORDS),
+        )
     }
 
     /// Runs the plan once as it is, and once for each moment at which a process can be killed.
@@ -78,7 +100,7 @@ impl<'a> Runner<'a> {
         let keys = std::iter::once(None)
             .chain(points)
             .map(|crash| RunKey { seed, crash });
-        self.run(&[(plan, keys.collect())])
+        self.run(&[(plan, keys.collect())], None)
     }
 
     /// Runs a recovery procedure under `count` seeds; `None` after Ctrl-C, because a part of them does not show that it works.
@@ -90,7 +112,7 @@ impl<'a> Runner<'a> {
     }
 
     /// The very first run happens on this thread, whose log may be heard, and tries the rollbacks.
-    fn run(&self, groups: &[(&Plan, Vec<RunKey>)]) -> Option<Runs> {
+    fn run(&self, groups: &[(&Plan, Vec<RunKey>)], max_records: Option<u64>) -> Option<Runs> {
         self.bar
             .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
         let (plan, keys) = groups.first()?;
@@ -98,13 +120,21 @@ impl<'a> Runner<'a> {
         if self.jobs.interrupted() {
             return None;
         }
+        let fewer_seeds = max_records
+            .map(|max| (max / first.written_records.max(1)).max(1))
+            .filter(|fewer| *fewer < keys.len() as u64);
         let timings = groups.iter().enumerate().map(|(at, (plan, keys))| {
             let mut timings = Timings::of((at == 0).then(|| first.clone()));
-            self.fold(plan, &keys[timings.count()..], &mut timings);
+            let end = fewer_seeds.map_or(keys.len(), |fewer| keys.len().min(fewer as usize));
+            self.fold(plan, &keys[timings.count()..end], &mut timings);
             timings
         });
         let timings = timings.take_while(|timings| timings.count() > 0).collect();
-        Some(Runs { first, timings })
+        Some(Runs {
+            first,
+            timings,
+            fewer_seeds,
+        })
     }
 
     /// Holds one run for each job at a time, and adds them in the order of their keys.

@@ -1,5 +1,6 @@
 //! The one verdict of `rehearse` and `diagnose`. Text, JSON, `JUnit`, Markdown, the HTML report and the exit status show it.
 
+mod brokers;
 mod given;
 mod problem;
 mod status;
@@ -10,6 +11,7 @@ use std::cmp::Reverse;
 use rehearse::{Entity, Plan, Timings};
 use serde_json::{Value, json};
 
+pub(super) use self::brokers::named as named_brokers;
 pub(in crate::command) use self::given::Given;
 pub(in crate::command) use self::problem::{Kind, Problem};
 pub(in crate::command) use self::status::Status;
@@ -65,6 +67,10 @@ impl<'a> Verdict<'a> {
             // Without a controller at the end, nobody can say that nothing is lost.
             Requirement::NoLoss => matches!(one.kind, Kind::Loss { .. }) || self.hides_loss(one),
             Requirement::WayBack => matches!(one.kind, Kind::NoRollback(_) | Kind::NoController),
+            Requirement::Available => matches!(
+                one.kind,
+                Kind::Partitions(_) | Kind::NoController | Kind::NotCompared | Kind::RollStopped
+            ),
             Requirement::Healthy => one.kind.status() >= Status::Unhealthy,
         });
         let unmet = broken.map(|one| Problem {

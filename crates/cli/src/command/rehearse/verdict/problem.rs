@@ -9,12 +9,13 @@ use records::NodeId;
 use rehearse::diagnose::Cause;
 use rehearse::{
     DamageKind, Entity, FileDamage, OldBroker, PhaseOutcome, Plan, Rehearsal, StartOrder, Step,
-    Timings, entity_list, level_name, sequence,
+    Timings, entity_list,
 };
 use releases::Release;
 
 use super::super::args::Requirement;
 use super::super::words::{self, LostRange};
+use super::brokers::{self, Unavailable, When, old_brokers};
 use super::given::Given;
 use super::status::Status;
 use files::given::EntryPointExit;
@@ -56,6 +57,9 @@ pub(in crate::command) enum Kind {
         feature: String,
         brokers: Vec<OldBroker>,
     },
+    BrokersDown(Vec<(NodeId, String)>),
+    BrokerWarnings(Vec<(NodeId, String)>),
+    Partitions(Unavailable),
     Outage(Vec<NodeId>),
     IgnoredProperty(RemovedProperty),
     /// A step that stops all nodes, as the user asked.
@@ -90,6 +94,12 @@ impl Kind {
             Kind::NoMetadataVersion => ("no-metadata-version", Status::Unhealthy, 1),
             Kind::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
             Kind::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
+            Kind::BrokersDown(_) => ("brokers-down", Status::Unhealthy, 3),
+            Kind::Partitions(one) if one.when == When::Downtime => {
+                ("partitions-unavailable", Status::Passed, 0)
+            }
+            Kind::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
+            Kind::BrokerWarnings(_) => ("broker-error", Status::Warning, 3),
             Kind::NotCompared => ("not-compared", Status::Unhealthy, 4),
             Kind::Refused => ("refused", Status::Unhealthy, 5),
             Kind::Degraded(_) => ("degraded", Status::Unhealthy, 6),
@@ -118,7 +128,12 @@ impl Kind {
     pub(in crate::command) fn is_on_top(&self) -> bool {
         !matches!(
             self,
-            Kind::OldBrokers { .. } | Kind::Outage(_) | Kind::Downtime
+            Kind::OldBrokers { .. }
+                | Kind::Outage(_)
+                | Kind::Downtime
+                | Kind::BrokersDown(_)
+                | Kind::BrokerWarnings(_)
+                | Kind::Partitions(_)
         )
     }
 
@@ -156,6 +171,8 @@ impl Kind {
                     words::nodes(ids)
                 )]
             }
+            Kind::BrokersDown(all) | Kind::BrokerWarnings(all) => brokers::by_text(all),
+            Kind::Partitions(one) => one.details(),
             Kind::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
             _ => Vec::new(),
         }
@@ -167,20 +184,6 @@ fn unmet(requirement: Requirement) -> String {
         .to_possible_value()
         .expect("no requirement is hidden");
     format!("--require {} is not met", value.get_name())
-}
-
-fn old_brokers(feature: &str, group: &[OldBroker]) -> String {
-    let ids: Vec<NodeId> = group.iter().map(|broker| broker.id).collect();
-    let (noun, verb, they) = if ids.len() == 1 {
-        ("broker", "is", "it")
-    } else {
-        ("brokers", "are", "they")
-    };
-    format!(
-        "{noun} {} {verb} registered with {feature} up to {}: Kafka refuses this step until {they} {verb} upgraded, which the rehearsal assumes",
-        sequence(&ids),
-        level_name(feature, group[0].max_level)
-    )
 }
 
 impl Problem {
@@ -240,6 +243,12 @@ impl Problem {
                 timings.count(),
                 words::unit(timings)
             ),
+            Kind::BrokersDown(all) => format!(
+                "no client is served by {} {when}{times}",
+                brokers::named(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
+            ),
+            Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
+            Kind::Partitions(one) => one.headline(step),
             Kind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
             Kind::Outage(_) | Kind::Downtime => {
                 format!("the quorum is unavailable during step {step}")
@@ -278,6 +287,11 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
             if let Some(Step::Restart(exchange, _) | Step::Roll(exchange, _)) = step {
                 config = exchange.configs.get(&id).unwrap_or(config);
                 release = exchange.releases.get(&id).copied().unwrap_or(release);
+            }
+            if let Some(Step::RollBrokers(new)) = step
+                && !config.server().has_role(config::ProcessRole::Controller)
+            {
+                release = *new;
             }
             let read = config.server().read_by(&release.rules());
             ignored.extend(read.iter().flat_map(removed_properties));
@@ -356,7 +370,11 @@ fn loss(timings: &Timings, at: usize) -> Option<Problem> {
 }
 
 fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<Kind> {
-    let (audit, down) = (&phase.audit, phase.unhealthy().collect::<Vec<_>>());
+    let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
+    let down: Vec<NodeId> = phase
+        .unhealthy()
+        .filter(|id| phase.nodes[id].leader.is_none() || !brokers.not_serving.contains_key(id))
+        .collect();
     let has_version = phase
         .facts
         .as_ref()
@@ -372,6 +390,23 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<Kind> {
         } else {
             kinds.push(Kind::NodesDown(down));
         }
+        if !brokers.not_serving.is_empty() {
+            kinds.push(Kind::BrokersDown(
+                brokers.not_serving.clone().into_iter().collect(),
+            ));
+        }
+        kinds.extend(Unavailable::of(&brokers.at_end, When::AtEnd).map(Kind::Partitions));
+    }
+    let when = if matches!(step, Some(Step::Restart(..))) {
+        When::Downtime
+    } else {
+        When::BrokerIsDown
+    };
+    kinds.extend(Unavailable::of(&brokers.during, when).map(Kind::Partitions));
+    if !brokers.warnings.is_empty() {
+        kinds.push(Kind::BrokerWarnings(
+            brokers.warnings.iter().cloned().collect(),
+        ));
     }
     kinds.extend(phase.stopped_after.map(|_| Kind::RollStopped));
     let refusal = phase

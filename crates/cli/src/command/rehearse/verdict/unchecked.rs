@@ -55,7 +55,9 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
         .map(|node| &node.config)
         .chain(later.flatten())
     {
-        for one in config::preflight::not_checked(config.server()) {
+        let all = config::preflight::not_checked(config.server()).into_iter();
+        // The broker runs here.
+        for one in all.filter(|one| *one != config::preflight::NotChecked::BrokerHalf) {
             add(one.name(), one.to_string(), Some(config.node_id()));
         }
     }

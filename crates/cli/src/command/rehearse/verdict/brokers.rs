@@ -1,0 +1,95 @@
+//! The problems of brokers and partitions, in words.
+
+use records::NodeId;
+use rehearse::{Availability, OldBroker, level_name, sequence};
+
+/// Partitions that clients cannot fully use.
+#[derive(PartialEq)]
+pub(in crate::command) struct Unavailable {
+    pub(super) partitions: Availability,
+    pub(super) when: When,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum When {
+    /// While all nodes are down, as the user asked.
+    Downtime,
+    BrokerIsDown,
+    AtEnd,
+}
+
+impl Unavailable {
+    pub(super) fn of(partitions: &Availability, when: When) -> Option<Self> {
+        (*partitions != Availability::default()).then(|| Unavailable {
+            partitions: partitions.clone(),
+            when,
+        })
+    }
+
+    pub(super) fn headline(&self, step: usize) -> String {
+        let what = if self.partitions.offline.count > 0 {
+            "offline"
+        } else {
+            "below min.insync.replicas"
+        };
+        match self.when {
+            When::AtEnd => format!("partitions are {what} after step {step}"),
+            When::Downtime | When::BrokerIsDown => {
+                format!("partitions go {what} during step {step}")
+            }
+        }
+    }
+
+    pub(super) fn details(&self) -> Vec<String> {
+        let when = match self.when {
+            When::Downtime => "while all nodes are down",
+            When::BrokerIsDown => "while a broker is down",
+            When::AtEnd => "at the end of this step",
+        };
+        let lists = [
+            ("offline", &self.partitions.offline),
+            ("below min.insync.replicas", &self.partitions.under_min_isr),
+        ];
+        let lists = lists.into_iter().filter(|(_, list)| list.count > 0);
+        lists
+            .map(|(what, list)| format!("{what} {when}: {list}"))
+            .collect()
+    }
+}
+
+/// `broker 11`, `brokers 11, 12`
+pub(in crate::command) fn named(ids: &[NodeId]) -> String {
+    format!(
+        "broker{} {}",
+        if ids.len() == 1 { "" } else { "s" },
+        sequence(ids)
+    )
+}
+
+/// One line for the brokers that have the same text.
+pub(super) fn by_text(all: &[(NodeId, String)]) -> Vec<String> {
+    let groups = all.chunk_by(|a, b| a.1 == b.1);
+    groups
+        .map(|group| {
+            format!(
+                "{}: {}",
+                named(&group.iter().map(|(id, _)| *id).collect::<Vec<_>>()),
+                group[0].1
+            )
+        })
+        .collect()
+}
+
+pub(super) fn old_brokers(feature: &str, group: &[OldBroker]) -> String {
+    let ids: Vec<NodeId> = group.iter().map(|broker| broker.id).collect();
+    let (verb, they) = if ids.len() == 1 {
+        ("is", "it")
+    } else {
+        ("are", "they")
+    };
+    format!(
+        "{} {verb} registered with {feature} up to {}: Kafka refuses to raise it until {they} {verb} upgraded",
+        named(&ids),
+        level_name(feature, group[0].max_level)
+    )
+}

@@ -1,0 +1,187 @@
+//! What a phase means for brokers and partitions.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use engine::describe::counted;
+use engine::run::{PartitionStates, Run};
+use node::Node;
+use records::NodeId;
+use releases::Release;
+use scenario::condition::PartitionState;
+use world::Machine;
+
+use crate::inventory::OldBroker;
+
+const MAX_NAMED: usize = 5;
+
+/// The brokers and partitions in one phase.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BrokerOutcome {
+    /// The brokers that serve no clients at its end, with the reason. A node whose process has ended is not among them.
+    pub not_serving: BTreeMap<NodeId, String>,
+    /// Errors that a broker has logged and survived, unless an earlier phase has the same.
+    pub warnings: BTreeSet<(NodeId, String)>,
+    /// While a broker was down. What was so before the phase is left out.
+    pub during: Availability,
+    pub at_end: Availability,
+    /// Number of partitions whose ISR lacks a replica at the end.
+    pub under_replicated: usize,
+    /// The release to which the old brokers were rolled before a feature was raised.
+    pub implied_roll: Option<Release>,
+}
+
+/// The partitions that clients cannot fully use.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Availability {
+    /// They have no leader.
+    pub offline: PartitionList,
+    /// They have a leader, and refuse writes with `acks=all`.
+    pub under_min_isr: PartitionList,
+}
+
+/// A number of partitions, with the names of the first ones.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct PartitionList {
+    pub count: usize,
+    pub first: Vec<String>,
+}
+
+impl fmt::Display for PartitionList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let more = if self.count > self.first.len() {
+            ", …"
+        } else {
+            ""
+        };
+        write!(
+            f,
+            "{} ({}{more})",
+            counted(self.count as u64, "partition"),
+            self.first.join(", ")
+        )
+    }
+}
+
+/// By topic and number: whether the partition is offline, and not only below `min.insync.replicas`.
+type Affected = BTreeMap<(String, i32), bool>;
+
+fn availability(affected: &Affected) -> Availability {
+    let list = |wanted: bool| {
+        let all = affected
+            .iter()
+            .filter(|(_, is_offline)| **is_offline == wanted);
+        let first = all
+            .clone()
+            .take(MAX_NAMED)
+            .map(|((topic, number), _)| format!("{topic}-{number}"));
+        PartitionList {
+            count: all.count(),
+            first: first.collect(),
+        }
+    };
+    Availability {
+        offline: list(true),
+        under_min_isr: list(false),
+    }
+}
+
+/// Collects the outcome while a phase runs.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct BrokerWatch {
+    before: Affected,
+    during: Affected,
+    warnings: BTreeSet<(NodeId, String)>,
+    pub(crate) implied_roll: Option<(Release, BTreeSet<OldBroker>)>,
+}
+
+impl BrokerWatch {
+    /// These nodes have just gone down.
+    pub(crate) fn note_outage(&mut self, run: &Run, ids: &[NodeId]) {
+        let is_broker = |id: &NodeId| {
+            run.world()
+                .machine(*id)
+                .is_none_or(|machine| machine.has_role(config::ProcessRole::Broker))
+        };
+        if ids.iter().any(is_broker) {
+            add_affected(run, &mut self.during);
+        }
+    }
+
+    /// The outcome of the phase that ends now, and the brokers of its implied roll.
+    pub(crate) fn end_phase(&mut self, run: &Run) -> (BrokerOutcome, BTreeSet<OldBroker>) {
+        let mut during = std::mem::take(&mut self.during);
+        during.retain(|partition, is_offline| {
+            self.before
+                .get(partition)
+                .is_none_or(|was_offline| *is_offline && !was_offline)
+        });
+        self.before.clear();
+        let under_replicated = add_affected(run, &mut self.before);
+        let fenced = run.brokers().filter_map(|broker| {
+            Some((
+                broker.id(),
+                format!("is fenced: {}", run.why_fenced(broker)?),
+            ))
+        });
+        let exited = run
+            .registered_brokers()
+            .iter()
+            .filter_map(|(id, one)| Some((*id, format!("exits: {}", one.fault.as_ref()?))));
+        let warnings = run.brokers().flat_map(|broker| {
+            broker
+                .warnings()
+                .iter()
+                .map(|text| (broker.id(), text.clone()))
+        });
+        let (implied_roll, old) = self.implied_roll.take().unzip();
+        let outcome = BrokerOutcome {
+            not_serving: fenced.chain(exited).collect(),
+            warnings: warnings
+                .filter(|warning| self.warnings.insert(warning.clone()))
+                .collect(),
+            during: availability(&during),
+            at_end: availability(&self.before),
+            under_replicated,
+            implied_roll,
+        };
+        (outcome, old.unwrap_or_default())
+    }
+}
+
+/// Returns the number of under-replicated partitions. Without an active controller, the node that has read most decides.
+fn add_affected(run: &Run, affected: &mut Affected) -> usize {
+    let offset = |node: &&Node| {
+        node.loader()
+            .map(|loader| loader.provenance().last_contained_offset)
+    };
+    let newest = || {
+        run.world()
+            .machines()
+            .filter_map(Machine::last_node)
+            .max_by_key(offset)
+    };
+    let Some(node) = run.active_node().or_else(newest) else {
+        return 0;
+    };
+    let registered = node
+        .image()
+        .cluster()
+        .brokers()
+        .map(|broker| NodeId(broker.broker_id));
+    let down: Vec<NodeId> = registered
+        .filter(|id| run.brokers().all(|broker| broker.id() != *id))
+        .collect();
+    let mut count = 0;
+    PartitionStates::of(run, node).visit(&down, |topic, number, state| {
+        count += 1;
+        if state != PartitionState::UnderReplicated {
+            *affected.entry((topic.to_owned(), number)).or_default() |=
+                state == PartitionState::Offline;
+        }
+    });
+    count
+}

@@ -1,0 +1,97 @@
+//! Rolling restarts of brokers.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::run::Run;
+use records::NodeId;
+use releases::Release;
+use scenario::action::ClientAction;
+use world::STOP_LIMIT;
+
+use crate::facts::supported;
+use crate::inventory::OldBroker;
+use crate::journey::Journey;
+use crate::plan::{Exchange, RollOrder, Step};
+
+impl Journey<'_> {
+    /// The brokers that are no controllers. A combined node is upgraded with its controller.
+    pub(super) fn separate_brokers(&self) -> Vec<NodeId> {
+        let given = self
+            .cluster
+            .ids()
+            .into_iter()
+            .filter(|id| !self.is_controller(*id));
+        let all: BTreeSet<NodeId> = given
+            .chain(self.run().registered_brokers().keys().copied())
+            .collect();
+        all.into_iter().collect()
+    }
+
+    /// Ends at the first broker that is not unfenced again.
+    pub(super) fn roll_brokers(&mut self, ids: &[NodeId], release: Release) {
+        for &id in ids {
+            if self.run().world().machine(id).is_some() {
+                let exchange = Exchange {
+                    releases: [(id, release)].into(),
+                    ..Exchange::default()
+                };
+                self.roll(&exchange, &RollOrder::Given(vec![id]));
+            } else if !self.restart_registered(id, release) {
+                self.stopped_after = Some(id);
+            }
+            if self.stopped_after.is_some() {
+                return;
+            }
+        }
+    }
+
+    fn restart_registered(&mut self, id: NodeId, release: Release) -> bool {
+        let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
+        self.cluster.act(ClientAction::StopBroker(id));
+        if !self.cluster.run_until(STOP_LIMIT, is_down) {
+            return false;
+        }
+        self.brokers.note_outage(&self.cluster.run, &[id]);
+        self.cluster
+            .act(ClientAction::StartBroker(id, Some(release)));
+        self.cluster.run_for(Time::ZERO);
+        self.settle();
+        let run = self.run();
+        !is_down(run)
+            && run
+                .why_fenced(&run.registered_brokers()[&id].broker)
+                .is_none()
+    }
+
+    /// The implied roll before a feature is raised, to the release of the active controller. Returns whether the path can go on.
+    pub(super) fn roll_old_brokers(&mut self, feature: &str, level: i16) -> bool {
+        let is_explicit = self
+            .plan
+            .steps
+            .iter()
+            .any(|step| matches!(step, Step::RollBrokers(_)));
+        let active = self.run().active_node().filter(|node| {
+            supported(feature, node.rules()).is_some_and(|range| range.contains(level))
+        });
+        let Some(active) = active.filter(|_| !is_explicit) else {
+            return true;
+        };
+        let old = self.separate_brokers().into_iter().filter_map(|id| {
+            let known = active
+                .image()
+                .cluster()
+                .broker(id)?
+                .features
+                .iter()
+                .find(|known| known.name == feature);
+            let max_level = known.map_or(0, |known| known.max_supported_version);
+            (max_level < level).then_some(OldBroker { max_level, id })
+        });
+        let (old, release): (Vec<OldBroker>, _) = (old.collect(), active.rules().release);
+        let ids: Vec<NodeId> = old.iter().map(|broker| broker.id).collect();
+        self.brokers.implied_roll = (!old.is_empty()).then(|| (release, old.into_iter().collect()));
+        self.roll_brokers(&ids, release);
+        self.stopped_after.is_none()
+    }
+}

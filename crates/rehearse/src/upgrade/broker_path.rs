@@ -1,0 +1,78 @@
+//! Upgrade paths of whole clusters.
+
+use std::fmt;
+
+use engine::run::Quirks;
+use records::NodeId;
+use search::cluster::FIRST_BROKER;
+
+use super::outcome::{Outcome, run_in};
+use super::path::{Leg, Path};
+use super::topology::Topology;
+use crate::Step;
+
+/// A path of the controllers, and the brokers that go along.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BrokerPath {
+    pub path: Path,
+    pub topology: Topology,
+}
+
+impl BrokerPath {
+    /// This path in a cluster with these brokers.
+    pub fn new(path: Path, topology: Topology) -> Self {
+        BrokerPath { path, topology }
+    }
+
+    /// Runs it like [`run_with`](super::run_with). It ends as asked only if every broker is unfenced and every ISR is full.
+    pub fn run(&self, seed: u64, quirks: &Quirks) -> Outcome {
+        run_in(&self.whole(), self.topology, seed, quirks)
+    }
+
+    /// The path with a topic, a roll of the brokers beside each roll, and the brokers in each restart.
+    fn whole(&self) -> Path {
+        let calm = |step| Leg {
+            step,
+            trouble: None,
+        };
+        let mut legs = vec![calm(Step::CreateTopic("orders".to_owned(), 4))];
+        for mut leg in self.path.legs.iter().cloned() {
+            let mut roll = None;
+            match &mut leg.step {
+                Step::Roll(exchange, _) if self.topology.brokers > 0 => {
+                    roll = exchange
+                        .releases
+                        .values()
+                        .next()
+                        .map(|release| calm(Step::RollBrokers(*release)));
+                }
+                Step::Restart(exchange, _) => {
+                    let release = exchange.releases.values().next().copied();
+                    let brokers = (FIRST_BROKER..).take(self.topology.brokers);
+                    exchange
+                        .releases
+                        .extend(brokers.filter_map(|id| Some((NodeId(id), release?))));
+                }
+                _ => {}
+            }
+            legs.extend(
+                roll.take_if(|_| self.topology.brokers_first)
+                    .into_iter()
+                    .chain([leg])
+                    .chain(roll),
+            );
+        }
+        Path {
+            legs,
+            ..self.path.clone()
+        }
+    }
+}
+
+/// The path in words: what a property prints when it fails.
+impl fmt::Debug for BrokerPath {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.topology, self.whole())
+    }
+}

@@ -1,0 +1,57 @@
+//! The brokers of an upgrade path.
+
+use std::fmt;
+
+use determinism::Rng;
+use engine::describe::counted;
+
+/// Which brokers a cluster has, and when they are rolled. The default has none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Topology {
+    /// Number of nodes that are only brokers. Their ids begin at 11.
+    pub brokers: usize,
+    /// Whether the initial voters are brokers too.
+    pub is_combined: bool,
+    /// Whether the brokers are rolled before the controllers.
+    pub brokers_first: bool,
+}
+
+impl Topology {
+    /// So many separate brokers, which are rolled after the controllers.
+    pub fn of_brokers(brokers: usize) -> Self {
+        Topology {
+            brokers,
+            ..Topology::default()
+        }
+    }
+
+    /// Half of the seeds have combined nodes, with or without a separate broker.
+    pub fn drawn(seed: u64) -> Self {
+        let mut rng = Rng::from_seed(seed).fork("topology");
+        let is_combined = rng.chance(1, 2);
+        let brokers = if is_combined {
+            rng.range(0, 2)
+        } else {
+            rng.range(1, 4)
+        };
+        Topology {
+            brokers: brokers as usize,
+            is_combined,
+            brokers_first: rng.chance(1, 2),
+        }
+    }
+}
+
+/// What precedes a path in words.
+impl fmt::Display for Topology {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_combined {
+            f.write_str("combined nodes; ")?;
+        }
+        match self.brokers {
+            0 => Ok(()),
+            count => write!(f, "{}; ", counted(count as u64, "broker")),
+        }
+    }
+}
