@@ -35,6 +35,8 @@ error_codes! {
     NotLeaderOrFollower = 6, "NOT_LEADER_OR_FOLLOWER", "NotLeaderOrFollowerException";
     /// The name is not allowed for a topic.
     InvalidTopic = 17, "INVALID_TOPIC_EXCEPTION", "InvalidTopicException";
+    /// The SCRAM mechanism is unknown.
+    UnsupportedSaslMechanism = 33, "UNSUPPORTED_SASL_MECHANISM", "UnsupportedSaslMechanismException";
     /// The current metadata.version is too old.
     UnsupportedVersion = 35, "UNSUPPORTED_VERSION", "UnsupportedVersionException";
     /// A topic with this name already exists.
@@ -67,6 +69,12 @@ error_codes! {
     ElectionNotNeeded = 84, "ELECTION_NOT_NEEDED", "ElectionNotNeededException";
     /// There is no reassignment to cancel.
     NoReassignmentInProgress = 85, "NO_REASSIGNMENT_IN_PROGRESS", "NoReassignmentInProgressException";
+    /// The credential to delete does not exist.
+    ResourceNotFound = 91, "RESOURCE_NOT_FOUND", "ResourceNotFoundException";
+    /// The request changes the credentials of one user twice.
+    DuplicateResource = 92, "DUPLICATE_RESOURCE", "DuplicateResourceException";
+    /// The user name or the number of iterations is not allowed.
+    UnacceptableCredential = 93, "UNACCEPTABLE_CREDENTIAL", "UnacceptableCredentialException";
     /// The change is based on an older state.
     InvalidUpdateVersion = 95, "INVALID_UPDATE_VERSION", "InvalidUpdateVersionException";
     /// No topic has this id.

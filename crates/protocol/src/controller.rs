@@ -10,13 +10,20 @@ use crate::api_error::ApiError;
 
 mod brokers;
 mod configs;
+mod quotas;
+mod security;
 mod topics;
 
 pub use brokers::{BrokerHeartbeat, BrokerRegistration, BrokerWish, HeartbeatReply};
-pub use configs::{ConfigResource, ResourceKind, SetConfigs};
+pub use configs::{
+    AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ResourceKind, SetConfigs,
+};
+pub use quotas::{AlterClientQuotas, QuotaChanges, QuotaEntity};
+pub use security::{Acl, AclBinding, AclFilter, AlterScramCredentials, ScramUpsertion};
 pub use topics::{
-    AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ConfigSource, CreatedTopic,
-    EffectiveConfig, ElectLeaders, ElectionKind, FactorChange, InSync, NewTopic, PartitionOutcome,
+    AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ConfigSource,
+    ConfiguredTopic, CreatePartitions, CreateTopics, CreatedTopic, EffectiveConfig, ElectLeaders,
+    ElectionKind, FactorChange, InSync, NewPartitions, NewTopic, PartitionOutcome,
     PartitionOutcomes, PartitionStanding, Reassign, TopicPartitions, TopicProperties,
 };
 
@@ -63,6 +70,20 @@ pub enum ControllerRequest {
     WriteRecords(Vec<VersionedRecord>),
     /// A request that meets an unknown bug of the controller, such as a null pointer.
     MeetBug,
+    /// The general form of [`Self::CreateTopics`], with configs and manual assignments.
+    CreateConfiguredTopics(CreateTopics),
+    /// An administrator adds partitions to topics.
+    CreatePartitions(CreatePartitions),
+    /// The general form of [`Self::SetConfigs`], with all operations and several resources.
+    AlterConfigs(AlterConfigs),
+    /// An administrator adds ACLs.
+    CreateAcls(Vec<AclBinding>),
+    /// An administrator removes the ACLs that match any of the filters.
+    DeleteAcls(Vec<AclFilter>),
+    /// An administrator sets and removes SCRAM credentials.
+    AlterScramCredentials(AlterScramCredentials),
+    /// An administrator sets and removes client quotas.
+    AlterClientQuotas(AlterClientQuotas),
 }
 
 impl ControllerRequest {
@@ -74,9 +95,13 @@ impl ControllerRequest {
             ControllerRequest::RegisterBroker(_) => "registerBroker",
             ControllerRequest::UnregisterBroker(_) => "unregisterBroker",
             ControllerRequest::BrokerHeartbeat(_) => "processBrokerHeartbeat",
-            ControllerRequest::CreateTopics(_) => "createTopics",
+            ControllerRequest::CreateTopics(_) | ControllerRequest::CreateConfiguredTopics(_) => {
+                "createTopics"
+            }
             ControllerRequest::DeleteTopics(_) => "deleteTopics",
-            ControllerRequest::SetConfigs(_) => "incrementalAlterConfigs",
+            ControllerRequest::SetConfigs(_) | ControllerRequest::AlterConfigs(_) => {
+                "incrementalAlterConfigs"
+            }
             ControllerRequest::ElectLeaders(_) => "electLeaders",
             ControllerRequest::AlterPartition(_) => "alterPartition",
             ControllerRequest::Reassign(_) => "alterPartitionReassignments",
@@ -85,6 +110,11 @@ impl ControllerRequest {
             ControllerRequest::UnregisterController(_) => "unregisterController",
             ControllerRequest::WriteRecords(_) => "writeRecords",
             ControllerRequest::MeetBug => "meetBug",
+            ControllerRequest::CreatePartitions(_) => "createPartitions",
+            ControllerRequest::CreateAcls(_) => "createAcls",
+            ControllerRequest::DeleteAcls(_) => "deleteAcls",
+            ControllerRequest::AlterScramCredentials(_) => "alterUserScramCredentials",
+            ControllerRequest::AlterClientQuotas(_) => "alterClientQuotas",
         }
     }
 }
@@ -215,6 +245,42 @@ pub enum ControllerResponse {
         first: i64,
         count: i32,
     },
+    /// The result of adding partitions, for each topic.
+    PartitionsCreated(Outcomes<String>),
+    /// The result for each configured resource.
+    ConfigsAltered(Outcomes<ConfigResource>),
+    /// The results for new ACLs, in the order of the request.
+    AclsCreated(Vec<Result<(), ApiError>>),
+    /// The removed ACLs of each filter, in the order of the request.
+    AclsDeleted(Vec<Result<Vec<AclBinding>, ApiError>>),
+    /// The result for each user.
+    ScramCredentialsAltered(Outcomes<String>),
+    /// The result for each quota entity.
+    ClientQuotasAltered(Outcomes<QuotaEntity>),
+}
+
+/// The parts of a request that succeed or fail independently, each with its result.
+pub type Outcomes<K> = Vec<(K, Result<(), ApiError>)>;
+
+impl ControllerResponse {
+    /// The first error in a response about topics, new partitions, configs, ACLs, credentials or quotas.
+    pub fn first_error(&self) -> Option<&ApiError> {
+        fn first<K>(outcomes: &Outcomes<K>) -> Option<&ApiError> {
+            outcomes.iter().find_map(|(_, it)| it.as_ref().err())
+        }
+        match self {
+            Self::TopicsCreated(topics) => topics.iter().find_map(|it| it.outcome.as_ref().err()),
+            Self::Configs { outcome, .. } => outcome.as_ref().err(),
+            Self::TopicsDeleted(all)
+            | Self::PartitionsCreated(all)
+            | Self::ScramCredentialsAltered(all) => first(all),
+            Self::ConfigsAltered(all) => first(all),
+            Self::ClientQuotasAltered(all) => first(all),
+            Self::AclsCreated(all) => all.iter().find_map(|it| it.as_ref().err()),
+            Self::AclsDeleted(all) => all.iter().find_map(|it| it.as_ref().err()),
+            _ => None,
+        }
+    }
 }
 
 /// Why a request failed.

@@ -12,7 +12,7 @@
 //! bugs that Kafka never had), [`variation`] (rules that are changed on purpose).
 //! There are also some tables: [`definitions`] (keys of
 //! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`],
-//! [`SupportedConfigs`], [`classes`], [`client`].
+//! [`SupportedConfigs`], [`classes`], [`client`], [`admin`].
 //!
 //! ```
 //! use releases::Release;
@@ -25,6 +25,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+pub mod admin;
 pub mod bootstrap;
 pub mod classes;
 pub mod client;
@@ -50,6 +51,7 @@ mod supported_configs;
 pub mod topic_configs;
 pub mod variation;
 
+pub use admin::controller_api_versions;
 pub use bootstrap::BootstrapRules;
 pub use client::ClientForms;
 pub use config::ConfigRules;
@@ -63,7 +65,6 @@ pub use quirk::{QUIRKS, Quirk, UnknownQuirk};
 pub use raft::RaftRules;
 pub use release::{Release, RuleSet, UnknownRelease, nearest};
 pub use replication::ReplicationRules;
-pub use rpc::controller_api_versions;
 pub use rule::{Behaviour, Behaviours, RuleRow};
 pub use rules::Rules;
 pub use safeguards::{Safeguard, SafeguardRules};

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use super::Execution;
+
 /// A type of resource that can be configured. The numbers are the same as in records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ResourceKind {
@@ -44,4 +46,77 @@ pub struct SetConfigs {
     pub resource: ConfigResource,
     /// Keys and values. Their order is significant.
     pub values: Vec<(String, String)>,
+}
+
+/// Changes of the configurations of several resources. Each resource succeeds or fails as a whole.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AlterConfigs {
+    /// If a resource changes a key several times, its last change applies.
+    pub resources: Vec<(ConfigResource, Vec<ConfigChange>)>,
+    pub execution: Execution,
+}
+
+impl AlterConfigs {
+    /// A request that applies or only validates these changes.
+    pub fn new(resources: Vec<(ConfigResource, Vec<ConfigChange>)>, execution: Execution) -> Self {
+        Self {
+            resources,
+            execution,
+        }
+    }
+}
+
+impl From<&SetConfigs> for AlterConfigs {
+    fn from(set: &SetConfigs) -> Self {
+        let changes = set.values.iter().map(|(name, value)| {
+            ConfigChange::new(name, ConfigOperation::Set, Some(value.clone()))
+        });
+        Self::new(
+            vec![(set.resource.clone(), changes.collect())],
+            Execution::Apply,
+        )
+    }
+}
+
+/// One operation on one key. `Debug` omits the value, which may be a password.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ConfigChange {
+    pub name: String,
+    pub operation: ConfigOperation,
+    /// The operand. Setting `None` deletes the key.
+    pub value: Option<String>,
+}
+
+impl ConfigChange {
+    /// An operation on the key `name`.
+    pub fn new(name: impl Into<String>, operation: ConfigOperation, value: Option<String>) -> Self {
+        Self {
+            name: name.into(),
+            operation,
+            value,
+        }
+    }
+}
+
+impl fmt::Debug for ConfigChange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ConfigChange")
+            .field("name", &self.name)
+            .field("operation", &self.operation)
+            .finish_non_exhaustive()
+    }
+}
+
+/// Kafka's `AlterConfigOp.OpType`, with its numbers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ConfigOperation {
+    Set = 0,
+    Delete = 1,
+    /// Adds the missing items to a list, which begins with its default.
+    Append = 2,
+    /// Removes items from a list, which begins with its default.
+    Subtract = 3,
 }

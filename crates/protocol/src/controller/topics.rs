@@ -2,6 +2,7 @@
 
 use records::Uuid;
 
+use super::Execution;
 use crate::api_error::ApiError;
 
 /// The description of a new topic.
@@ -12,6 +13,88 @@ pub struct NewTopic {
     pub partitions: i32,
     /// Number of replicas for each partition; −1 for the default.
     pub replication_factor: i32,
+}
+
+/// A new topic with its own configs, or with replicas that the administrator has chosen.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ConfiguredTopic {
+    /// With assignments, both of its numbers must be −1.
+    pub topic: NewTopic,
+    /// Partition indexes with their replicas; empty if the controller places them.
+    pub assignments: Vec<(i32, Vec<i32>)>,
+    /// Keys and values. Kafka refuses `None`.
+    pub configs: Vec<(String, Option<String>)>,
+}
+
+impl ConfiguredTopic {
+    /// A topic without configs and assignments.
+    pub fn new(topic: NewTopic) -> Self {
+        Self {
+            topic,
+            assignments: Vec::new(),
+            configs: Vec::new(),
+        }
+    }
+}
+
+/// A request for new topics, each of which succeeds or fails independently.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CreateTopics {
+    pub topics: Vec<ConfiguredTopic>,
+    pub execution: Execution,
+}
+
+impl CreateTopics {
+    /// A request that creates or only validates these topics.
+    pub fn new(topics: Vec<ConfiguredTopic>, execution: Execution) -> Self {
+        Self { topics, execution }
+    }
+}
+
+impl From<&[NewTopic]> for CreateTopics {
+    fn from(topics: &[NewTopic]) -> Self {
+        let topics = topics.iter().cloned().map(ConfiguredTopic::new);
+        Self::new(topics.collect(), Execution::Apply)
+    }
+}
+
+/// Additional partitions of one topic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NewPartitions {
+    pub topic: String,
+    /// The total number of partitions afterwards.
+    pub count: i32,
+    /// The replicas of each additional partition; `None` if the controller places them.
+    pub assignments: Option<Vec<Vec<i32>>>,
+}
+
+impl NewPartitions {
+    /// Increases the number of partitions to `count`.
+    pub fn new(topic: impl Into<String>, count: i32, assignments: Option<Vec<Vec<i32>>>) -> Self {
+        Self {
+            topic: topic.into(),
+            count,
+            assignments,
+        }
+    }
+}
+
+/// A request for additional partitions of existing topics.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct CreatePartitions {
+    pub topics: Vec<NewPartitions>,
+    pub execution: Execution,
+}
+
+impl CreatePartitions {
+    /// A request that creates or only validates these partitions.
+    pub fn new(topics: Vec<NewPartitions>, execution: Execution) -> Self {
+        Self { topics, execution }
+    }
 }
 
 /// The result for a new topic.

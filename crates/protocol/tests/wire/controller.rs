@@ -1,6 +1,7 @@
 //! The controller's RPCs: the kafka-protocol crate reads the same bytes, and a typed request survives its frame.
 
 use kafka_protocol::messages as theirs;
+use kafka_protocol::protocol::Encodable;
 use protocol::controller::*;
 use protocol::wire::controller_rpc::*;
 use protocol::wire::{self, Api, Message, Side, version_between};
@@ -20,6 +21,11 @@ fn library(api: ControllerApi, side: Side) -> Option<Again> {
     pairs! {
         CreateTopics: CreateTopicsRequest, CreateTopicsResponse;
         DeleteTopics: DeleteTopicsRequest, DeleteTopicsResponse;
+        CreateAcls: CreateAclsRequest, CreateAclsResponse;
+        DeleteAcls: DeleteAclsRequest, DeleteAclsResponse;
+        CreatePartitions: CreatePartitionsRequest, CreatePartitionsResponse;
+        AlterClientQuotas: AlterClientQuotasRequest, AlterClientQuotasResponse;
+        AlterUserScramCredentials: AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse;
         ElectLeaders: ElectLeadersRequest, ElectLeadersResponse;
         IncrementalAlterConfigs: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;
         AlterPartitionReassignments: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
@@ -117,11 +123,89 @@ fn requests() -> Vec<ControllerRequest> {
     ]
 }
 
+/// One request for each variant that [`requests`] lacks.
+fn content_requests() -> Vec<ControllerRequest> {
+    let text = |text: &str| text.to_owned();
+    let checked = Execution::ValidateOnly;
+    let mut topic = ConfiguredTopic::new(NewTopic {
+        name: text("orders"),
+        partitions: -1,
+        replication_factor: -1,
+    });
+    topic.assignments = vec![(0, vec![11, 12])];
+    topic.configs = vec![(text("a"), Some(text("b"))), (text("c"), None)];
+    let partitions = vec![
+        NewPartitions::new("a", 2, Some(vec![vec![11]])),
+        NewPartitions::new("b", 3, None),
+    ];
+    let entity = [(text("client-id"), None), (text("user"), Some(text("a")))];
+    let quotas = vec![(text("a"), Some(1.5.into())), (text("b"), None)];
+    let upsertion = ScramUpsertion::new("a", 2, 4096, "salt".into(), "hunter2".into());
+    vec![
+        ControllerRequest::CreateConfiguredTopics(CreateTopics::new(vec![topic], checked)),
+        ControllerRequest::CreatePartitions(CreatePartitions::new(partitions, checked)),
+        alter_configs(&[
+            ConfigOperation::Delete,
+            ConfigOperation::Append,
+            ConfigOperation::Subtract,
+        ]),
+        ControllerRequest::CreateAcls(vec![Acl::new(
+            (2, text("a"), 4),
+            (text("User:b"), text("*"), 5, 3),
+        )]),
+        ControllerRequest::DeleteAcls(vec![Acl::new(
+            (1, None, 2),
+            (Some(text("User:b")), None, 5, 3),
+        )]),
+        ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
+            vec![(entity.into(), quotas)],
+            checked,
+        )),
+        ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(
+            vec![(text("b"), 1)],
+            vec![upsertion],
+        )),
+    ]
+}
+
+fn alter_configs(operations: &[ConfigOperation]) -> ControllerRequest {
+    let resource = ConfigResource {
+        kind: ResourceKind::Broker,
+        name: String::new(),
+    };
+    let change = |it: &ConfigOperation| ConfigChange::new("a", *it, Some("hunter2".to_owned()));
+    let resources = vec![(resource, operations.iter().map(change).collect())];
+    ControllerRequest::AlterConfigs(AlterConfigs::new(resources, Execution::Apply))
+}
+
+#[test]
+fn debug_output_has_no_passwords() {
+    let shown = format!("{:?}", content_requests());
+    assert!(shown.contains("ScramUpsertion") && shown.contains("ConfigChange"));
+    assert!(
+        !shown.contains("hunter2") && !shown.contains("salt"),
+        "{shown}"
+    );
+}
+
+#[test]
+fn a_request_that_only_sets_configs_keeps_its_variant_in_transit() {
+    let rules = Release::V4_4_0.rules();
+    let request = Box::new(alter_configs(&[ConfigOperation::Set]));
+    let payload = protocol::payload::Payload::Controller { number: 1, request };
+    assert_eq!(
+        protocol::transit::through_bytes(payload.clone(), &rules, &rules),
+        Ok(payload)
+    );
+}
+
 #[test]
 fn every_request_survives_its_bytes_and_the_library_agrees() {
-    let apis: Vec<_> = requests().iter().filter_map(ControllerApi::of).collect();
-    assert_eq!(apis, ControllerApi::ALL);
-    for (request, api) in requests().into_iter().zip(apis) {
+    let requests = [requests(), content_requests()].concat();
+    let apis: Vec<_> = requests.iter().filter_map(ControllerApi::of).collect();
+    assert_eq!(apis.len(), requests.len());
+    assert!(ControllerApi::ALL.iter().all(|api| apis.contains(api)));
+    for (request, api) in requests.into_iter().zip(apis) {
         let versions = |line| {
             controller_api_versions(line, api as i16)
                 .into_iter()
@@ -152,25 +236,60 @@ fn every_request_survives_its_bytes_and_the_library_agrees() {
     }
 }
 
+fn check(api: ControllerApi, response: &impl Encodable) {
+    for version in controller_api_versions(Line::V4_1, api as i16).unwrap() {
+        let mut bytes = Vec::new();
+        response.encode(&mut bytes, version).unwrap();
+        let read = wire::decode(Api::from(api).response(), version, &bytes.clone().into());
+        assert_eq!(
+            wire::encode(&read.unwrap(), version).unwrap(),
+            bytes,
+            "{api:?} {version}"
+        );
+    }
+}
+
+#[test]
+fn responses_about_content_are_read_and_written_back() {
+    use theirs::{
+        alter_client_quotas_response as quotas, alter_user_scram_credentials_response as scram,
+        create_acls_response as created, create_partitions_response as partitions,
+        delete_acls_response as deleted,
+    };
+    let results = vec![created::AclCreationResult::default()];
+    check(
+        ControllerApi::CreateAcls,
+        &theirs::CreateAclsResponse::default().with_results(results),
+    );
+    let filter = deleted::DeleteAclsFilterResult::default()
+        .with_matching_acls(vec![deleted::DeleteAclsMatchingAcl::default()]);
+    check(
+        ControllerApi::DeleteAcls,
+        &theirs::DeleteAclsResponse::default().with_filter_results(vec![filter]),
+    );
+    let results = vec![partitions::CreatePartitionsTopicResult::default()];
+    check(
+        ControllerApi::CreatePartitions,
+        &theirs::CreatePartitionsResponse::default().with_results(results),
+    );
+    let entry = quotas::EntryData::default().with_entity(vec![quotas::EntityData::default()]);
+    check(
+        ControllerApi::AlterClientQuotas,
+        &theirs::AlterClientQuotasResponse::default().with_entries(vec![entry]),
+    );
+    let results = vec![scram::AlterUserScramCredentialsResult::default()];
+    check(
+        ControllerApi::AlterUserScramCredentials,
+        &theirs::AlterUserScramCredentialsResponse::default().with_results(results),
+    );
+}
+
 /// The library writes a response with one element in each array. `schemas` covers the responses of the other RPCs.
 #[test]
 fn responses_of_the_library_are_read_and_written_back() {
-    use kafka_protocol::protocol::Encodable;
     use theirs::{
         alter_partition_reassignments_response as moved, elect_leaders_response as elected,
     };
-    fn check(api: ControllerApi, response: &impl Encodable) {
-        for version in controller_api_versions(Line::V4_1, api as i16).unwrap() {
-            let mut bytes = Vec::new();
-            response.encode(&mut bytes, version).unwrap();
-            let read = wire::decode(Api::from(api).response(), version, &bytes.clone().into());
-            assert_eq!(
-                wire::encode(&read.unwrap(), version).unwrap(),
-                bytes,
-                "{api:?} {version}"
-            );
-        }
-    }
     let deleted = theirs::delete_topics_response::DeletableTopicResult::default();
     check(
         ControllerApi::DeleteTopics,

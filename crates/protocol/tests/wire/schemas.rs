@@ -133,8 +133,8 @@ fn the_table_is_as_the_facts_say() {
         for side in [Side::Request, Side::Response] {
             let kind = Kind { api, side };
             let expected = facts.remove(&kind).unwrap_or_default();
-            // The facts have no fields of four RPCs. `controller` compares them with another implementation.
-            if [20, 43, 44, 45].contains(&api.code()) {
+            // The facts have no fields of these RPCs. `controller` compares them with another implementation.
+            if [20, 30, 31, 37, 43, 44, 45, 49, 51].contains(&api.code()) {
                 continue;
             }
             let mut rows = Vec::new();

@@ -71,6 +71,14 @@ fn every_pair_of_releases_talks_in_the_highest_version_that_the_table_gives_both
     for one in Release::ALL {
         for other in Release::ALL {
             for api in Api::all().filter(|api| api.name() != "UnregisterController") {
+                if [one, other]
+                    .iter()
+                    .any(|release| release.rule_set() < releases::RuleSet::V3_9)
+                    && (80..=82).contains(&api.code())
+                {
+                    assert_eq!(version_between(api, &one.rules(), &other.rules()), None);
+                    continue;
+                }
                 let (a, b) = (in_the_table(api, one), in_the_table(api, other));
                 let highest = *a.end().min(b.end());
                 assert!(a.contains(&highest) && b.contains(&highest));
@@ -87,8 +95,8 @@ fn apis_have_their_numbers() {
     assert_eq!(
         codes,
         [
-            1, 18, 19, 20, 43, 44, 45, 52, 53, 54, 55, 56, 57, 59, 62, 63, 64, 67, 70, 73, 80, 81,
-            82, 94
+            1, 18, 19, 20, 30, 31, 37, 43, 44, 45, 49, 51, 52, 53, 54, 55, 56, 57, 59, 62, 63, 64,
+            67, 70, 73, 80, 81, 82, 94
         ]
     );
     for api in Api::all() {

@@ -119,7 +119,7 @@ message! {
     pub struct AlterableConfig {
         name: String = "name", since 0;
         config_operation: i8 = "configOperation", since 0;
-        value: Option<String> = "value", since 0;
+        value: Option<String> = secret "value", since 0;
     }
 
     /// The response of `INCREMENTAL_ALTER_CONFIGS`.

@@ -6,11 +6,14 @@
 
 mod admin_forms;
 mod broker_forms;
+mod content_forms;
+mod content_writing;
 mod reading;
 mod writing;
 
 pub use admin_forms::*;
 pub use broker_forms::*;
+pub use content_forms::*;
 
 use crate::message::{Content, Rpc, as_they_are};
 
@@ -52,9 +55,14 @@ macro_rules! with_controller_apis {
         $callback! {
             CreateTopics = 19, flexible since 5: CreateTopicsRequest, CreateTopicsResponse;
             DeleteTopics = 20, flexible since 4: DeleteTopicsRequest, DeleteTopicsResponse;
+            CreateAcls = 30, flexible since 2: CreateAclsRequest, CreateAclsResponse;
+            DeleteAcls = 31, flexible since 2: DeleteAclsRequest, DeleteAclsResponse;
+            CreatePartitions = 37, flexible since 2: CreatePartitionsRequest, CreatePartitionsResponse;
             ElectLeaders = 43, flexible since 2: ElectLeadersRequest, ElectLeadersResponse;
             IncrementalAlterConfigs = 44, flexible since 1: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;
             AlterPartitionReassignments = 45, flexible since 0: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
+            AlterClientQuotas = 49, flexible since 1: AlterClientQuotasRequest, AlterClientQuotasResponse;
+            AlterUserScramCredentials = 51, flexible since 0: AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse;
             AlterPartition = 56, flexible since 0: AlterPartitionRequest, AlterPartitionResponse;
             UpdateFeatures = 57, flexible since 0: UpdateFeaturesRequest, UpdateFeaturesResponse;
             BrokerRegistration = 62, flexible since 0: BrokerRegistrationRequest, BrokerRegistrationResponse;

@@ -4,15 +4,18 @@ use records::NodeId;
 use records::feature::VersionRange;
 
 use super::{
-    AlterPartitionReassignmentsRequest, AlterPartitionRequest, AssignReplicasToDirsRequest,
-    BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerMessage, CreateTopicsRequest,
-    DeleteTopicsRequest, ElectLeadersRequest, IncrementalAlterConfigsRequest, IsrPartition,
-    UpdateFeaturesRequest,
+    AlterClientQuotasRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest,
+    AlterUserScramCredentialsRequest, AlterableResource, AssignReplicasToDirsRequest,
+    BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerMessage, CreateAclsRequest,
+    CreatePartitionsRequest, CreateTopicsRequest, DeleteAclsRequest, DeleteTopicsRequest,
+    ElectLeadersRequest, IncrementalAlterConfigsRequest, IsrPartition, UpdateFeaturesRequest,
 };
 use crate::controller::{
-    AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, BrokerHeartbeat,
-    BrokerRegistration, BrokerWish, ConfigResource, ControllerRequest, ElectLeaders, ElectionKind,
-    Endpoint, Execution, FactorChange, FeatureUpdate, InSync, NewTopic, Reassign, ResourceKind,
+    Acl, AlterClientQuotas, AlterConfigs, AlterPartition, AlterPartitionForm,
+    AlterScramCredentials, AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
+    BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic, ControllerRequest,
+    CreatePartitions, CreateTopics, ElectLeaders, ElectionKind, Endpoint, Execution, FactorChange,
+    FeatureUpdate, InSync, NewPartitions, NewTopic, Reassign, ResourceKind, ScramUpsertion,
     SetConfigs, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
@@ -29,10 +32,15 @@ impl ControllerMessage {
     /// The typed request. A response, or content that the model does not implement, is an error.
     pub fn into_request(self) -> Result<ControllerRequest, Unmodelled> {
         let read = match self {
-            Self::CreateTopicsRequest(form) => create_topics(form),
+            Self::CreateTopicsRequest(form) => Ok(create_topics(form)),
+            Self::CreatePartitionsRequest(form) => Ok(create_partitions(form)),
+            Self::CreateAclsRequest(form) => Ok(create_acls(form)),
+            Self::DeleteAclsRequest(form) => Ok(delete_acls(form)),
+            Self::AlterClientQuotasRequest(form) => Ok(alter_quotas(form)),
+            Self::AlterUserScramCredentialsRequest(form) => Ok(alter_credentials(form)),
             Self::DeleteTopicsRequest(form) => delete_topics(form),
             Self::ElectLeadersRequest(form) => elect_leaders(form),
-            Self::IncrementalAlterConfigsRequest(form) => set_configs(form),
+            Self::IncrementalAlterConfigsRequest(form) => alter_configs(form),
             Self::AlterPartitionReassignmentsRequest(form) => Ok(reassign(form)),
             Self::AlterPartitionRequest(form) => Ok(alter_partition(form)),
             Self::UpdateFeaturesRequest(form) => Ok(update_features(form)),
@@ -59,20 +67,122 @@ fn refuse(is_present: bool, content: &'static str) -> Result<(), &'static str> {
     if is_present { Err(content) } else { Ok(()) }
 }
 
-fn create_topics(form: CreateTopicsRequest) -> Read {
-    refuse(form.validate_only, "validateOnly")?;
-    let topics = form.topics.into_iter().map(|topic| {
-        refuse(!topic.assignments.is_empty(), "assignments")?;
-        refuse(!topic.configs.is_empty(), "configs")?;
-        Ok(NewTopic {
+fn execution(validate_only: bool) -> Execution {
+    if validate_only {
+        Execution::ValidateOnly
+    } else {
+        Execution::Apply
+    }
+}
+
+/// Returns the simple variant if it can express the request.
+fn create_topics(form: CreateTopicsRequest) -> ControllerRequest {
+    let is_simple = !form.validate_only
+        && form
+            .topics
+            .iter()
+            .all(|it| it.assignments.is_empty() && it.configs.is_empty());
+    let topics = form.topics.into_iter().map(|topic| ConfiguredTopic {
+        topic: NewTopic {
             name: topic.name,
             partitions: topic.num_partitions,
             replication_factor: topic.replication_factor.into(),
-        })
+        },
+        assignments: topic
+            .assignments
+            .into_iter()
+            .map(|it| (it.partition_index, it.broker_ids))
+            .collect(),
+        configs: topic
+            .configs
+            .into_iter()
+            .map(|it| (it.name, it.value))
+            .collect(),
     });
-    topics
-        .collect::<Result<_, _>>()
-        .map(ControllerRequest::CreateTopics)
+    if is_simple {
+        return ControllerRequest::CreateTopics(topics.map(|it| it.topic).collect());
+    }
+    ControllerRequest::CreateConfiguredTopics(CreateTopics::new(
+        topics.collect(),
+        execution(form.validate_only),
+    ))
+}
+
+fn create_partitions(form: CreatePartitionsRequest) -> ControllerRequest {
+    let topics = form.topics.into_iter().map(|topic| {
+        let assignments = topic
+            .assignments
+            .map(|all| all.into_iter().map(|it| it.broker_ids).collect());
+        NewPartitions::new(topic.name, topic.count, assignments)
+    });
+    ControllerRequest::CreatePartitions(CreatePartitions::new(
+        topics.collect(),
+        execution(form.validate_only),
+    ))
+}
+
+fn create_acls(form: CreateAclsRequest) -> ControllerRequest {
+    let acls = form.creations.into_iter().map(|it| {
+        Acl::new(
+            (it.resource_type, it.resource_name, it.resource_pattern_type),
+            (it.principal, it.host, it.operation, it.permission_type),
+        )
+    });
+    ControllerRequest::CreateAcls(acls.collect())
+}
+
+fn delete_acls(form: DeleteAclsRequest) -> ControllerRequest {
+    let filters = form.filters.into_iter().map(|it| {
+        Acl::new(
+            (
+                it.resource_type_filter,
+                it.resource_name_filter,
+                it.pattern_type_filter,
+            ),
+            (
+                it.principal_filter,
+                it.host_filter,
+                it.operation,
+                it.permission_type,
+            ),
+        )
+    });
+    ControllerRequest::DeleteAcls(filters.collect())
+}
+
+fn alter_quotas(form: AlterClientQuotasRequest) -> ControllerRequest {
+    let entries = form.entries.into_iter().map(|entry| {
+        let entity = entry
+            .entity
+            .into_iter()
+            .map(|it| (it.entity_type, it.entity_name));
+        let changes = entry
+            .ops
+            .into_iter()
+            .map(|op| (op.key, (!op.remove).then_some(op.value)));
+        (entity.collect(), changes.collect())
+    });
+    ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
+        entries.collect(),
+        execution(form.validate_only),
+    ))
+}
+
+fn alter_credentials(form: AlterUserScramCredentialsRequest) -> ControllerRequest {
+    let deletions = form.deletions.into_iter().map(|it| (it.name, it.mechanism));
+    let upsertions = form.upsertions.into_iter().map(|it| {
+        ScramUpsertion::new(
+            it.name,
+            it.mechanism,
+            it.iterations,
+            it.salt,
+            it.salted_password,
+        )
+    });
+    ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(
+        deletions.collect(),
+        upsertions.collect(),
+    ))
 }
 
 fn delete_topics(form: DeleteTopicsRequest) -> Read {
@@ -105,10 +215,35 @@ fn elect_leaders(form: ElectLeadersRequest) -> Read {
     }))
 }
 
-fn set_configs(mut form: IncrementalAlterConfigsRequest) -> Read {
-    refuse(form.validate_only, "validateOnly")?;
-    refuse(form.resources.len() > 1, "several resources")?;
-    let resource = form.resources.pop().ok_or("no resource")?;
+/// Returns the simple variant if it can express the request.
+fn alter_configs(form: IncrementalAlterConfigsRequest) -> Read {
+    let resources = form.resources.into_iter().map(config_changes);
+    let resources = resources.collect::<Result<Vec<_>, _>>()?;
+    if let ([(resource, changes)], false) = (resources.as_slice(), form.validate_only) {
+        let values = changes.iter().map(|it| {
+            let value = it
+                .value
+                .clone()
+                .filter(|_| it.operation == ConfigOperation::Set);
+            Some((it.name.clone(), value?))
+        });
+        if let Some(values) = values.collect() {
+            let resource = resource.clone();
+            return Ok(ControllerRequest::SetConfigs(SetConfigs {
+                resource,
+                values,
+            }));
+        }
+    }
+    Ok(ControllerRequest::AlterConfigs(AlterConfigs::new(
+        resources,
+        execution(form.validate_only),
+    )))
+}
+
+fn config_changes(
+    resource: AlterableResource,
+) -> Result<(ConfigResource, Vec<ConfigChange>), &'static str> {
     let kinds = [
         ResourceKind::Unknown,
         ResourceKind::Topic,
@@ -117,18 +252,23 @@ fn set_configs(mut form: IncrementalAlterConfigsRequest) -> Read {
     ];
     let kind = kinds
         .into_iter()
-        .find(|kind| *kind as i8 == resource.resource_type);
-    let values = resource.configs.into_iter().map(|config| {
-        refuse(config.config_operation != 0, "an operation other than SET")?;
-        Ok((config.name, config.value.ok_or("a null value")?))
+        .find(|kind| *kind as i8 == resource.resource_type)
+        .ok_or("another resource type")?;
+    let changes = resource.configs.into_iter().map(|config| {
+        let operation = match config.config_operation {
+            0 => ConfigOperation::Set,
+            1 => ConfigOperation::Delete,
+            2 => ConfigOperation::Append,
+            3 => ConfigOperation::Subtract,
+            _ => return Err("an unknown config operation"),
+        };
+        Ok(ConfigChange::new(config.name, operation, config.value))
     });
-    Ok(ControllerRequest::SetConfigs(SetConfigs {
-        resource: ConfigResource {
-            kind: kind.ok_or("another resource type")?,
-            name: resource.resource_name,
-        },
-        values: values.collect::<Result<_, &str>>()?,
-    }))
+    let name = resource.resource_name;
+    Ok((
+        ConfigResource { kind, name },
+        changes.collect::<Result<_, _>>()?,
+    ))
 }
 
 fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
@@ -201,11 +341,7 @@ fn update_features(form: UpdateFeaturesRequest) -> ControllerRequest {
         });
     ControllerRequest::UpdateFeatures(UpdateFeatures {
         updates: updates.collect(),
-        execution: if form.validate_only {
-            Execution::ValidateOnly
-        } else {
-            Execution::Apply
-        },
+        execution: execution(form.validate_only),
     })
 }
 

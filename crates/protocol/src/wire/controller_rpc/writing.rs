@@ -3,39 +3,24 @@
 use records::feature::VersionRange;
 use records::wire::Wire;
 
+use super::content_writing::{
+    alter_configs, alter_credentials, alter_quotas, create_acls, create_partitions, create_topics,
+    delete_acls, each, form, request,
+};
 use super::{
     AllocateProducerIdsRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest,
-    AlterableConfig, AlterableResource, AssignReplicasToDirsRequest, BrokerHeartbeatRequest,
-    BrokerRegistrationRequest, ControllerApi, ControllerMessage, CreatableTopic,
-    CreateTopicsRequest, DeletableTopic, DeleteTopicsRequest, DirectoryForm, DirectoryPartition,
-    DirectoryTopic, ElectLeadersRequest, ElectionTopic, FeatureUpdateForm,
-    IncrementalAlterConfigsRequest, IsrMember, IsrPartition, IsrTopic, ReassignablePartition,
-    ReassignableTopic, UnregisterBrokerRequest, UnregisterControllerRequest, UpdateFeaturesRequest,
+    AssignReplicasToDirsRequest, BrokerHeartbeatRequest, BrokerRegistrationRequest, ControllerApi,
+    ControllerMessage, DeletableTopic, DeleteTopicsRequest, DirectoryForm, DirectoryPartition,
+    DirectoryTopic, ElectLeadersRequest, ElectionTopic, FeatureUpdateForm, IsrMember, IsrPartition,
+    IsrTopic, ReassignablePartition, ReassignableTopic, UnregisterBrokerRequest,
+    UnregisterControllerRequest, UpdateFeaturesRequest,
 };
 use crate::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
     BrokerWish, ControllerRequest, ElectionKind, Endpoint, Execution, FactorChange, Reassign,
-    SetConfigs, UpdateFeatures, UpgradeType,
+    UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
-
-/// A form with these fields, and defaults for the others.
-macro_rules! form {
-    ($form:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => { $form { $($field $(: $value)?,)* ..Default::default() } };
-}
-
-/// The message with this form; returns `None` if the version cannot represent it.
-macro_rules! request {
-    ($version:ident, $form:ident { $($fields:tt)* }) => {{
-        let mut form = form!($form { $($fields)* });
-        form.reduce($version).ok()?;
-        Some(ControllerMessage::$form(form))
-    }};
-}
-
-fn each<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
-    items.iter().map(convert).collect()
-}
 
 impl ControllerApi {
     /// The RPC that carries a request; `None` for the registration of a controller, and for requests that only a simulation makes.
@@ -45,9 +30,18 @@ impl ControllerApi {
             ControllerRequest::RegisterBroker(_) => Self::BrokerRegistration,
             ControllerRequest::UnregisterBroker(_) => Self::UnregisterBroker,
             ControllerRequest::BrokerHeartbeat(_) => Self::BrokerHeartbeat,
-            ControllerRequest::CreateTopics(_) => Self::CreateTopics,
+            ControllerRequest::CreateTopics(_) | ControllerRequest::CreateConfiguredTopics(_) => {
+                Self::CreateTopics
+            }
+            ControllerRequest::CreatePartitions(_) => Self::CreatePartitions,
+            ControllerRequest::CreateAcls(_) => Self::CreateAcls,
+            ControllerRequest::DeleteAcls(_) => Self::DeleteAcls,
+            ControllerRequest::AlterClientQuotas(_) => Self::AlterClientQuotas,
+            ControllerRequest::AlterScramCredentials(_) => Self::AlterUserScramCredentials,
             ControllerRequest::DeleteTopics(_) => Self::DeleteTopics,
-            ControllerRequest::SetConfigs(_) => Self::IncrementalAlterConfigs,
+            ControllerRequest::SetConfigs(_) | ControllerRequest::AlterConfigs(_) => {
+                Self::IncrementalAlterConfigs
+            }
             ControllerRequest::ElectLeaders(_) => Self::ElectLeaders,
             ControllerRequest::AlterPartition(_) => Self::AlterPartition,
             ControllerRequest::Reassign(_) => Self::AlterPartitionReassignments,
@@ -69,25 +63,18 @@ impl ControllerMessage {
             ControllerRequest::UpdateFeatures(update) => update_features(update, version),
             ControllerRequest::RegisterBroker(it) => register_broker(it, version),
             ControllerRequest::BrokerHeartbeat(it) => heartbeat(it, version),
-            ControllerRequest::SetConfigs(configs) => set_configs(configs, version),
+            ControllerRequest::SetConfigs(configs) => alter_configs(&configs.into(), version),
+            ControllerRequest::AlterConfigs(it) => alter_configs(it, version),
             ControllerRequest::AlterPartition(alter) => alter_partition(alter, version),
             ControllerRequest::Reassign(reassignment) => reassign(reassignment, version),
             ControllerRequest::AssignReplicas(assignment) => assign_replicas(assignment, version),
-            ControllerRequest::CreateTopics(topics) => {
-                let topics = topics.iter().map(|topic| {
-                    Some(form!(CreatableTopic {
-                        name: topic.name.clone(),
-                        num_partitions: topic.partitions,
-                        replication_factor: topic.replication_factor.try_into().ok()?,
-                    }))
-                });
-                request!(
-                    version,
-                    CreateTopicsRequest {
-                        topics: topics.collect::<Option<_>>()?
-                    }
-                )
-            }
+            ControllerRequest::CreateTopics(it) => create_topics(&it.as_slice().into(), version),
+            ControllerRequest::CreateConfiguredTopics(it) => create_topics(it, version),
+            ControllerRequest::CreatePartitions(it) => create_partitions(it, version),
+            ControllerRequest::CreateAcls(acls) => create_acls(acls, version),
+            ControllerRequest::DeleteAcls(filters) => delete_acls(filters, version),
+            ControllerRequest::AlterClientQuotas(it) => alter_quotas(it, version),
+            ControllerRequest::AlterScramCredentials(it) => alter_credentials(it, version),
             ControllerRequest::DeleteTopics(names) if version < 6 => request!(
                 version,
                 DeleteTopicsRequest {
@@ -192,23 +179,6 @@ fn update_features(update: &UpdateFeatures, version: i16) -> Option<ControllerMe
         UpdateFeaturesRequest {
             feature_updates,
             validate_only: update.execution == Execution::ValidateOnly,
-        }
-    )
-}
-
-fn set_configs(configs: &SetConfigs, version: i16) -> Option<ControllerMessage> {
-    let resource = form!(AlterableResource {
-        resource_type: configs.resource.kind as i8,
-        resource_name: configs.resource.name.clone(),
-        configs: each(&configs.values, |(name, value)| form!(AlterableConfig {
-            name: name.clone(),
-            value: Some(value.clone())
-        })),
-    });
-    request!(
-        version,
-        IncrementalAlterConfigsRequest {
-            resources: vec![resource]
         }
     )
 }

@@ -1,0 +1,107 @@
+//! Requests of administrators about ACLs and SCRAM credentials.
+
+use std::fmt;
+
+use bytes::Bytes;
+
+/// The fields of an ACL, or of a filter for ACLs. The codes are Kafka's: 0 is unknown, and 1 matches any value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Acl<Text> {
+    /// 2: topic; 3: group; 4: cluster; 5: transactional id; 6: delegation token; 7: user.
+    pub resource_type: i8,
+    pub resource_name: Text,
+    /// 2: all patterns that apply to the name (only in filters); 3: literal; 4: prefixed.
+    pub pattern_type: i8,
+    /// Such as `User:alice`.
+    pub principal: Text,
+    pub host: Text,
+    /// The code of an `AclOperation`, such as 3 for read.
+    pub operation: i8,
+    /// 2: deny; 3: allow.
+    pub permission_type: i8,
+}
+
+/// A resource pattern with one access control entry.
+pub type AclBinding = Acl<String>;
+
+/// Selects ACLs. `None` matches any text.
+pub type AclFilter = Acl<Option<String>>;
+
+impl<Text> Acl<Text> {
+    /// Combines a resource pattern (type, name, pattern type) and an entry (principal, host, operation, permission type).
+    pub fn new(pattern: (i8, Text, i8), entry: (Text, Text, i8, i8)) -> Self {
+        let (resource_type, resource_name, pattern_type) = pattern;
+        let (principal, host, operation, permission_type) = entry;
+        Self {
+            resource_type,
+            resource_name,
+            pattern_type,
+            principal,
+            host,
+            operation,
+            permission_type,
+        }
+    }
+}
+
+/// Changes of SCRAM credentials. A user may appear only once.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AlterScramCredentials {
+    /// Users, each with the code of a mechanism.
+    pub deletions: Vec<(String, i8)>,
+    pub upsertions: Vec<ScramUpsertion>,
+}
+
+impl AlterScramCredentials {
+    /// A request that removes some credentials and sets others.
+    pub fn new(deletions: Vec<(String, i8)>, upsertions: Vec<ScramUpsertion>) -> Self {
+        Self {
+            deletions,
+            upsertions,
+        }
+    }
+}
+
+/// A new or replaced credential. `Debug` omits the salt and the password.
+#[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ScramUpsertion {
+    pub user: String,
+    /// 1: SCRAM-SHA-256; 2: SCRAM-SHA-512.
+    pub mechanism: i8,
+    pub iterations: i32,
+    pub salt: Bytes,
+    /// `SaltedPassword` of RFC 5802, which the client computes.
+    pub salted_password: Bytes,
+}
+
+impl ScramUpsertion {
+    /// The credential of a user for one mechanism.
+    pub fn new(
+        user: impl Into<String>,
+        mechanism: i8,
+        iterations: i32,
+        salt: Bytes,
+        salted_password: Bytes,
+    ) -> Self {
+        Self {
+            user: user.into(),
+            mechanism,
+            iterations,
+            salt,
+            salted_password,
+        }
+    }
+}
+
+impl fmt::Debug for ScramUpsertion {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("ScramUpsertion")
+            .field("user", &self.user)
+            .field("mechanism", &self.mechanism)
+            .field("iterations", &self.iterations)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,69 @@
+//! Differences between releases in the requests about ACLs, credentials, quotas and new partitions.
+
+use std::ops::RangeInclusive;
+
+use records::feature::Line;
+
+use crate::rule::in_force;
+use crate::{Release, rpc};
+
+/// How a release creates partitions and ACLs, and deletes ACLs (`metadata/…/controller/AclControlManager.java` and
+/// `ReplicationControlManager.java` of each branch).
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "each is an independent change of Kafka"
+)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AdminRules {
+    /// The highest code of an `AclOperation`. Higher codes are read as unknown.
+    pub highest_operation: i8,
+    /// Whether a principal without a colon is refused (KAFKA-18051).
+    pub checks_principal: bool,
+    /// Whether the host is checked: it must not be empty, and with a slash it must be a CIDR block.
+    pub checks_host: bool,
+    /// Whether new ACLs enter the controller's tables before their records are replayed (KAFKA-19347).
+    pub inserts_before_replay: bool,
+    /// Whether a deletion of more ACLs than fit into a batch is refused. If not, the controller resigns (KAFKA-19411).
+    pub refuses_large_deletion: bool,
+    /// Whether `CreateTopics` counts its partitions before it places them.
+    pub limits_new_topics: bool,
+    /// Whether `CreatePartitions` does the same. The jars of 4.3.2 and 4.4.0 do.
+    pub limits_new_partitions: bool,
+    /// Whether a random id has no dash at all, instead of none at its beginning (`clients/…/common/Uuid.java`).
+    pub ids_have_no_dash: bool,
+}
+
+impl AdminRules {
+    /// The rules of `release`, which can differ from those of other patch releases.
+    pub fn of(release: Release) -> Self {
+        let line = release.rule_set().line();
+        AdminRules {
+            highest_operation: in_force(line, 14, &[(Line::V4_1, 15)]),
+            checks_principal: release >= Release::V3_9_1,
+            checks_host: line >= Line::V4_4,
+            inserts_before_replay: line < Line::V4_1,
+            refuses_large_deletion: release >= Release::V3_9_2 && release != Release::V4_0_0,
+            limits_new_topics: release >= Release::V3_9_1,
+            limits_new_partitions: release > Release::V4_3_1,
+            ids_have_no_dash: line >= Line::V4_4,
+        }
+    }
+}
+
+/// The versions of a controller RPC that a line serves; `None` if it lacks the RPC.
+///
+/// Source: `validVersions` in `clients/src/main/resources/common/message` of each branch.
+pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
+    Some(match api_key {
+        // CreateAcls, DeleteAcls
+        30 | 31 => in_force(line, 0, &[(Line::V4_0, 1)])..=3,
+        // CreatePartitions
+        37 => 0..=3,
+        // AlterClientQuotas
+        49 => 0..=1,
+        // AlterUserScramCredentials
+        51 => 0..=0,
+        _ => return rpc::controller_api_versions(line, api_key),
+    })
+}
