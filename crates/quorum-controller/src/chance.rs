@@ -2,6 +2,8 @@
 
 use determinism::{Draws, Rng};
 use records::Uuid;
+use releases::Release;
+use releases::admin::AdminRules;
 
 /// The random numbers of one controller, for the placement of replicas and for new ids.
 #[derive(Clone, Debug)]
@@ -32,7 +34,10 @@ impl ControllerRng {
 }
 
 impl Ids {
-    pub(crate) fn next_id(&mut self) -> Uuid {
+    pub(crate) fn next_id(&mut self, release: Release) -> Uuid {
+        // Only counted ids must equal Kafka's. Skipping a drawn id would change the run of its seed.
+        let skips_dashes =
+            matches!(self, Ids::Counted(_)) && AdminRules::of(release).ids_have_no_dash;
         loop {
             let mut bytes = [0; 16];
             match self {
@@ -43,7 +48,9 @@ impl Ids {
                     bytes[8..].copy_from_slice(&last.to_be_bytes());
                 }
             }
-            if let Some(id) = Uuid::generate_from(bytes) {
+            if let Some(id) = Uuid::generate_from(bytes)
+                && !(skips_dashes && id.to_string().contains('-'))
+            {
                 return id;
             }
         }
@@ -60,7 +67,16 @@ mod tests {
     #[test]
     fn counted_ids_are_those_of_the_driver() {
         let mut ids = Ids::Counted(0);
-        assert_eq!(ids.next_id().to_string(), "MDEyMzQ1RjeAAAAAAAAAAQ");
-        assert_eq!(ids.next_id().to_string(), "MDEyMzQ1RjeAAAAAAAAAAg");
+        assert_eq!(
+            ids.next_id(Release::V4_4_0).to_string(),
+            "MDEyMzQ1RjeAAAAAAAAAAQ"
+        );
+        assert_eq!(
+            ids.next_id(Release::V4_4_0).to_string(),
+            "MDEyMzQ1RjeAAAAAAAAAAg"
+        );
+        let after_247 = |release| Ids::Counted(247).next_id(release).to_string();
+        assert_eq!(after_247(Release::V4_0_0), "MDEyMzQ1RjeAAAAAAAAA-A");
+        assert_eq!(after_247(Release::V4_4_0), "MDEyMzQ1RjeAAAAAAAAA_A");
     }
 }

@@ -3,17 +3,22 @@
 
 use std::collections::BTreeMap;
 
+use determinism::java::HashTable;
 use records::NodeId;
 use records::feature::Capability;
 use records::metadata::{ClearElrRecord, ConfigRecord, VersionedRecord};
+use releases::definitions::{self, Definitions, ValueKind};
 use releases::replication::{ConfigurableNodes, CordonedLogDirs, LongConfigValues};
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use crate::api_error::{ApiError, ErrorCode};
-use crate::request::{ConfigResource, ControllerResponse, ResourceKind, SetConfigs};
-use crate::result::{ControllerResult, WriteFailure};
-use crate::topic_config::file_config;
-use crate::topic_control::check_topic_name;
+use crate::java_map::JavaMap;
+use crate::request::{
+    AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ControllerResponse, ResourceKind,
+    SetConfigs,
+};
+use crate::result::{ControllerResult, WriteFailure, bounded, without_duplicates};
+use crate::topic_config::{can_be, check_topic_name, file_config};
 use crate::view::View;
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -26,7 +31,11 @@ pub(crate) fn set_configs(
     change: &SetConfigs,
 ) -> (ControllerResult, ControllerResponse) {
     let resource = change.resource.clone();
-    let (records, outcome) = match config_records(view, change) {
+    let values = change.values.iter();
+    let values = values
+        .map(|(key, value)| (key.as_str(), Some(value.clone())))
+        .collect();
+    let (records, outcome) = match existing_resource_records(view, &resource, &values) {
         Ok(records) => (records, Ok(())),
         Err(error) => (Vec::new(), Err(error)),
     };
@@ -38,30 +47,175 @@ pub(crate) fn set_configs(
     )
 }
 
-fn config_records(view: View<'_>, change: &SetConfigs) -> Result<Vec<VersionedRecord>, ApiError> {
-    let ConfigResource { kind, name } = &change.resource;
+/// Keys with their new values, in the order of their records; `None` deletes a key.
+type NewValues<'a> = Vec<(&'a str, Option<String>)>;
+
+pub(crate) fn alter_configs(
+    view: View<'_>,
+    request: &AlterConfigs,
+) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    let (resources, mut results) = without_duplicates(&request.resources, |it| &it.0);
+    let mut records = Vec::new();
+    for (resource, changes) in resources {
+        let outcome = new_values(view, resource, changes)?
+            .and_then(|values| existing_resource_records(view, resource, &values));
+        results.push((resource.clone(), outcome.map(|new| records.extend(new))));
+    }
+    records.extend(elr_to_clear(view, &records));
+    Ok((
+        ControllerResult::executed(bounded(records)?, request.execution),
+        ControllerResponse::ConfigsAltered(results),
+    ))
+}
+
+/// Evaluates the operations in the order of the server's hash map (`4.4:core/…/server/ControllerApis.scala`).
+fn new_values<'a>(
+    view: View<'_>,
+    resource: &ConfigResource,
+    changes: &'a [ConfigChange],
+) -> Result<Result<NewValues<'a>, ApiError>, WriteFailure> {
+    let changes = JavaMap::of(
+        HashTable::new(),
+        changes.iter().map(|it| (it.name.as_str(), it)),
+    );
+    let mut values = Vec::new();
+    for (key, change) in changes.into_ordered() {
+        let value = match change.operation {
+            ConfigOperation::Set => change.value.clone(),
+            ConfigOperation::Delete => None,
+            operation => {
+                let Some(default) = list_default(view, resource.kind, key) else {
+                    let text = format!("{key} is not a list; set or delete it");
+                    return Ok(Err(ApiError::new(ErrorCode::InvalidConfig, text)));
+                };
+                // Kafka throws a NullPointerException.
+                let operand = change.value.as_deref().ok_or_else(|| {
+                    WriteFailure::Unexpected(format!("the list operation on {key} has no value"))
+                })?;
+                let current = view
+                    .image()
+                    .configs()
+                    .get(resource.kind as i8, &resource.name, key);
+                Some(changed_list(current.unwrap_or(default), operation, operand))
+            }
+        };
+        values.push((key, value));
+    }
+    Ok(Ok(values))
+}
+
+/// The default of a config whose type is a list; `None` for other configs (`4.4:metadata/…/KafkaConfigSchema.java`).
+fn list_default(view: View<'_>, kind: ResourceKind, key: &str) -> Option<&'static str> {
+    match kind {
+        ResourceKind::Topic => {
+            let config = TopicConfig::named(view.rules.features.line, key)?;
+            let is_list = matches!(
+                config.kind,
+                ConfigKind::ListOf(_) | ConfigKind::ThrottledReplicas
+            );
+            is_list.then(|| config.default.unwrap_or_default())
+        }
+        ResourceKind::Broker => {
+            let (_, definition) = Definitions::of(view.rules.release).get(key)?;
+            (definition.kind == ValueKind::List).then_some(match definition.default {
+                definitions::Default::Value(value) => value,
+                definitions::Default::Required | definitions::Default::Absent => "",
+            })
+        }
+        ResourceKind::Unknown | ResourceKind::BrokerLogger => None,
+    }
+}
+
+/// Appends or subtracts items. As in Kafka, blanks are part of an item.
+fn changed_list(current: &str, operation: ConfigOperation, operand: &str) -> String {
+    let mut items: Vec<&str> = current.split(',').filter(|it| !it.is_empty()).collect();
+    // Java's `split` drops empty items at the end, unless the whole text is empty.
+    let trimmed = operand.trim_end_matches(',');
+    let given = trimmed
+        .split(',')
+        .filter(|_| operand.is_empty() || !trimmed.is_empty());
+    for item in given {
+        match (operation, items.iter().position(|it| *it == item)) {
+            (ConfigOperation::Append, None) => items.push(item),
+            (ConfigOperation::Subtract, Some(at)) => drop(items.remove(at)),
+            _ => {}
+        }
+    }
+    items.join(",")
+}
+
+/// The records that follow the `TopicRecord` of a topic with these configs.
+pub(crate) fn new_topic_records(
+    view: View<'_>,
+    name: &str,
+    configs: &[(String, Option<String>)],
+) -> Result<Vec<VersionedRecord>, ApiError> {
+    if configs.is_empty() {
+        return Ok(Vec::new());
+    }
+    if let Some((key, _)) = configs.iter().find(|(_, value)| value.is_none()) {
+        return Err(ApiError::new(
+            ErrorCode::InvalidConfig,
+            format!("{key} has no value"),
+        ));
+    }
+    let resource = ConfigResource {
+        kind: ResourceKind::Topic,
+        name: name.to_owned(),
+    };
+    let values = configs
+        .iter()
+        .map(|(key, value)| (key.as_str(), value.clone()));
+    let values = JavaMap::of(HashTable::new(), values).into_ordered();
+    let mut records = config_records(view, &resource, &values)?;
+    records.extend(elr_to_clear(view, &records));
+    Ok(records)
+}
+
+fn existing_resource_records(
+    view: View<'_>,
+    resource: &ConfigResource,
+    values: &NewValues<'_>,
+) -> Result<Vec<VersionedRecord>, ApiError> {
+    let records = config_records(view, resource, values)?;
+    if resource.kind == ResourceKind::Topic && !view.is_name_taken(&resource.name) {
+        let text = format!("there is no topic {}", resource.name);
+        return Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text));
+    }
+    Ok(records)
+}
+
+fn config_records(
+    view: View<'_>,
+    resource: &ConfigResource,
+    values: &NewValues<'_>,
+) -> Result<Vec<VersionedRecord>, ApiError> {
+    let ConfigResource { kind, name } = resource;
     let resource_type = *kind as i8;
     let configs = view.image().configs();
     let mut wanted: BTreeMap<&str, &str> = configs.of(resource_type, name).collect();
     let mut records = Vec::new();
-    for (key, value) in &change.values {
+    for (key, value) in values {
         // For a node, even an unchanged value is written, so that the node reads it again (KAFKA-14136).
-        let is_same = configs.get(resource_type, name, key) == Some(value);
+        let is_same = configs.get(resource_type, name, key) == value.as_deref();
         if is_same && *kind != ResourceKind::Broker {
             continue;
         }
-        check_value(view, &change.resource, key, value)?;
-        wanted.insert(key, value);
+        check_value(view, resource, key, value.as_deref())?;
+        match value {
+            Some(value) => wanted.insert(key, value),
+            None => wanted.remove(key),
+        };
         let record = ConfigRecord {
             resource_type,
             resource_name: name.clone(),
-            name: key.clone(),
-            value: Some(value.clone()),
+            name: (*key).to_owned(),
+            value: value.clone(),
             ..Default::default()
         };
         records.push(VersionedRecord::new(0, record));
     }
-    check_resource(view, &change.resource, &wanted)?;
+    check_resource(view, resource, &wanted)?;
     Ok(records)
 }
 
@@ -69,13 +223,17 @@ fn check_value(
     view: View<'_>,
     resource: &ConfigResource,
     key: &str,
-    value: &str,
+    value: Option<&str>,
 ) -> Result<(), ApiError> {
     let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidConfig, text));
     let is_node = resource.kind == ResourceKind::Broker;
     if is_node && key == MIN_ISR && !resource.name.is_empty() && view.has_eligible_leaders() {
         return invalid("one node cannot have its own while eligible leaders are enabled");
     }
+    if is_node && key == MIN_ISR && value.is_none() && view.has_eligible_leaders() {
+        return invalid("the cluster needs it while eligible leaders are enabled");
+    }
+    let value = value.unwrap_or_default();
     if is_node && key == CORDONED_LOG_DIRS {
         match view.rules.replication.cordoned_log_dirs {
             CordonedLogDirs::Unknown => {}
@@ -117,12 +275,7 @@ fn check_resource(
         ),
         ResourceKind::Topic => {
             check_topic_name(name)?;
-            check_topic_configs(view, wanted)?;
-            if view.is_name_taken(name) {
-                return Ok(());
-            }
-            let text = format!("there is no topic {name}");
-            refuse(ErrorCode::UnknownTopicOrPartition, text)
+            check_topic_configs(view, wanted)
         }
         ResourceKind::Broker if name.is_empty() => Ok(()),
         ResourceKind::Broker => match name.parse() {
@@ -258,59 +411,9 @@ fn takes_directories_out(current: Option<&str>, value: &str) -> bool {
     value.trim().is_empty() || parts(value).iter().all(|part| current.contains(part))
 }
 
-/// Whether `value` is valid for this type of configuration.
-fn can_be(kind: ConfigKind, value: &str) -> bool {
-    let value = value.trim();
-    let number = value.strip_prefix('+').unwrap_or(value).parse::<i64>().ok();
-    let items = || value.split(',').map(str::trim);
-    match kind {
-        ConfigKind::Boolean => {
-            value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false")
-        }
-        ConfigKind::Number(min, max) => number.is_some_and(|of| min <= of && of <= max),
-        ConfigKind::NumberOr(min, max, other) => {
-            number.is_some_and(|of| (min <= of && of <= max) || of == other)
-        }
-        ConfigKind::Ratio => {
-            let ratio = value.parse::<f64>();
-            ratio.is_ok_and(|of| (0.0..=1.0).contains(&of))
-        }
-        ConfigKind::OneOf(words) => words.contains(&value),
-        ConfigKind::ListOf(words) => value.is_empty() || items().all(|item| words.contains(&item)),
-        ConfigKind::ThrottledReplicas => {
-            let is_pair = |item: &str| {
-                let pair = item.split_once(':');
-                let is_number =
-                    |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
-                item.is_empty()
-                    || pair.is_some_and(|(one, other)| is_number(one) && is_number(other))
-            };
-            // Empty items are ignored (4.4:storage/…/log/ThrottledReplicaListValidator.java).
-            items().all(is_pair) || items().collect::<String>() == "*"
-        }
-        ConfigKind::Text => true,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn values_that_a_configuration_can_have() {
-        assert!(can_be(ConfigKind::Number(-1, 9), " -1 "));
-        assert!(!can_be(ConfigKind::Number(0, 9), "10"));
-        assert!(can_be(ConfigKind::NumberOr(1, 9, -1), "-1"));
-        assert!(!can_be(ConfigKind::NumberOr(1, 9, -1), "0"));
-        assert!(can_be(ConfigKind::Boolean, "TRUE") && !can_be(ConfigKind::Boolean, "yes"));
-        let policies = ConfigKind::ListOf(&["compact", "delete"]);
-        assert!(can_be(policies, "compact, delete") && !can_be(policies, "keep"));
-        assert!(can_be(ConfigKind::ThrottledReplicas, "0:1,1:2"));
-        assert!(!can_be(ConfigKind::ThrottledReplicas, "0:1,x"));
-        assert!(can_be(ConfigKind::ThrottledReplicas, "0:1,, 1:2,"));
-        assert!(can_be(ConfigKind::ThrottledReplicas, "*,"));
-        assert!(!can_be(ConfigKind::ThrottledReplicas, "*,0:1"));
-    }
 
     #[test]
     fn directories_are_only_taken_out() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use determinism::java::hash_all;
+use determinism::java::{HashTable, hash_all};
 use image::parts::configs::BROKER;
 use image::{DecodedCheckpoint, Delta, Dialect, MetadataImage};
 use imbl::{OrdMap, OrdSet};
@@ -41,6 +41,8 @@ pub struct ControlState {
     pub(crate) configured_nodes: TimelineSet<i32>,
     /// The contents of access control entries without their ids (`existingAcls`).
     pub(crate) acls: OrdSet<AclContent>,
+    /// The ids of access control entries in the order in which a deletion visits them (`idToAcl`).
+    pub(crate) acl_ids: TimelineTable<Uuid, ()>,
     /// The end of the last block of producer ids; `None` if there is no block yet.
     pub(crate) next_producer_id: Option<i64>,
     /// Partitions whose leader is not the preferred leader.
@@ -65,6 +67,7 @@ impl ControlState {
             left_names: OrdSet::new(),
             configured_nodes: TimelineTable::new(|id| *id),
             acls: OrdSet::new(),
+            acl_ids: TimelineTable::new(Uuid::hash_code),
             next_producer_id: None,
             imbalanced: TimelineTable::new(partition_hash),
             by_directory: TimelineTables::default(),
@@ -87,6 +90,12 @@ impl ControlState {
             acls: image.acls().iter().map(acl_content).collect(),
             ..ControlState::empty(KeyHash::RecordHash)
         };
+        // Kafka writes the ACLs of a checkpoint in the order of a hash map.
+        let mut ids: Vec<Uuid> = image.acls().iter().map(|acl| acl.id).collect();
+        HashTable::new().sort(&mut ids, Uuid::hash_code);
+        for id in ids {
+            state.acl_ids.insert(id, ());
+        }
         for topic in image.topics().iter() {
             state.note_ambiguous_name(topic.name());
         }
@@ -177,6 +186,7 @@ impl ControlState {
         match &record.record {
             MetadataRecord::Config(record) => self.note_configured_node(record),
             MetadataRecord::RemoveAccessControlEntry(record) => {
+                self.acl_ids.remove(&record.id);
                 if let Some(entry) = self.image.acls().get(record.id) {
                     self.acls.remove(&acl_content(entry));
                 }
@@ -195,6 +205,7 @@ impl ControlState {
             MetadataRecord::RemoveTopic(record) => self.forget_topic(record.topic_id, &removed),
             MetadataRecord::AccessControlEntry(record) => {
                 self.acls.insert(acl_content(record));
+                self.acl_ids.insert(record.id, ());
             }
             MetadataRecord::ProducerIds(record) => {
                 self.next_producer_id = Some(record.next_producer_id);
@@ -335,6 +346,7 @@ impl Revert for ControlState {
             in_sync: self.in_sync.reverted_to(&earlier.in_sync),
             eligible: self.eligible.reverted_to(&earlier.eligible),
             configured_nodes: self.configured_nodes.reverted_to(&earlier.configured_nodes),
+            acl_ids: self.acl_ids.reverted_to(&earlier.acl_ids),
             imbalanced: self.imbalanced.reverted_to(&earlier.imbalanced),
             by_directory: self.by_directory.reverted_to(&earlier.by_directory),
             ..earlier.clone()
@@ -345,6 +357,7 @@ impl Revert for ControlState {
         self.in_sync.forget(&earliest.in_sync);
         self.eligible.forget(&earliest.eligible);
         self.configured_nodes.forget(&earliest.configured_nodes);
+        self.acl_ids.forget(&earliest.acl_ids);
         self.imbalanced.forget(&earliest.imbalanced);
         self.by_directory.forget(&earliest.by_directory);
     }

@@ -11,7 +11,8 @@
 //! renouncing leadership), `write_path` (how records reach raft, and how this can fail), `replay` and `periodic`;
 //! [`activation`] (the first write) and [`bootstrap`] (the source of the first records of a new cluster); `view` (the
 //! input of the control managers); the control managers, with one file for each kind of request: `feature_control`,
-//! `cluster_control`, `broker_control`, `topic_control`, `config_control`, `election`, `alter_partition` and
+//! `cluster_control`, `broker_control`, `topic_control`, `partition_control`, `config_control`, `acl_control`,
+//! `scram_control`, `quota_control`, `election`, `alter_partition` and
 //! `reassignment_control`; most of them use `replication_control` and `partition_change`; `control_state` (the state
 //! with its indexes); [`offset_control`] and [`timeline`] (committed and stable offsets, and reverts); `heartbeats`;
 //! [`registration_manager`] (how a controller registers itself); [`event_queue`] and [`deferred_events`].
@@ -34,6 +35,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod acl_control;
 pub mod activation;
 mod alter_partition;
 pub mod bootstrap;
@@ -51,9 +53,12 @@ pub mod event_queue;
 pub mod fault;
 mod feature_control;
 mod heartbeats;
+mod java_map;
 pub mod offset_control;
 mod partition_change;
+mod partition_control;
 mod periodic_task;
+mod quota_control;
 mod reassignment;
 mod reassignment_control;
 pub mod registration_manager;
@@ -62,6 +67,7 @@ mod replay_error;
 mod replica_placer;
 mod replication_control;
 pub mod result;
+mod scram_control;
 mod sessions;
 pub mod timeline;
 mod timeline_table;

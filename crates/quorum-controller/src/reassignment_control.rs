@@ -137,7 +137,7 @@ fn begin_reassignment(
 }
 
 /// Checks whether an administrator may move a partition to these brokers.
-fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), ApiError> {
+pub(crate) fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), ApiError> {
     let refuse = |text: String| Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, text));
     if replicas.is_empty() {
         return refuse("no replicas are named".to_owned());

@@ -1,11 +1,13 @@
 //! The result of an operation of the active controller: records and a response, or a failure
 //! (`4.4:…/controller/ControllerResult.java`, `errors/EventHandlerExceptionInfo.java`).
 
+use std::collections::BTreeMap;
+
 use records::metadata::VersionedRecord;
 
 use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
-use crate::request::{ControllerResponse, RequestError};
+use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
 
 /// Whether the records can be split into several appends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,6 +34,14 @@ impl ControllerResult {
             records,
             shape: Shape::Atomic,
         }
+    }
+
+    /// The atomic records of a request; none if it is only validated.
+    pub(crate) fn executed(records: Vec<VersionedRecord>, execution: Execution) -> Self {
+        Self::atomic(match execution {
+            Execution::Apply => records,
+            Execution::ValidateOnly => Vec::new(),
+        })
     }
 
     /// Records that can be split into several appends.
@@ -91,4 +101,25 @@ pub(crate) fn bounded(records: Vec<VersionedRecord>) -> Result<Vec<VersionedReco
         }));
     }
     Ok(records)
+}
+
+/// The parts of a request whose key is unique, and an error for each other key. Kafka's server removes duplicates before it calls
+/// the controller (`4.4:core/…/server/ControllerApis.scala`).
+pub(crate) fn without_duplicates<T, K: Ord + Clone>(
+    parts: &[T],
+    key: fn(&T) -> &K,
+) -> (Vec<&T>, Outcomes<K>) {
+    let mut counts: BTreeMap<&K, usize> = BTreeMap::new();
+    for part in parts {
+        *counts.entry(key(part)).or_default() += 1;
+    }
+    let unique = parts.iter().filter(|part| counts[key(part)] == 1).collect();
+    let error = ApiError::new(ErrorCode::InvalidRequest, "the request names it twice");
+    let repeated = counts.into_iter().filter(|(_, count)| *count > 1);
+    (
+        unique,
+        repeated
+            .map(|(key, _)| (key.clone(), Err(error.clone())))
+            .collect(),
+    )
 }

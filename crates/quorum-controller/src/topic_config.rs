@@ -1,11 +1,32 @@
-//! The effective configuration of topics (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
+//! The allowed names and the effective configuration of topics (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
 
 use image::parts::configs::{BROKER, TOPIC};
-use releases::topic_configs::TopicConfig;
+use releases::topic_configs::{ConfigKind, TopicConfig};
 
+use crate::api_error::{ApiError, ErrorCode};
 use crate::request::{ConfigSource, EffectiveConfig};
 use crate::result::WriteFailure;
 use crate::view::View;
+
+/// Maximum length of a topic name.
+const MAX_NAME_LENGTH: usize = 249;
+
+/// Checks whether a name is allowed for a topic (`4.4:clients/…/common/internals/Topic.java`).
+pub(crate) fn check_topic_name(name: &str) -> Result<(), ApiError> {
+    let invalid = |reason: String| Err(ApiError::new(ErrorCode::InvalidTopic, reason));
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
+    match name {
+        "" => invalid("the name is empty".to_owned()),
+        "." | ".." => invalid(format!("the name cannot be `{name}`")),
+        _ if name.chars().count() > MAX_NAME_LENGTH => invalid(format!(
+            "the name is longer than {MAX_NAME_LENGTH} characters"
+        )),
+        _ if !name.chars().all(is_allowed) => invalid(format!(
+            "`{name}` has other characters than letters, digits, `.`, `_` and `-`"
+        )),
+        _ => Ok(()),
+    }
+}
 
 /// The effective configuration of a topic. The first existing value applies: that of the topic, the dynamic one of
 /// this controller, the dynamic one of all nodes, or the one in the file
@@ -83,5 +104,70 @@ fn converted(value: String, factor: Option<i64>) -> String {
     match factor.zip(value.trim().parse::<i64>().ok()) {
         Some((factor, number)) => number.saturating_mul(factor).to_string(),
         None => value,
+    }
+}
+
+/// Whether `value` is valid for this type of configuration.
+pub(crate) fn can_be(kind: ConfigKind, value: &str) -> bool {
+    let value = value.trim();
+    let number = value.strip_prefix('+').unwrap_or(value).parse::<i64>().ok();
+    let items = || value.split(',').map(str::trim);
+    match kind {
+        ConfigKind::Boolean => {
+            value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false")
+        }
+        ConfigKind::Number(min, max) => number.is_some_and(|of| min <= of && of <= max),
+        ConfigKind::NumberOr(min, max, other) => {
+            number.is_some_and(|of| (min <= of && of <= max) || of == other)
+        }
+        ConfigKind::Ratio => {
+            let ratio = value.parse::<f64>();
+            ratio.is_ok_and(|of| (0.0..=1.0).contains(&of))
+        }
+        ConfigKind::OneOf(words) => words.contains(&value),
+        ConfigKind::ListOf(words) => value.is_empty() || items().all(|item| words.contains(&item)),
+        ConfigKind::ThrottledReplicas => {
+            let is_pair = |item: &str| {
+                let pair = item.split_once(':');
+                let is_number =
+                    |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
+                item.is_empty()
+                    || pair.is_some_and(|(one, other)| is_number(one) && is_number(other))
+            };
+            // Empty items are ignored (4.4:storage/…/log/ThrottledReplicaListValidator.java).
+            items().all(is_pair) || items().collect::<String>() == "*"
+        }
+        ConfigKind::Text => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn values_that_a_configuration_can_have() {
+        assert!(can_be(ConfigKind::Number(-1, 9), " -1 "));
+        assert!(!can_be(ConfigKind::Number(0, 9), "10"));
+        assert!(can_be(ConfigKind::NumberOr(1, 9, -1), "-1"));
+        assert!(!can_be(ConfigKind::NumberOr(1, 9, -1), "0"));
+        assert!(can_be(ConfigKind::Boolean, "TRUE") && !can_be(ConfigKind::Boolean, "yes"));
+        let policies = ConfigKind::ListOf(&["compact", "delete"]);
+        assert!(can_be(policies, "compact, delete") && !can_be(policies, "keep"));
+        assert!(can_be(ConfigKind::ThrottledReplicas, "0:1,1:2"));
+        assert!(!can_be(ConfigKind::ThrottledReplicas, "0:1,x"));
+        assert!(can_be(ConfigKind::ThrottledReplicas, "0:1,, 1:2,"));
+        assert!(can_be(ConfigKind::ThrottledReplicas, "*,"));
+        assert!(!can_be(ConfigKind::ThrottledReplicas, "*,0:1"));
+    }
+
+    #[test]
+    fn names_of_topics() {
+        assert!(check_topic_name("a.b_c-9").is_ok());
+        let long = "a".repeat(250);
+        for name in ["", ".", "..", "a b", "é", &long] {
+            let error = check_topic_name(name).unwrap_err();
+            assert_eq!(error.error, ErrorCode::InvalidTopic, "{name}");
+        }
     }
 }

@@ -3,63 +3,49 @@
 use std::collections::BTreeMap;
 
 use image::parts::topics::TopicImage;
+use records::Uuid;
 use records::metadata::{
     PartitionRecord, RecordKind, RemoveTopicRecord, TopicRecord, VersionedRecord,
 };
+use releases::admin::AdminRules;
 use releases::mutant;
 use releases::topic_configs::{TopicConfig, Visibility};
 
 use crate::api_error::{ApiError, ErrorCode};
 use crate::chance::ControllerRng;
+use crate::config_control::new_topic_records;
 use crate::control_state::{ControlState, unified_name};
 use crate::heartbeats::Heartbeats;
+use crate::reassignment_control::check_replicas;
 use crate::replica_placer::{Availability, UsableBroker, place};
-use crate::request::{ControllerResponse, CreatedTopic, NewTopic, TopicProperties};
-use crate::result::{ControllerResult, WriteFailure, bounded, refused};
-use crate::topic_config::effective_config;
+use crate::request::{
+    ConfigSource, ConfiguredTopic, ControllerResponse, CreateTopics, CreatedTopic, EffectiveConfig,
+    NewTopic, TopicProperties,
+};
+use crate::result::{ControllerResult, WriteFailure, bounded, refused, without_duplicates};
+use crate::topic_config::{check_topic_name, effective_config};
 use crate::view::View;
 
 /// Maximum number of partitions in one request (`MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
-/// Maximum length of a topic name.
-const MAX_NAME_LENGTH: usize = 249;
-
-/// Checks whether a name is allowed for a topic (`4.4:clients/…/common/internals/Topic.java`).
-pub(crate) fn check_topic_name(name: &str) -> Result<(), ApiError> {
-    let invalid = |reason: String| Err(ApiError::new(ErrorCode::InvalidTopic, reason));
-    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
-    match name {
-        "" => invalid("the name is empty".to_owned()),
-        "." | ".." => invalid(format!("the name cannot be `{name}`")),
-        _ if name.chars().count() > MAX_NAME_LENGTH => invalid(format!(
-            "the name is longer than {MAX_NAME_LENGTH} characters"
-        )),
-        _ if !name.chars().all(is_allowed) => invalid(format!(
-            "`{name}` has other characters than letters, digits, `.`, `_` and `-`"
-        )),
-        _ => Ok(()),
-    }
-}
+/// Without that limit, Kafka places any number of partitions before it notices that their records do not fit into a batch. This one
+/// bounds the memory.
+const MAX_PLACED: usize = 100_000;
+const NO_LEADER: &str = "all its brokers are fenced or shutting down";
 
 pub(crate) fn create_topics(
     view: View<'_>,
     heartbeats: &Heartbeats,
     chance: &mut ControllerRng,
-    topics: &[NewTopic],
+    request: &CreateTopics,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    check_partition_count(view, topics)?;
-    let mut refusals: BTreeMap<&str, ApiError> = BTreeMap::new();
-    for topic in topics {
-        if let Err(error) = check_new_name(view, &topic.name) {
-            refusals.entry(&topic.name).or_insert(error);
-        }
+    let (topics, duplicates) = without_duplicates(&request.topics, |it| &it.topic.name);
+    if AdminRules::of(view.rules.release).limits_new_topics {
+        check_partition_count(topics.iter().map(|it| partition_count(view, it)))?;
     }
     let (mut records, mut created) = (Vec::new(), Vec::new());
     for topic in topics {
-        let outcome = match refusals.remove(topic.name.as_str()) {
-            Some(error) => Err(error),
-            None => create_topic(view, heartbeats, chance, topic, &mut records)?,
-        };
+        let outcome = create_topic(view, heartbeats, chance, topic, &mut records);
         let outcome = if mutant!(view.rules, NewTopicCalledFailed) && outcome.is_ok() {
             let text = "the topic is not created";
             Err(ApiError::new(ErrorCode::InvalidReplicationFactor, text))
@@ -67,13 +53,17 @@ pub(crate) fn create_topics(
             outcome
         };
         created.push(CreatedTopic {
-            name: topic.name.clone(),
+            name: topic.topic.name.clone(),
             outcome,
         });
+        records = bounded(records)?;
     }
-    let records = bounded(records)?;
+    created.extend(duplicates.into_iter().filter_map(|(name, outcome)| {
+        let outcome = Err(outcome.err()?);
+        Some(CreatedTopic { name, outcome })
+    }));
     Ok((
-        ControllerResult::atomic(records),
+        ControllerResult::executed(records, request.execution),
         ControllerResponse::TopicsCreated(created),
     ))
 }
@@ -116,11 +106,16 @@ pub(crate) fn delete_topics(
     )
 }
 
-fn check_partition_count(view: View<'_>, topics: &[NewTopic]) -> Result<(), WriteFailure> {
-    let asked = topics.iter().map(|topic| match topic.partitions {
+fn partition_count(view: View<'_>, asked: &ConfiguredTopic) -> i64 {
+    match asked.topic.partitions {
+        _ if !asked.assignments.is_empty() => asked.assignments.len() as i64,
         -1 => i64::from(view.config.default_partitions),
         count => i64::from(count.max(0)),
-    });
+    }
+}
+
+/// Refuses a request whose topics get too many new partitions in all.
+pub(crate) fn check_partition_count(asked: impl Iterator<Item = i64>) -> Result<(), WriteFailure> {
     if asked.sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
         let text = format!("more than {MAX_PARTITIONS_PER_REQUEST} partitions at once");
         return Err(refused(ErrorCode::PolicyViolation, text));
@@ -170,17 +165,50 @@ fn create_topic(
     view: View<'_>,
     heartbeats: &Heartbeats,
     chance: &mut ControllerRng,
-    topic: &NewTopic,
+    asked: &ConfiguredTopic,
     records: &mut Vec<VersionedRecord>,
-) -> Result<Result<TopicProperties, ApiError>, WriteFailure> {
-    let refuse = |error, text: &str| Ok(Err(ApiError::new(error, text)));
+) -> Result<TopicProperties, ApiError> {
+    let name = &asked.topic.name;
+    check_new_name(view, name)?;
+    let config_records = new_topic_records(view, name, &asked.configs)?;
+    let partitions = if asked.assignments.is_empty() {
+        automatic_partitions(view, heartbeats, chance, &asked.topic)?
+    } else {
+        manual_partitions(view, asked)?
+    };
+    let topic_id = chance.ids.next_id(view.rules.release);
+    let properties = TopicProperties {
+        id: topic_id,
+        partitions: partitions.len(),
+        replication_factor: partitions.first().map_or(0, |it| it.replicas.len()),
+        configs: new_topic_configs(view, asked),
+    };
+    let record = TopicRecord {
+        name: name.clone(),
+        topic_id,
+        ..Default::default()
+    };
+    records.push(VersionedRecord::new(0, record));
+    records.extend(config_records);
+    for (index, partition) in (0..).zip(partitions) {
+        records.push(partition_record(view, topic_id, index, partition));
+    }
+    Ok(properties)
+}
+
+fn automatic_partitions(
+    view: View<'_>,
+    heartbeats: &Heartbeats,
+    chance: &mut ControllerRng,
+    topic: &NewTopic,
+) -> Result<Vec<PartitionRecord>, ApiError> {
     if topic.replication_factor < -1 || topic.replication_factor == 0 {
         let text = "the replication factor has to be positive, or -1 for the default";
-        return refuse(ErrorCode::InvalidReplicationFactor, text);
+        return Err(ApiError::new(ErrorCode::InvalidReplicationFactor, text));
     }
     if topic.partitions < -1 || topic.partitions == 0 {
         let text = "the number of partitions has to be positive, or -1 for the default";
-        return refuse(ErrorCode::InvalidPartitions, text);
+        return Err(ApiError::new(ErrorCode::InvalidPartitions, text));
     }
     let or_default = |given: i32, default| if given == -1 { default } else { given };
     let count = or_default(topic.partitions, view.config.default_partitions);
@@ -188,45 +216,86 @@ fn create_topic(
         topic.replication_factor,
         view.config.default_replication_factor,
     );
-    let usable = usable_brokers(view, heartbeats);
-    let placed = place(count.max(0) as usize, factor, usable, &mut chance.placer);
-    let placed = match placed {
-        Ok(placed) => placed,
-        Err(error) => {
-            return refuse(ErrorCode::InvalidReplicationFactor, &error.to_string());
-        }
-    };
-    let mut partitions = Vec::with_capacity(placed.len());
-    for replicas in placed {
-        let Some(partition) = new_partition(view, replicas) else {
-            let text = "all its brokers are fenced or shutting down";
-            return refuse(ErrorCode::InvalidReplicationFactor, text);
-        };
-        partitions.push(partition);
+    let placed = placed_partitions(view, heartbeats, chance, count.max(0) as usize, factor)?;
+    placed.into_iter().collect()
+}
+
+/// Lets the placer choose replicas. The placement can fail as a whole, and each partition can lack a leader.
+pub(crate) fn placed_partitions(
+    view: View<'_>,
+    heartbeats: &Heartbeats,
+    chance: &mut ControllerRng,
+    count: usize,
+    factor: i32,
+) -> Result<Vec<Result<PartitionRecord, ApiError>>, ApiError> {
+    let code = ErrorCode::InvalidReplicationFactor;
+    let placed = place(
+        count.min(MAX_PLACED),
+        factor,
+        usable_brokers(view, heartbeats),
+        &mut chance.placer,
+    );
+    let placed = placed.map_err(|error| ApiError::new(code, error.to_string()))?;
+    let partition =
+        |replicas| new_partition(view, replicas).ok_or_else(|| ApiError::new(code, NO_LEADER));
+    Ok(placed.into_iter().map(partition).collect())
+}
+
+fn manual_partitions(
+    view: View<'_>,
+    asked: &ConfiguredTopic,
+) -> Result<Vec<PartitionRecord>, ApiError> {
+    if (asked.topic.partitions, asked.topic.replication_factor) != (-1, -1) {
+        let text =
+            "with assignments, the number of partitions and the replication factor must be -1";
+        return Err(ApiError::new(ErrorCode::InvalidRequest, text));
     }
-    let topic_id = chance.ids.next_id();
-    let properties = TopicProperties {
-        id: topic_id,
-        partitions: partitions.len(),
-        replication_factor: factor.max(0) as usize,
-        configs: default_topic_configs(view),
-    };
-    let record = TopicRecord {
-        name: topic.name.clone(),
+    let factor = asked.assignments.first().map_or(0, |(_, it)| it.len());
+    let mut partitions = BTreeMap::new();
+    for (index, replicas) in &asked.assignments {
+        partitions.insert(*index, assigned_partition(view, replicas, factor)?);
+    }
+    if !partitions
+        .keys()
+        .copied()
+        .eq(0..asked.assignments.len() as i32)
+    {
+        let text = "the partition indexes must count from 0, without gaps and repetitions";
+        return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, text));
+    }
+    Ok(partitions.into_values().collect())
+}
+
+/// A new partition on the brokers that an administrator has chosen.
+pub(crate) fn assigned_partition(
+    view: View<'_>,
+    replicas: &[i32],
+    factor: usize,
+) -> Result<PartitionRecord, ApiError> {
+    let code = ErrorCode::InvalidReplicaAssignment;
+    check_replicas(view, replicas)?;
+    if replicas.len() != factor {
+        return Err(ApiError::new(
+            code,
+            format!("the other partitions have {factor} replicas"),
+        ));
+    }
+    new_partition(view, replicas.to_vec()).ok_or_else(|| ApiError::new(code, NO_LEADER))
+}
+
+/// Completes a new partition with its topic and its index.
+pub(crate) fn partition_record(
+    view: View<'_>,
+    topic_id: Uuid,
+    partition_id: i32,
+    partition: PartitionRecord,
+) -> VersionedRecord {
+    let record = PartitionRecord {
+        partition_id,
         topic_id,
-        ..Default::default()
+        ..partition
     };
-    records.push(VersionedRecord::new(0, record));
-    let version = view.record_version(RecordKind::Partition);
-    for (number, partition) in (0..).zip(partitions) {
-        let record = PartitionRecord {
-            partition_id: number,
-            topic_id,
-            ..partition
-        };
-        records.push(VersionedRecord::new(version, record));
-    }
-    Ok(Ok(properties))
+    VersionedRecord::new(view.record_version(RecordKind::Partition), record)
 }
 
 /// A new partition on these brokers; `None` if none of them can lead it.
@@ -247,25 +316,23 @@ fn new_partition(view: View<'_>, replicas: Vec<i32>) -> Option<PartitionRecord> 
     })
 }
 
-/// The configuration of a topic that has no configuration of its own.
-fn default_topic_configs(view: View<'_>) -> Vec<crate::request::EffectiveConfig> {
-    TopicConfig::of(view.rules.features.line)
-        .filter(|config| config.visibility == Visibility::Public)
-        .map(|config| effective_config(view, config, None))
-        .collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn names_of_topics() {
-        assert!(check_topic_name("a.b_c-9").is_ok());
-        let long = "a".repeat(250);
-        for name in ["", ".", "..", "a b", "é", &long] {
-            let error = check_topic_name(name).unwrap_err();
-            assert_eq!(error.error, ErrorCode::InvalidTopic, "{name}");
+/// The effective configuration of a topic whose records are not replayed yet.
+fn new_topic_configs(view: View<'_>, asked: &ConfiguredTopic) -> Vec<EffectiveConfig> {
+    let effective = |config: &'static TopicConfig| match asked
+        .configs
+        .iter()
+        .rfind(|(name, _)| name == config.name)
+    {
+        Some((_, value)) => Some(EffectiveConfig {
+            name: config.name,
+            value: value.clone(),
+            source: ConfigSource::Topic,
+        }),
+        None => {
+            (config.visibility == Visibility::Public).then(|| effective_config(view, config, None))
         }
-    }
+    };
+    TopicConfig::of(view.rules.features.line)
+        .filter_map(effective)
+        .collect()
 }

@@ -4,7 +4,8 @@
 use determinism::Time;
 use image::FaultPolicy;
 use listener::{AppendError, RaftClient};
-use records::metadata::VersionedRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
+use releases::admin::AdminRules;
 use releases::controller::ZkMigration;
 use releases::mutant;
 
@@ -14,14 +15,15 @@ use crate::activation::{self, ActivationInput};
 use crate::fault::FatalFault;
 use crate::periodic_task::PeriodicTask;
 use crate::request::{
-    BrokerHeartbeat, BrokerRegistration, ControllerRequest, ControllerResponse, NewTopic,
-    RequestError, RequestId,
+    AclBinding, BrokerHeartbeat, BrokerRegistration, ControllerRequest, ControllerResponse,
+    CreateTopics, RequestError, RequestId,
 };
 use crate::result::{ControllerResult, RequestResult, Shape, WriteFailure};
 use crate::zk_migration::PRE_MIGRATION;
 use crate::{
-    alter_partition, broker_control, cluster_control, config_control, election, feature_control,
-    reassignment_control, topic_control,
+    acl_control, alter_partition, broker_control, cluster_control, config_control, election,
+    feature_control, partition_control, quota_control, reassignment_control, scram_control,
+    topic_control,
 };
 
 enum WriteEnd {
@@ -182,9 +184,10 @@ impl Controller {
         raft: &mut impl RaftClient,
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
         let view = self.view();
-        let result = match request {
+        let done = |result| (result, ControllerResponse::Done);
+        Ok(answered(match request {
             ControllerRequest::RegisterController(registration) => {
-                cluster_control::register_controller(view, registration)?
+                done(cluster_control::register_controller(view, registration)?)
             }
             ControllerRequest::UpdateFeatures(update) => {
                 return feature_control::update_features(view, now, epoch, update, raft);
@@ -193,47 +196,53 @@ impl Controller {
                 return self.register_broker(now, registration, raft);
             }
             ControllerRequest::UnregisterBroker(broker) => {
-                broker_control::unregister_broker(view, *broker)?
+                done(broker_control::unregister_broker(view, *broker)?)
             }
             ControllerRequest::BrokerHeartbeat(beat) => return self.process_heartbeat(now, beat),
-            ControllerRequest::CreateTopics(topics) => return self.create_topics(topics),
+            ControllerRequest::CreateTopics(topics) => {
+                self.create_topics(&topics.as_slice().into())?
+            }
+            ControllerRequest::CreateConfiguredTopics(asked) => self.create_topics(asked)?,
+            ControllerRequest::CreatePartitions(asked) => {
+                let (view, soft) = self.parts()?;
+                partition_control::create_partitions(view, soft.heartbeats, soft.chance, asked)?
+            }
             ControllerRequest::DeleteTopics(names) => {
                 let stable = self.offsets.last_stable_offset();
                 let stable = self.offsets.timeline().state_at(stable);
-                return Ok(answered(topic_control::delete_topics(view, stable, names)));
+                topic_control::delete_topics(view, stable, names)
             }
-            ControllerRequest::SetConfigs(change) => {
-                return Ok(answered(config_control::set_configs(view, change)));
+            ControllerRequest::SetConfigs(change) => config_control::set_configs(view, change),
+            ControllerRequest::AlterConfigs(asked) => config_control::alter_configs(view, asked)?,
+            ControllerRequest::CreateAcls(acls) => self.create_acls(acls)?,
+            ControllerRequest::DeleteAcls(filters) => acl_control::delete_acls(view, filters)?,
+            ControllerRequest::AlterScramCredentials(asked) => {
+                scram_control::alter_credentials(view, asked)
             }
+            ControllerRequest::AlterClientQuotas(it) => quota_control::alter_quotas(view, it)?,
             ControllerRequest::AllocateProducerIds {
                 broker,
                 broker_epoch,
-            } => {
-                let ids = broker_control::allocate_producer_ids(view, *broker, *broker_epoch)?;
-                return Ok(answered(ids));
-            }
-            ControllerRequest::ElectLeaders(asked) => {
-                return Ok(answered(election::elect_leaders(view, asked)?));
-            }
+            } => broker_control::allocate_producer_ids(view, *broker, *broker_epoch)?,
+            ControllerRequest::ElectLeaders(asked) => election::elect_leaders(view, asked)?,
             ControllerRequest::AlterPartition(told) => {
-                return Ok(answered(alter_partition::alter_partition(view, told)?));
+                alter_partition::alter_partition(view, told)?
             }
-            ControllerRequest::Reassign(asked) => {
-                return Ok(answered(reassignment_control::reassign(view, asked)?));
-            }
+            ControllerRequest::Reassign(asked) => reassignment_control::reassign(view, asked)?,
             ControllerRequest::AssignReplicas(told) => {
-                return Ok(answered(alter_partition::assign_replicas(view, told)?));
+                alter_partition::assign_replicas(view, told)?
             }
             ControllerRequest::UnregisterController(controller) => {
-                cluster_control::unregister_controller(view, *controller)?
+                done(cluster_control::unregister_controller(view, *controller)?)
             }
-            ControllerRequest::WriteRecords(records) => ControllerResult::atomic(records.clone()),
+            ControllerRequest::WriteRecords(records) => {
+                done(ControllerResult::atomic(records.clone()))
+            }
             ControllerRequest::MeetBug => {
                 let text = "the controller meets a bug".to_owned();
                 return Err(WriteFailure::Unexpected(text));
             }
-        };
-        Ok((result, Ok(ControllerResponse::Done)))
+        }))
     }
 
     fn register_broker(
@@ -270,15 +279,27 @@ impl Controller {
 
     fn create_topics(
         &mut self,
-        topics: &[NewTopic],
-    ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
+        request: &CreateTopics,
+    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
         let (view, soft) = self.parts()?;
-        Ok(answered(topic_control::create_topics(
-            view,
-            soft.heartbeats,
-            soft.chance,
-            topics,
-        )?))
+        topic_control::create_topics(view, soft.heartbeats, soft.chance, request)
+    }
+
+    fn create_acls(
+        &mut self,
+        acls: &[AclBinding],
+    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+        let (view, soft) = self.parts()?;
+        let (result, response) = acl_control::create_acls(view, &mut soft.chance.ids, acls)?;
+        // The replay then inserts each id again, which can grow the table and so change the order of deletions.
+        if AdminRules::of(self.rules.release).inserts_before_replay {
+            for record in &result.records {
+                if let MetadataRecord::AccessControlEntry(acl) = &record.record {
+                    self.offsets.state_mut().acl_ids.insert(acl.id, ());
+                }
+            }
+        }
+        Ok((result, response))
     }
 
     /// Gives the records to raft in parts that respect the size limit, and returns the offset of the last record.
@@ -327,6 +348,8 @@ impl Controller {
         records: &[VersionedRecord],
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteEnd> {
+        // A controller that predicts its offsets replays before it appends, so even a failed append counts (KAFKA-20839).
+        self.has_ever_replayed |= !self.rules.safeguards.offsets_come_from_raft.is_present();
         let last_offset = raft
             .prepare_append(now, epoch, records)
             .map_err(append_failure)?;

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod activation;
+mod admin;
 mod bootstrap_source;
 mod events;
 mod features;

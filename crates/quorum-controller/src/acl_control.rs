@@ -1,0 +1,226 @@
+//! Creates and deletes ACLs (`4.4:…/controller/AclControlManager.java`).
+
+use std::collections::BTreeSet;
+use std::net::Ipv6Addr;
+
+use determinism::java::{HashTable, hash_all};
+use records::Uuid;
+use records::feature::Capability;
+use records::metadata::{
+    AccessControlEntryRecord, RemoveAccessControlEntryRecord, VersionedRecord,
+};
+use releases::admin::AdminRules;
+
+use crate::api_error::{ApiError, ErrorCode};
+use crate::chance::Ids;
+use crate::config::ControllerConfig;
+use crate::control_state::acl_content;
+use crate::request::{Acl, AclBinding, AclFilter, ControllerResponse};
+use crate::result::{ControllerResult, WriteFailure, bounded, refused};
+use crate::view::View;
+
+// The codes of `4.4:clients/…/common/acl` and `common/resource`.
+const UNKNOWN: i8 = 0;
+const ANY: i8 = 1;
+const MATCH: i8 = 2;
+const LITERAL: i8 = 3;
+const PREFIXED: i8 = 4;
+const HIGHEST_RESOURCE_TYPE: i8 = 7;
+const HIGHEST_PERMISSION_TYPE: i8 = 3;
+
+pub(crate) fn create_acls(
+    view: View<'_>,
+    ids: &mut Ids,
+    acls: &[AclBinding],
+) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    let (mut records, mut results, mut created) = (Vec::new(), Vec::new(), BTreeSet::new());
+    for acl in acls {
+        let outcome = check_new_acl(view, acl);
+        let mut record = AccessControlEntryRecord {
+            resource_type: acl.resource_type,
+            resource_name: acl.resource_name.clone(),
+            pattern_type: acl.pattern_type,
+            principal: acl.principal.clone(),
+            host: acl.host.clone(),
+            operation: acl.operation,
+            permission_type: acl.permission_type,
+            ..Default::default()
+        };
+        let content = acl_content(&record);
+        if outcome.is_ok() && !view.state.acls.contains(&content) && created.insert(content) {
+            record.id = ids.next_id(view.rules.release);
+            while view.image().acls().get(record.id).is_some() {
+                record.id = ids.next_id(view.rules.release);
+            }
+            records.push(VersionedRecord::new(0, record));
+            records = bounded(records)?;
+        }
+        results.push(outcome);
+    }
+    Ok((
+        ControllerResult::atomic(records),
+        ControllerResponse::AclsCreated(results),
+    ))
+}
+
+/// Replaces the codes that this release does not know.
+fn as_read<Text>(view: View<'_>, mut acl: Acl<Text>) -> Acl<Text> {
+    for (code, highest) in [
+        (&mut acl.resource_type, HIGHEST_RESOURCE_TYPE),
+        (&mut acl.pattern_type, PREFIXED),
+        (
+            &mut acl.operation,
+            AdminRules::of(view.rules.release).highest_operation,
+        ),
+        (&mut acl.permission_type, HIGHEST_PERMISSION_TYPE),
+    ] {
+        if !(0..=highest).contains(code) {
+            *code = UNKNOWN;
+        }
+    }
+    acl
+}
+
+fn codes<Text>(acl: &Acl<Text>) -> [i8; 4] {
+    [
+        acl.resource_type,
+        acl.pattern_type,
+        acl.operation,
+        acl.permission_type,
+    ]
+}
+
+fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
+    let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
+    let rules = AdminRules::of(view.rules.release);
+    let acl = as_read(view, acl.clone());
+    if codes(&acl).iter().any(|code| *code <= ANY) || acl.pattern_type == MATCH {
+        return invalid(
+            "an ACL needs a specific resource type, pattern type, operation and permission type",
+        );
+    }
+    if acl.resource_name.is_empty() {
+        return invalid("the resource name is empty");
+    }
+    if rules.checks_principal && !acl.principal.contains(':') {
+        return invalid("the principal must have the form TYPE:NAME");
+    }
+    if !rules.checks_host {
+        return Ok(());
+    }
+    match acl.host.split_once('/') {
+        None if acl.host.is_empty() => invalid("the host is empty; `*` means all hosts"),
+        Some(_) if !view.can(Capability::CidrAcl) => Err(ApiError::new(
+            ErrorCode::UnsupportedVersion,
+            "the metadata.version is too old for a CIDR block as host",
+        )),
+        Some((address, prefix)) if !is_cidr_block(address, prefix) => {
+            invalid("the host has a slash, but is not a CIDR block")
+        }
+        _ => Ok(()),
+    }
+}
+
+/// `4.4:…/server/authorizer/internals/CidrUtils.java`, which accepts leading zeros in an IPv4 address.
+fn is_cidr_block(address: &str, prefix: &str) -> bool {
+    if address.contains(':') {
+        let address = address.parse::<Ipv6Addr>();
+        return address.is_ok_and(|it| it.to_ipv4_mapped().is_none())
+            && prefix.parse::<u8>().is_ok_and(|bits| bits <= 128);
+    }
+    let is_number = |text: &str, digits: usize, max: u8| {
+        text.len() <= digits
+            && !text.starts_with('+')
+            && text.parse::<u8>().is_ok_and(|it| it <= max)
+    };
+    address.split('.').count() == 4
+        && address.split('.').all(|part| is_number(part, 3, u8::MAX))
+        && is_number(prefix, 2, 32)
+}
+
+pub(crate) fn delete_acls(
+    view: View<'_>,
+    filters: &[AclFilter],
+) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    let limit = ControllerConfig::MAX_RECORDS_PER_BATCH;
+    let is_bounded = AdminRules::of(view.rules.release).refuses_large_deletion;
+    let existing = existing_acls(view);
+    let (mut ids, mut seen, mut results) = (Vec::new(), BTreeSet::new(), Vec::new());
+    for filter in filters {
+        let filter = as_read(view, filter.clone());
+        if codes(&filter).contains(&UNKNOWN) {
+            results.push(Err(ApiError::new(
+                ErrorCode::InvalidRequest,
+                "the filter has an unknown code",
+            )));
+            continue;
+        }
+        let mut deleted = Vec::new();
+        for (id, acl) in existing.iter().filter(|(_, acl)| matches(&filter, acl)) {
+            if is_bounded && ids.len() >= limit {
+                let text = format!(
+                    "the filters match more than {limit} ACLs; delete them in several requests"
+                );
+                return Err(refused(ErrorCode::InvalidRequest, text));
+            }
+            deleted.push(acl.clone());
+            if seen.insert(*id) {
+                ids.push(*id);
+            }
+        }
+        results.push(Ok(deleted));
+    }
+    // Kafka collects the records in a hash set. The hash is that of the record and its version.
+    HashTable::new().sort(&mut ids, |id| hash_all([id.hash_code(), 0]));
+    let records = ids.into_iter().map(|id| {
+        VersionedRecord::new(
+            0,
+            RemoveAccessControlEntryRecord {
+                id,
+                ..Default::default()
+            },
+        )
+    });
+    Ok((
+        ControllerResult::atomic(records.collect()),
+        ControllerResponse::AclsDeleted(results),
+    ))
+}
+
+/// All ACLs in the order of Kafka's table.
+fn existing_acls(view: View<'_>) -> Vec<(Uuid, AclBinding)> {
+    let ids = view.state.acl_ids.in_order().into_iter();
+    let acls = ids.filter_map(|(id, ())| view.image().acls().get(*id));
+    acls.map(|it| {
+        let acl = Acl::new(
+            (it.resource_type, it.resource_name.clone(), it.pattern_type),
+            (
+                it.principal.clone(),
+                it.host.clone(),
+                it.operation,
+                it.permission_type,
+            ),
+        );
+        (it.id, as_read(view, acl))
+    })
+    .collect()
+}
+
+/// `matches` in `4.4:clients/…/common/resource/ResourcePatternFilter.java` and `acl/AccessControlEntryFilter.java`.
+fn matches(filter: &AclFilter, acl: &AclBinding) -> bool {
+    let code = |wanted: i8, found: i8| wanted == ANY || wanted == found;
+    let text = |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|it| it == found);
+    let name = acl.resource_name.as_str();
+    let has_pattern = match (filter.pattern_type, &filter.resource_name) {
+        (MATCH, None) => true,
+        (MATCH, Some(wanted)) if acl.pattern_type == LITERAL => wanted == name || name == "*",
+        (MATCH, Some(wanted)) => acl.pattern_type == PREFIXED && wanted.starts_with(name),
+        (pattern_type, wanted) => code(pattern_type, acl.pattern_type) && text(wanted, name),
+    };
+    has_pattern
+        && code(filter.resource_type, acl.resource_type)
+        && text(&filter.principal, &acl.principal)
+        && text(&filter.host, &acl.host)
+        && code(filter.operation, acl.operation)
+        && code(filter.permission_type, acl.permission_type)
+}

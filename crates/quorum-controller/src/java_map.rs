@@ -1,0 +1,59 @@
+//! [`JavaMap`]: Kafka collects the parts of a request in hash maps, and writes records in their order.
+
+use std::collections::BTreeMap;
+
+use determinism::java::{HashTable, hash_string};
+
+/// A `HashMap` with strings as keys.
+pub(crate) struct JavaMap<'a, V> {
+    table: HashTable,
+    /// Each value with the time at which its key was inserted.
+    entries: BTreeMap<&'a str, (usize, V)>,
+    insertions: usize,
+}
+
+impl<'a, V> JavaMap<'a, V> {
+    pub(crate) fn new(table: HashTable) -> Self {
+        JavaMap {
+            table,
+            entries: BTreeMap::new(),
+            insertions: 0,
+        }
+    }
+
+    /// A map of these entries. The last value of a key applies.
+    pub(crate) fn of(table: HashTable, entries: impl IntoIterator<Item = (&'a str, V)>) -> Self {
+        let mut map = Self::new(table);
+        for (key, value) in entries {
+            map.insert(key, value);
+        }
+        map
+    }
+
+    pub(crate) fn insert(&mut self, key: &'a str, value: V) {
+        let since = self.entries.get(key).map_or(self.insertions, |it| it.0);
+        self.insertions += 1;
+        self.entries.insert(key, (since, value));
+        self.table = self.table.holding(self.entries.len());
+    }
+
+    pub(crate) fn contains(&self, key: &str) -> bool {
+        self.entries.contains_key(key)
+    }
+
+    /// Returns whether the key existed.
+    pub(crate) fn remove(&mut self, key: &str) -> bool {
+        self.entries.remove(key).is_some()
+    }
+
+    /// The entries in Java's iteration order.
+    pub(crate) fn into_ordered(self) -> Vec<(&'a str, V)> {
+        let mut entries: Vec<_> = self.entries.into_iter().collect();
+        entries.sort_by_key(|(_, (since, _))| *since);
+        self.table.sort(&mut entries, |(key, _)| hash_string(key));
+        entries
+            .into_iter()
+            .map(|(key, (_, value))| (key, value))
+            .collect()
+    }
+}

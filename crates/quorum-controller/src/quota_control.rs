@@ -1,0 +1,138 @@
+//! Sets and removes client quotas (`4.4:…/controller/ClientQuotaControlManager.java`).
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use determinism::java::HashTable;
+use records::Float64;
+use records::metadata::{ClientQuotaRecord, EntityData, VersionedRecord};
+
+use crate::api_error::{ApiError, ErrorCode};
+use crate::java_map::JavaMap;
+use crate::request::{AlterClientQuotas, ControllerResponse, Outcomes, QuotaChanges, QuotaEntity};
+use crate::result::{ControllerResult, WriteFailure, bounded};
+use crate::view::View;
+
+/// A key, with its maximum if its values are whole numbers (`4.4:server-common/…/config/QuotaConfig.java`).
+type QuotaKey = (&'static str, Option<f64>);
+
+/// `Long.MAX_VALUE` as a double.
+const LONG_MAX: f64 = 9_223_372_036_854_775_808.0;
+const CLIENT_KEYS: &[QuotaKey] = &[
+    ("producer_byte_rate", Some(LONG_MAX)),
+    ("consumer_byte_rate", Some(LONG_MAX)),
+    ("request_percentage", None),
+    ("controller_mutation_rate", None),
+];
+const IP_KEYS: &[QuotaKey] = &[("connection_creation_rate", Some(2_147_483_647.0))];
+
+pub(crate) fn alter_quotas(
+    view: View<'_>,
+    request: &AlterClientQuotas,
+) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
+    let (mut records, mut positions) = (Vec::new(), BTreeMap::new());
+    let mut results: Outcomes<QuotaEntity> = Vec::new();
+    for (entity, changes) in &request.entries {
+        let position = *positions.entry(entity).or_insert(results.len());
+        if let Some((_, outcome)) = results.get_mut(position) {
+            // As in Kafka, the records of the first entry are written although the entity gets an error.
+            *outcome = invalid("the request names the entity twice");
+            continue;
+        }
+        let outcome = quota_records(view, entity, changes).map(|new| records.extend(new));
+        results.push((entity.clone(), outcome));
+    }
+    Ok((
+        ControllerResult::executed(bounded(records)?, request.execution),
+        ControllerResponse::ClientQuotasAltered(results),
+    ))
+}
+
+fn invalid<T>(text: impl Into<String>) -> Result<T, ApiError> {
+    Err(ApiError::new(ErrorCode::InvalidRequest, text))
+}
+
+fn quota_records(
+    view: View<'_>,
+    entity: &QuotaEntity,
+    changes: &QuotaChanges,
+) -> Result<Vec<VersionedRecord>, ApiError> {
+    let table = HashTable::with_capacity(changes.len());
+    let wanted = JavaMap::of(
+        table,
+        changes.iter().map(|(key, value)| (key.as_str(), *value)),
+    )
+    .into_ordered();
+    if wanted.len() < changes.len() {
+        return invalid("the entry names a key twice");
+    }
+    let keys = keys_of(entity)?;
+    let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name));
+    let parts = JavaMap::of(HashTable::with_capacity(3), parts).into_ordered();
+    let quotas = view.image().client_quotas().iter();
+    let current: BTreeMap<&str, Float64> = quotas
+        .filter(|(of, ..)| of.iter().eq(entity))
+        .map(|(_, key, value)| (key, value))
+        .collect();
+    let mut records = Vec::new();
+    for (key, value) in wanted {
+        if let Some(value) = value {
+            check_value(keys, key, value.get())?;
+        }
+        if current.get(key) != value.as_ref() {
+            let parts = parts.iter().map(|&(kind, name)| EntityData {
+                entity_type: kind.to_owned(),
+                entity_name: name.clone(),
+                ..Default::default()
+            });
+            let record = ClientQuotaRecord {
+                entity: parts.collect(),
+                key: key.to_owned(),
+                value: value.unwrap_or_default(),
+                remove: value.is_none(),
+                ..Default::default()
+            };
+            records.push(VersionedRecord::new(0, record));
+        }
+    }
+    Ok(records)
+}
+
+/// Checks an entity, and returns the quotas that it can have.
+fn keys_of(entity: &QuotaEntity) -> Result<&'static [QuotaKey], ApiError> {
+    for (kind, name) in entity {
+        if !["user", "client-id", "ip"].contains(&kind.as_str()) {
+            return invalid(format!(
+                "the entity type `{kind}` is not user, client-id or ip"
+            ));
+        }
+        if name.as_deref() == Some("") {
+            return invalid(format!(
+                "the name for `{kind}` is empty; null means the default"
+            ));
+        }
+    }
+    match entity.get("ip") {
+        None if entity.is_empty() => invalid("the entity is empty"),
+        None => Ok(CLIENT_KEYS),
+        Some(_) if entity.len() > 1 => {
+            invalid("an ip cannot be combined with a user or a client id")
+        }
+        // Kafka resolves host names. A simulation has no DNS.
+        Some(Some(host)) if host != "localhost" && host.parse::<IpAddr>().is_err() => {
+            invalid(format!("`{host}` is not an IP address"))
+        }
+        Some(_) => Ok(IP_KEYS),
+    }
+}
+
+fn check_value(keys: &[QuotaKey], key: &str, value: f64) -> Result<(), ApiError> {
+    match keys.iter().find(|(name, _)| *name == key) {
+        None => invalid(format!("this type of entity has no quota `{key}`")),
+        Some(_) if value <= 0.0 => invalid(format!("{key} must be positive")),
+        Some((_, Some(max))) if value > *max || value.fract() > 1e-6 => {
+            invalid(format!("{key} must be a whole number up to {max}"))
+        }
+        Some(_) => Ok(()),
+    }
+}

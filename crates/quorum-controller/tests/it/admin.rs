@@ -1,0 +1,73 @@
+//! Tests what Kafka's server does before it calls the controller, which no schedule can compare.
+
+use image::feature_record;
+use quorum_controller::request::{
+    AlterConfigs, ConfigChange, ConfigOperation, CreatePartitions, Execution, NewPartitions,
+    ResourceKind,
+};
+use quorum_controller::{ConfigResource, ControllerRequest, ErrorCode, NewTopic};
+use releases::Release;
+
+use crate::support::Bench;
+
+/// The first error of a request, and the number of its records.
+fn outcome(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
+    let mut bench = Bench::new(
+        Release::V4_4_0,
+        vec![feature_record("metadata.version", 21)],
+    );
+    bench.lead(1).unwrap();
+    bench.commit_all().unwrap();
+    let before = bench.raft.records().len();
+    bench.ask(request);
+    bench.run().unwrap();
+    bench.commit_all().unwrap();
+    let response = bench.controller.poll_reply().unwrap().outcome.unwrap();
+    (
+        response.first_error().map(|it| it.error),
+        bench.raft.records().len() - before,
+    )
+}
+
+#[test]
+fn a_topic_or_resource_that_is_named_twice_is_refused() {
+    let topics = |times| {
+        ControllerRequest::CreateTopics(vec![
+            NewTopic {
+                name: "a".to_owned(),
+                partitions: 1,
+                replication_factor: 1
+            };
+            times
+        ])
+    };
+    let partitions = |times| {
+        ControllerRequest::CreatePartitions(CreatePartitions::new(
+            vec![NewPartitions::new("a", 2, None); times],
+            Execution::Apply,
+        ))
+    };
+    let configs = |times| {
+        let resource = ConfigResource {
+            kind: ResourceKind::Broker,
+            name: String::new(),
+        };
+        let change = ConfigChange::new("log.retention.ms", ConfigOperation::Delete, None);
+        ControllerRequest::AlterConfigs(AlterConfigs::new(
+            vec![(resource, vec![change]); times],
+            Execution::Apply,
+        ))
+    };
+    assert_eq!(
+        outcome(topics(1)),
+        (Some(ErrorCode::InvalidReplicationFactor), 0)
+    );
+    assert_eq!(
+        outcome(partitions(1)),
+        (Some(ErrorCode::UnknownTopicOrPartition), 0)
+    );
+    assert_eq!(outcome(configs(1)), (None, 1));
+    for request in [topics(2), partitions(2), configs(2)] {
+        assert_eq!(outcome(request), (Some(ErrorCode::InvalidRequest), 0));
+    }
+}
