@@ -1,7 +1,7 @@
 //! Sending, delivering and dropping messages.
 
 use node::{Destination, Payload as Sending};
-use quorum_controller::ControllerRequest;
+use quorum_controller::{ControllerRequest, ControllerResponse};
 use raft::message::{ApiKey, Errors, Request, Response};
 use records::NodeId;
 
@@ -14,12 +14,12 @@ use super::{
 use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 /// Converts a request of the latest version to another version. Fields that exist only in the older version are lost.
-fn rewritten(request: Request, version: i16) -> Result<Request, CommandRefusal> {
+fn rewritten(request: Request, version: i16, latest: i16) -> Result<Request, CommandRefusal> {
     let mut request = request
         .at_version(version)
         .map_err(CommandRefusal::unsupported_version)?;
     match &mut request {
-        Request::EndQuorumEpoch(end) if version < 1 => end.preferred_candidates.clear(),
+        Request::EndQuorumEpoch(end) if version < latest => end.preferred_candidates.clear(),
         Request::Fetch(_) if version < 15 => {
             return Err(CommandRefusal::unsupported_version(
                 "a replica that fetches",
@@ -35,6 +35,24 @@ fn rewritten(request: Request, version: i16) -> Result<Request, CommandRefusal> 
 /// has no server, so the response is never sent.
 fn is_unspeakable(response: &Response) -> bool {
     matches!(response, Response::FetchSnapshot(fetch) if fetch.error_code == Errors::UNKNOWN_SERVER_ERROR)
+}
+
+/// Even a standby controller answers these requests at once if they are empty (`4.4:…/controller/QuorumController.java`).
+fn response_to_empty(request: &ControllerRequest) -> Option<ControllerResponse> {
+    use {ControllerRequest as Req, ControllerResponse as Res};
+    let (is_empty, response) = match request {
+        Req::CreateTopics(topics) => (topics.is_empty(), Res::TopicsCreated(vec![])),
+        Req::CreateConfiguredTopics(it) => (it.topics.is_empty(), Res::TopicsCreated(vec![])),
+        Req::CreatePartitions(it) => (it.topics.is_empty(), Res::PartitionsCreated(vec![])),
+        Req::AlterConfigs(it) => (it.resources.is_empty(), Res::ConfigsAltered(vec![])),
+        Req::AlterClientQuotas(it) => (it.entries.is_empty(), Res::ClientQuotasAltered(vec![])),
+        Req::AlterScramCredentials(it) => (
+            it.deletions.is_empty() && it.upsertions.is_empty(),
+            Res::ScramCredentialsAltered(vec![]),
+        ),
+        _ => return None,
+    };
+    is_empty.then_some(response)
 }
 
 impl Drive {
@@ -181,7 +199,7 @@ impl Drive {
                 letter.version = Some(version);
                 letter.payload = Sending::RaftRequest {
                     correlation_id: correlation,
-                    request: rewritten(request, version)?,
+                    request: rewritten(request, version, latest)?,
                 };
                 self.delivered.insert(letter.connection(), (id, version));
             }
@@ -286,6 +304,11 @@ impl Drive {
             ControllerOperation::Request(request) => request,
             ControllerOperation::Refused(refusal) => return Err(refusal),
         };
+        if let Some(response) = response_to_empty(&request) {
+            let outcome = (operation_number, OperationOutcome::Controller(Ok(response)));
+            self.seat_mut(node)?.outcomes.push(outcome);
+            return Ok(AnswerDetail::Operation(operation_number));
+        }
         let asked = match &request {
             ControllerRequest::UpdateFeatures(_) => Asked::FeatureUpdate {
                 operation: operation_number,

@@ -13,7 +13,7 @@ use serde_json::Value;
 use super::exceptions::Exception;
 use super::fields::{Fields, expected, hint};
 use super::known::ScheduleTerms;
-use super::requests_as_json;
+use super::{admin_requests, requests_as_json};
 
 /// The operations with their own fields. All others contain a complete request.
 const OWN: [&str; 7] = [
@@ -199,6 +199,9 @@ fn given_whole(
     fields.number::<i16>("version")?;
     let request = fields.get("request").unwrap_or(&Value::Null);
     let line = known.rules.features.line;
+    if let Some(api) = admin_requests::api(operation) {
+        return admin_requests::read(api, request, line);
+    }
     if let Some(request) = requests_as_json::request(operation, request, line) {
         return Ok(ControllerOperation::Request(request));
     }
@@ -207,18 +210,22 @@ fn given_whole(
         if METHODS.contains(&operation) {
             CommandRefusal::Unavailable(what)
         } else {
-            let hint = hint(operation, OWN.into_iter().chain(METHODS));
+            let hint = hint(
+                operation,
+                OWN.into_iter()
+                    .chain(METHODS)
+                    .chain(admin_requests::names()),
+            );
             CommandRefusal::illegal_argument(format!("unknown operation `{operation}`{hint}"))
         },
     ))
 }
 
-/// The methods of `Controller` whose only argument is a request (`4.4:metadata/…/controller/Controller.java`).
-const METHODS: [&str; 11] = [
+/// The other methods of `Controller` whose only argument is a request (`4.4:metadata/…/controller/Controller.java`).
+const METHODS: [&str; 10] = [
     "allocateProducerIds",
     "alterPartition",
     "alterPartitionReassignments",
-    "alterUserScramCredentials",
     "assignReplicasToDirs",
     "createDelegationToken",
     "electLeaders",

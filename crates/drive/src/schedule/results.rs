@@ -1,8 +1,9 @@
 //! Converts the replies of a controller to the text of Kafka's classes.
 
 use quorum_controller::request::{
-    ConfigSource, CreatedTopic, EffectiveConfig, FactorChange, HeartbeatReply, PartitionOutcome,
-    PartitionOutcomes, PartitionStanding, TopicProperties,
+    AclBinding, ConfigResource, ConfigSource, CreatedTopic, EffectiveConfig, FactorChange,
+    HeartbeatReply, Outcomes, PartitionOutcome, PartitionOutcomes, PartitionStanding, QuotaEntity,
+    TopicProperties,
 };
 use quorum_controller::{ApiError, ControllerResponse, ErrorCode, RequestError};
 use records::Uuid;
@@ -45,9 +46,21 @@ pub(super) fn result(response: &ControllerResponse, rules: &Rules) -> Value {
             Value::Object(topics.collect())
         }
         ControllerResponse::Configs { resource, outcome } => {
-            let kind = resource.kind.name();
-            let name = format!("ConfigResource(type={kind}, name='{}')", resource.name);
-            json!({ name: api_error(outcome) })
+            Value::Object([configured(resource, outcome)].into_iter().collect())
+        }
+        ControllerResponse::ConfigsAltered(all) => {
+            Value::Object(all.iter().map(|(of, it)| configured(of, it)).collect())
+        }
+        ControllerResponse::PartitionsCreated(topics) => named_results("name", topics),
+        ControllerResponse::ScramCredentialsAltered(users) => named_results("user", users),
+        ControllerResponse::AclsCreated(all) => {
+            listed("results", all.iter().map(|it| error_fields(it, json!({}))))
+        }
+        ControllerResponse::AclsDeleted(all) => {
+            listed("filterResults", all.iter().map(deleted_acls))
+        }
+        ControllerResponse::ClientQuotasAltered(all) => {
+            listed("entries", all.iter().map(altered_quota))
         }
         ControllerResponse::LeadersElected(topics) => {
             let topic = |(name, outcomes): &(String, Vec<PartitionOutcome<()>>)| {
@@ -67,6 +80,51 @@ pub(super) fn result(response: &ControllerResponse, rules: &Rules) -> Value {
             "throttleTimeMs": 0, "errorCode": 0, "producerIdStart": first, "producerIdLen": count,
         }),
     }
+}
+
+fn configured(resource: &ConfigResource, outcome: &Result<(), ApiError>) -> (String, Value) {
+    let kind = resource.kind.name();
+    let name = format!("ConfigResource(type={kind}, name='{}')", resource.name);
+    (name, api_error(outcome).into())
+}
+
+/// A response that consists of one list.
+fn listed(key: &str, items: impl Iterator<Item = Value>) -> Value {
+    json!({ "throttleTimeMs": 0, key: items.collect::<Value>() })
+}
+
+/// Adds the code and the text of the error to an element of a response.
+fn error_fields<T>(outcome: &Result<T, ApiError>, mut element: Value) -> Value {
+    let error = outcome.as_ref().err();
+    element["errorCode"] = error.map_or(0, |it| it.error.code()).into();
+    element["errorMessage"] = error.map(ToString::to_string).into();
+    element
+}
+
+fn named_results(key: &str, outcomes: &Outcomes<String>) -> Value {
+    let results = outcomes
+        .iter()
+        .map(|(name, outcome)| error_fields(outcome, json!({ key: name })));
+    listed("results", results)
+}
+
+fn deleted_acls(outcome: &Result<Vec<AclBinding>, ApiError>) -> Value {
+    let acls = outcome.iter().flatten().map(|acl| {
+        json!({
+            "errorCode": 0, "errorMessage": null, "resourceType": acl.resource_type,
+            "resourceName": acl.resource_name, "patternType": acl.pattern_type,
+            "principal": acl.principal, "host": acl.host, "operation": acl.operation,
+            "permissionType": acl.permission_type,
+        })
+    });
+    error_fields(outcome, json!({ "matchingAcls": acls.collect::<Value>() }))
+}
+
+fn altered_quota((entity, outcome): &(QuotaEntity, Result<(), ApiError>)) -> Value {
+    let parts = entity
+        .iter()
+        .map(|(kind, name)| json!({ "entityType": kind, "entityName": name }));
+    error_fields(outcome, json!({ "entity": parts.collect::<Value>() }))
 }
 
 fn api_error(outcome: &Result<(), ApiError>) -> String {

@@ -82,6 +82,17 @@ pub fn record(record: &Value) -> Result<Vec<u8>, EncodeError> {
     Ok(out)
 }
 
+/// Encodes a message in a flexible `version` from the JSON of Kafka's converters.
+pub fn message(
+    schema: &'static StructSchema,
+    data: &Value,
+    version: i16,
+) -> Result<Vec<u8>, EncodeError> {
+    let mut out = Vec::new();
+    write_struct(schema, data, version, &mut out)?;
+    Ok(out)
+}
+
 fn write_struct(
     schema: &'static StructSchema,
     data: &Value,

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use engine::playback::Files;
 use serde_json::{Map, Value};
 
-pub use encode::{EncodeError, Expected, record};
+pub use encode::{EncodeError, Expected, message, record};
 
 /// The record type that every controller writes itself.
 const OWN: &str = "REGISTER_CONTROLLER_RECORD";
