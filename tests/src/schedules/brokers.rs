@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::Generator;
 
-const BROKERS: [i32; 4] = [11, 12, 13, 14];
+pub(super) const BROKERS: [i32; 4] = [11, 12, 13, 14];
 const TOPICS: [&str; 5] = ["a", "b", "c.d", "c_d", "e"];
 
 impl Generator {
@@ -80,7 +80,7 @@ impl Generator {
         command
     }
 
-    fn topic(&mut self) -> &'static str {
+    pub(super) fn topic(&mut self) -> &'static str {
         self.pick(&TOPICS).unwrap_or("a")
     }
 
@@ -170,7 +170,7 @@ impl Generator {
         self.rng.pick(&known).cloned().unwrap_or(unknown)
     }
 
-    fn replicas(&mut self) -> Vec<i32> {
+    pub(super) fn replicas(&mut self) -> Vec<i32> {
         let mut replicas = Vec::new();
         for _ in 0..=self.rng.below(3) {
             let broker = self.broker();
@@ -202,7 +202,7 @@ impl Generator {
         })
     }
 
-    fn reassignment(&mut self) -> Value {
+    pub(super) fn reassignment(&mut self) -> Value {
         let replicas = if self.rng.chance(1, 4) {
             Value::Null
         } else {

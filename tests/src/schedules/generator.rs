@@ -174,6 +174,7 @@ impl Generator {
                     self.ask_for_brokers();
                 }
             }
+            Family::Admin => self.administer(),
             Family::Clock => self.jump(),
             Family::Large => self.append_much(),
             Family::Refused => self.append_the_unwritable(),

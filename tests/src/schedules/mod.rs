@@ -3,9 +3,10 @@
 //! Reading order: [`compare`] (the comparison of answers), [`Recording`] (recorded answers of real Kafka), [`ours`]
 //! (runs a schedule with kraftsim), [`Kafka`] (runs a schedule with real Kafka), [`Generator`] (makes schedules from
 //! seeds: `profile` and `settings` choose the cluster and the kinds of commands; `processes`, `appends`, `features`,
-//! `brokers`, `late` and `odd_commands` make the commands, with `crafted` requests and `made_records`), [`shrink`]
+//! `brokers`, `admin`, `late` and `odd_commands` make the commands, with `crafted` requests and `made_records`), [`shrink`]
 //! (removes commands while the difference remains).
 
+mod admin;
 mod appends;
 mod brokers;
 pub mod compare;

@@ -66,10 +66,12 @@ pub enum Family {
     Odd,
     /// Processes end and lose their unflushed data.
     Crashes,
+    /// Topics with configs and assignments, new partitions, config operations, ACLs, credentials and quotas.
+    Admin,
 }
 
 impl Family {
-    /// All kinds of events.
+    /// The kinds of events that a seed chooses from. An addition would change the schedule of every seed.
     pub const ALL: [Family; 11] = [
         Family::Late,
         Family::Voters,
@@ -83,6 +85,12 @@ impl Family {
         Family::Odd,
         Family::Crashes,
     ];
+
+    /// The family with this name on the command line.
+    pub fn named(name: &str) -> Option<Family> {
+        let mut all = Family::ALL.into_iter().chain([Family::Admin]);
+        all.find(|family| family.name() == name)
+    }
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
@@ -98,13 +106,14 @@ impl Family {
             Family::Refused => "refused",
             Family::Odd => "odd",
             Family::Crashes => "crashes",
+            Family::Admin => "admin",
         }
     }
 
     fn wants_controllers(self) -> bool {
         matches!(
             self,
-            Family::Brokers | Family::KraftVersion | Family::Features
+            Family::Brokers | Family::Admin | Family::KraftVersion | Family::Features
         )
     }
 }
@@ -120,10 +129,11 @@ impl Profile {
             only.to_vec()
         };
         let has = |family: Family| families.contains(&family);
+        let has_brokers = has(Family::Brokers) || has(Family::Admin);
         let upgrades = has(Family::KraftVersion);
         let is_dynamic =
             !upgrades && (has(Family::Voters) || rng.chance(1, 2)) || rng.chance(1, 20);
-        let counts: &[i32] = match (has(Family::Brokers), rng.chance(1, 4)) {
+        let counts: &[i32] = match (has_brokers, rng.chance(1, 4)) {
             // Brokers need a controller that stays active.
             (true, false) => &[1, 1, 2, 3, 3],
             (true, true) => &[3, 4, 5],
@@ -149,7 +159,7 @@ impl Profile {
             } else {
                 Setting::Plain
             },
-            pace: if count > 5 || has(Family::Brokers) || rng.chance(1, 3) {
+            pace: if count > 5 || has_brokers || rng.chance(1, 3) {
                 Pace::Runs
             } else {
                 Pace::Steps
@@ -207,7 +217,8 @@ impl Profile {
             let first = |id: &i32| (id.to_string(), json!([i64::from(*id - 1) * 300]));
             init["draws"] = Value::Object(self.nodes.iter().map(first).collect::<Map<_, _>>());
         }
-        if self.has(Family::Brokers) && line != Line::V3_9 && rng.chance(1, 2) {
+        let has_brokers = self.has(Family::Brokers) || self.has(Family::Admin);
+        if has_brokers && line >= Line::V4_0 && rng.chance(1, 2) {
             init["features"] = json!({ "eligible.leader.replicas.version": 1 });
         }
         if self.setting == Setting::Odd {

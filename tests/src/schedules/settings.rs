@@ -45,6 +45,7 @@ pub(super) fn twist(profile: &Profile, line: Line, init: &mut Value, rng: &mut R
             Line::V3_9 => &names[..4],
             Line::V4_0 => &names[..5],
             Line::V4_1 => &names[..7],
+            _ if line < Line::V3_9 => &names[2..4],
             _ => &names[..],
         };
         init["release_version"] = (*rng.pick(known).unwrap_or(&"3.9-IV0")).into();
@@ -54,7 +55,7 @@ pub(super) fn twist(profile: &Profile, line: Line, init: &mut Value, rng: &mut R
         }
     } else if rng.chance(3, 10) && profile.is_dynamic {
         init["features"] = json!({ "kraft.version": 1 });
-    } else if rng.chance(3, 10) && line != Line::V3_9 {
+    } else if rng.chance(3, 10) && line >= Line::V4_0 {
         init["features"] =
             json!({ "group.version": rng.below(2), "transaction.version": rng.below(3) });
     }
@@ -89,9 +90,10 @@ fn properties(line: Line, props: &mut Value, rng: &mut Rng) {
     set(3, &quorum("request.timeout.ms"), &request, rng);
     set(3, &quorum("retry.backoff.ms"), &["0", "5", "100"], rng);
     set(3, &quorum("append.linger.ms"), &["0", "10", "200"], rng);
-    let segment = match line {
-        Line::V3_9 | Line::V4_0 => "metadata.log.segment.bytes",
-        _ => "internal.metadata.log.segment.bytes",
+    let segment = if line <= Line::V4_0 {
+        "metadata.log.segment.bytes"
+    } else {
+        "internal.metadata.log.segment.bytes"
     };
     set(6, segment, &["500", "1200", "9000"], rng);
     set(3, "metadata.log.segment.ms", &["100", "2000"], rng);
@@ -102,7 +104,7 @@ fn properties(line: Line, props: &mut Value, rng: &mut Rng) {
         let snapshot = ["1", "100", "400"];
         set(3, &quorum("fetch.snapshot.max.bytes"), &snapshot, rng);
     }
-    if matches!(line, Line::V3_9 | Line::V4_0) {
+    if line <= Line::V4_0 {
         props["metadata.log.segment.min.bytes"] = "100".into();
     }
 }

@@ -36,7 +36,7 @@ pub(super) struct Request {
     /// The number of voters; by default the seed chooses 1 to 5
     #[arg(long, value_name = "N")]
     voters: Option<i32>,
-    /// Only such things happen: late, voters, snapshots, kraft-version, features, brokers, clock, large, refused, odd, crashes
+    /// Only such things happen: late, voters, snapshots, kraft-version, features, brokers, clock, large, refused, odd, crashes, admin
     #[arg(long = "family", value_name = "NAME", value_parser = family)]
     families: Vec<Family>,
     /// Run this schedule or recording instead, or all of a folder
@@ -57,8 +57,7 @@ pub(super) struct Request {
 }
 
 fn family(name: &str) -> Result<Family, &'static str> {
-    let known = Family::ALL.into_iter().find(|family| family.name() == name);
-    known.ok_or("there is no such family")
+    Family::named(name).ok_or("there is no such family")
 }
 
 /// The commands of a file. Its lines contain only commands, or commands with their answers.

@@ -1,0 +1,356 @@
+//! Random requests about topics, configs, ACLs, credentials and quotas, valid and invalid.
+
+use serde_json::{Value, json};
+
+use super::Generator;
+use super::brokers::BROKERS;
+
+/// A key, its usual values, and unusual ones.
+type Key = (
+    &'static str,
+    &'static [&'static str],
+    &'static [&'static str],
+);
+
+#[rustfmt::skip]
+const TOPIC_KEYS: [Key; 13] = [
+    ("cleanup.policy", &["compact", "delete", "compact,delete"], &["", "keep", "delete,delete", "compact,", ",", " compact", ",delete"]),
+    ("cleanup.policy", &["compact", "delete"], &["compact, delete"]),
+    ("leader.replication.throttled.replicas", &["0:11", "0:11,1:12", "1:12"], &["*", "", "x", "0:11,,2:13"]),
+    ("retention.ms", &["1000", "-1"], &["soon", "-2", " 5 ", ""]),
+    ("min.insync.replicas", &["1", "2"], &["0"]),
+    ("unclean.leader.election.enable", &["true", "false"], &["TRUE", "yes"]),
+    ("segment.bytes", &["2000000"], &["1000", "13"]),
+    ("min.compaction.lag.ms", &["10", "1000"], &["-1"]),
+    ("max.compaction.lag.ms", &["100", "5000"], &["0"]),
+    ("compression.type", &["zstd", "producer"], &["ZSTD"]),
+    ("message.timestamp.difference.max.ms", &["1000"], &["-1"]),
+    ("internal.segment.bytes", &["1000"], &["x"]),
+    ("remote.storage.enable", &["false"], &["true"]),
+];
+
+#[rustfmt::skip]
+const BROKER_KEYS: [Key; 10] = [
+    ("log.cleanup.policy", &["compact", "delete"], &["", "a,,b", "x,"]),
+    ("metric.reporters", &["a.B", "a.B,c.D"], &[","]),
+    ("ssl.cipher.suites", &["A", "B,A"], &[" A"]),
+    ("listeners", &["SSL://:9093"], &["PLAINTEXT://:9092"]),
+    ("log.dirs", &["/a", "/b"], &[""]),
+    ("cordoned.log.dirs", &[""], &["/a"]),
+    ("min.insync.replicas", &["1", "2"], &["3"]),
+    ("log.retention.ms", &["1000"], &["-1"]),
+    ("log.cleaner.threads", &["2"], &["x"]),
+    ("listener.name.a.ssl.key.password", &["example"], &[""]),
+];
+
+/// Hosts of ACLs, most of them with a slash. None makes Kafka ask a name server.
+const HOSTS: [&str; 14] = [
+    "",
+    "10.0.0.0/8",
+    "10.0.0.1/32",
+    "010.0.0.0/08",
+    "10.0.0.0/33",
+    "10.0.0/8",
+    "256.0.0.0/8",
+    "10.0.0.0/",
+    "2001:db8::/32",
+    "::1/129",
+    "::ffff:10.0.0.1/120",
+    "1::2::3/8",
+    "a/b",
+    "not a host",
+];
+
+impl Generator {
+    /// Sends a few requests, usually to the active controller.
+    pub(super) fn administer(&mut self) {
+        if self.view.active().is_empty() && !self.rng.chance(1, 5) {
+            return self.tell(
+                json!({ "cmd": "run", "ms": 4000, "step": 100, "until": { "active": true } }),
+            );
+        }
+        let Some(node) = self.active_or_another() else {
+            return self.bring_up();
+        };
+        self.keep_brokers_alive(node);
+        for _ in 0..=self.rng.below(6) {
+            let (op, mut request) = match self.rng.below(100) {
+                0..17 => (
+                    "createTopics",
+                    json!({ "topics": self.some(2, Self::configured_topic) }),
+                ),
+                17..30 => (
+                    "createPartitions",
+                    json!({ "topics": self.some(2, Self::new_partitions) }),
+                ),
+                30..52 => (
+                    "incrementalAlterConfigs",
+                    json!({ "resources": self.some(2, Self::config_resource) }),
+                ),
+                52..64 => (
+                    "createAcls",
+                    json!({ "creations": self.some(6, Self::acl) }),
+                ),
+                64..72 => (
+                    "deleteAcls",
+                    json!({ "filters": self.some(2, Self::acl_filter) }),
+                ),
+                72..84 => ("alterUserScramCredentials", self.credentials()),
+                84..96 => (
+                    "alterClientQuotas",
+                    json!({ "entries": self.some(3, Self::quota_entry) }),
+                ),
+                _ => {
+                    // Partitions of one topic then differ in their number of replicas.
+                    let command = self.reassignment();
+                    self.of_controller(node, command);
+                    continue;
+                }
+            };
+            // Both drivers ignore these fields in requests that lack them.
+            request["timeoutMs"] = 1000.into();
+            request["validateOnly"] = self.rng.chance(1, 10).into();
+            self.of_controller(node, json!({ "op": op, "request": request }));
+        }
+    }
+
+    fn keep_brokers_alive(&mut self, node: i32) {
+        for id in BROKERS {
+            let command = match self.view.broker_epochs.get(&id).copied() {
+                None if self.rng.chance(3, 4) => json!({ "op": "registerBroker", "id": id }),
+                Some(epoch) if self.rng.chance(1, 2) => json!({
+                    "op": "heartbeat", "id": id, "epoch": epoch, "offset": 100_000,
+                    "fence": self.rng.chance(1, 10), "shutdown": self.rng.chance(1, 40),
+                }),
+                _ => continue,
+            };
+            self.of_controller(node, command);
+        }
+    }
+
+    /// Up to `most` items, and rarely none.
+    fn some(&mut self, most: u64, item: impl Fn(&mut Self) -> Value) -> Value {
+        let count = if self.rng.chance(1, 25) {
+            0
+        } else {
+            1 + self.rng.below(most)
+        };
+        (0..count).map(|_| item(self)).collect()
+    }
+
+    fn usually<T: Copy>(&mut self, usual: &[T], unusual: &[T]) -> T {
+        let items = if self.rng.chance(1, 8) {
+            unusual
+        } else {
+            usual
+        };
+        self.one_of(items)
+    }
+
+    /// Usually a topic that exists.
+    fn known_topic(&mut self) -> String {
+        let known: Vec<String> = self.view.topics.keys().cloned().collect();
+        match self.rng.pick(&known).cloned() {
+            Some(name) if self.rng.chance(7, 8) => name,
+            _ => self.one_of(&["a", "", "no such name"]).to_owned(),
+        }
+    }
+
+    /// Usually `factor` different brokers.
+    fn assigned(&mut self, factor: usize) -> Vec<i32> {
+        match self.rng.below(30) {
+            0 => self.replicas(),
+            1 => self.one_of(&[&[][..], &[99], &[11, 11]]).to_vec(),
+            _ => {
+                let mut brokers = BROKERS.to_vec();
+                self.rng.shuffle(&mut brokers);
+                brokers[..factor].to_vec()
+            }
+        }
+    }
+
+    fn config(&mut self, keys: &[Key]) -> Value {
+        let (name, usual, unusual) = self.one_of(keys);
+        let value = self.usually(usual, unusual);
+        match self.rng.below(60) {
+            0 => json!({ "name": name, "value": null }),
+            1 => json!({ "name": "no.such.config", "value": value }),
+            _ => json!({ "name": name, "value": value }),
+        }
+    }
+
+    fn configured_topic(&mut self) -> Value {
+        let name = match self.rng.below(20) {
+            0 => self.known_topic(),
+            1..8 => self.topic().to_owned(),
+            _ => format!("t{}", self.rng.below(100)),
+        };
+        let configs: Value = (0..self.rng.below(4))
+            .map(|_| self.config(&TOPIC_KEYS))
+            .collect();
+        let (mut partitions, mut factor) = (
+            self.usually(&[1, 2, 3, 5, -1], &[0, -2, 10_001]),
+            self.usually(&[1, 2, 2, -1], &[0, 3, 5]),
+        );
+        let mut assignments = Vec::new();
+        if self.rng.chance(1, 2) {
+            let replicas = self.one_of(&[1, 2, 2, 3]);
+            for index in 0..=self.rng.below(3) as i32 {
+                let index = self.usually(&[index], &[index, 0, -1, 7]);
+                assignments
+                    .push(json!({ "partitionIndex": index, "brokerIds": self.assigned(replicas) }));
+            }
+            self.rng.shuffle(&mut assignments);
+            (partitions, factor) = self.usually(&[(-1, -1)], &[(partitions, -1), (-1, factor)]);
+        }
+        json!({
+            "name": name, "numPartitions": partitions, "replicationFactor": factor,
+            "assignments": assignments, "configs": configs,
+        })
+    }
+
+    fn new_partitions(&mut self) -> Value {
+        let count = self.usually(&[2, 3, 4, 4, 5, 6, 9], &[0, -1, 1, 20]);
+        let assignments = if self.rng.chance(1, 2) {
+            let replicas = self.one_of(&[1, 2, 2]);
+            self.some(2, |this| json!({ "brokerIds": this.assigned(replicas) }))
+        } else {
+            Value::Null
+        };
+        json!({ "name": self.known_topic(), "count": count, "assignments": assignments })
+    }
+
+    fn config_resource(&mut self) -> Value {
+        let (kind, name, keys) = match self.rng.below(30) {
+            0 => (self.one_of(&[0, 8]), "11".to_owned(), &BROKER_KEYS[..]),
+            1..12 => (
+                4,
+                self.usually(&["", "", "11", "1"], &["99", "-1", "x"])
+                    .to_owned(),
+                &BROKER_KEYS[..],
+            ),
+            _ => (2, self.known_topic(), &TOPIC_KEYS[..]),
+        };
+        let configs = self.some(3, |this| {
+            let operation = this.one_of(&[0, 0, 0, 1, 1, 2, 2, 3]);
+            // The lists are at the beginning of the tables.
+            let lists = if kind == 2 { 3 } else { 6 };
+            let keys = if operation >= 2 {
+                this.usually(&[&keys[..lists]], &[keys])
+            } else {
+                keys
+            };
+            let mut config = this.config(keys);
+            config["configOperation"] = operation.into();
+            config
+        });
+        json!({ "resourceType": kind, "resourceName": name, "configs": configs })
+    }
+
+    /// Usually one of the valid codes.
+    fn code(&mut self, valid: &[i8]) -> i8 {
+        if self.rng.chance(1, 50) {
+            self.one_of(&[0, 0, 1, 2, 99, -1])
+        } else {
+            self.one_of(valid)
+        }
+    }
+
+    fn acl(&mut self) -> Value {
+        let host = if self.rng.chance(1, 4) {
+            self.one_of(&HOSTS)
+        } else {
+            self.one_of(&["*", "10.0.0.1"])
+        };
+        json!({
+            "resourceType": self.code(&[2, 2, 2, 3, 4, 7]),
+            "resourceName": self.usually(&["a", "ab", "b", "*"], &["", "kafka-cluster"]),
+            "resourcePatternType": self.code(&[3, 3, 4]),
+            "principal": self.usually(&["User:alice", "User:bob"], &["alice", "", ":", "User:*"]),
+            "host": host,
+            "operation": self.code(&[2, 3, 3, 3, 4, 14, 15]),
+            "permissionType": self.code(&[3, 3, 3, 2]),
+        })
+    }
+
+    fn acl_filter(&mut self) -> Value {
+        json!({
+            "resourceTypeFilter": self.code(&[1, 1, 2]),
+            "resourceNameFilter": self.one_of(&[None, None, Some("a"), Some("abc"), Some("*")]),
+            "patternTypeFilter": self.code(&[1, 1, 2, 2, 3, 4]),
+            "principalFilter": self.one_of(&[None, None, Some("User:alice")]),
+            "hostFilter": self.usually(&[None], &[Some("*"), Some("10.0.0.1")]),
+            "operation": self.code(&[1, 1, 1, 1, 3, 2, 15]),
+            "permissionType": self.code(&[1, 1, 1, 3, 2]),
+        })
+    }
+
+    fn credential(&mut self) -> Value {
+        json!({
+            "name": self.usually(&["alice", "bob", "carol", "dave", "erin"], &["", "zoë", "Aa", "BB"]),
+            "mechanism": self.usually(&[1, 2], &[0, 3, 1]),
+        })
+    }
+
+    fn credentials(&mut self) -> Value {
+        let deletions: Value = (0..self.rng.below(3)).map(|_| self.credential()).collect();
+        let upsertions = self.some(3, |this| {
+            let mut upsertion = this.credential();
+            upsertion["iterations"] = this
+                .usually(&[4096, 8192, 16_384], &[4095, 16_385, -1])
+                .into();
+            upsertion["salt"] = this.usually(&["c2FsdA==", "cGVwcGVy"], &[""]).into();
+            upsertion["saltedPassword"] = this.usually(&["ZXhhbXBsZQ==", "b3RoZXI="], &[""]).into();
+            upsertion
+        });
+        json!({ "deletions": deletions, "upsertions": upsertions })
+    }
+
+    fn quota_entry(&mut self) -> Value {
+        let kinds = self.usually::<&[&str]>(
+            &[
+                &["user"],
+                &["client-id"],
+                &["user", "client-id"],
+                &["client-id", "user"],
+                &["ip"],
+            ],
+            &[&[], &["ip", "user"], &["group"], &["user", "user"]],
+        );
+        let entity = kinds.iter().map(|kind| {
+            let name = match *kind {
+                // Java refuses this literal without asking a name server.
+                "ip" => self.usually(
+                    &[None, Some("10.0.0.1"), Some("::1")],
+                    &[Some("1::2::3"), Some("")],
+                ),
+                _ => self.usually(
+                    &[None, Some("alice"), Some("alice")],
+                    &[Some(""), Some("bob")],
+                ),
+            };
+            json!({ "entityType": kind, "entityName": name })
+        });
+        let entity: Value = entity.collect();
+        let of_clients = [
+            "producer_byte_rate",
+            "consumer_byte_rate",
+            "request_percentage",
+            "controller_mutation_rate",
+        ];
+        let of_ips = ["connection_creation_rate"];
+        let (most, usual, unusual) = if kinds == ["ip"] {
+            (1, &of_ips[..], &of_clients[..])
+        } else {
+            (3, &of_clients[..], &of_ips[..])
+        };
+        let ops = self.some(most, |this| {
+            json!({
+                "key": this.usually(usual, &[usual[0], unusual[0], "no_such_quota"]),
+                "value": this.usually(&[10.0, 1024.0], &[0.0, -1.0, 0.5, 1.000_000_1, 3e9, 1e19]),
+                "remove": this.rng.chance(1, 3),
+            })
+        });
+        json!({ "entity": entity, "ops": ops })
+    }
+}
