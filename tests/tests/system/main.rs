@@ -47,6 +47,7 @@ mod reads_only;
 mod recoveries;
 mod rehearsal_reports;
 mod releases_page;
+mod rpcs_page;
 mod rules_and_facts;
 mod scenario_pages;
 mod scenarios;
