@@ -13,7 +13,7 @@ mod values;
 
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
-use releases::config::{DuplicateRoles, ZooKeeperServer};
+use releases::config::{DuplicateRoles, QuorumAddresses, ZooKeeperServer};
 use releases::{Definitions, Rules};
 
 pub use error::ConfigError;
@@ -70,7 +70,7 @@ impl ServerConfig {
         let controller_listener_names = list_of_names(values);
         validate::early_start_listeners(values, &listeners)?;
         validate::rebalance_protocols(values, &process_roles)?;
-        let node_id = node_id(values, &process_roles)?;
+        let node_id = node_id(rules, values, &process_roles)?;
         limits::log_times(values)?;
         let log_dirs = values.list("log.dirs").or_else(|| values.list("log.dir"));
         let log_dirs = log_dirs.unwrap_or_default();
@@ -94,16 +94,16 @@ impl ServerConfig {
             advertised_listeners: advertised,
             controller_listener_names,
             quorum_voters: values.voters().expect(read),
-            quorum_bootstrap_servers: values.bootstrap_servers().expect(read),
+            quorum_bootstrap_servers: match rules.config.quorum_addresses {
+                // 3.8 defines the key, but its servers do not use it.
+                QuorumAddresses::StaticVoters => Vec::new(),
+                QuorumAddresses::Advertised => values.bootstrap_servers().expect(read),
+            },
             quorum: QuorumSettings::read(values),
             metadata_log: MetadataLogSettings::read(values),
             topics: TopicSettings::read(values),
             min_insync_replicas: values.int("min.insync.replicas", 1),
-            unstable_feature_versions: values.either(
-                "unstable.feature.versions.enable",
-                UnstableFeatureVersions::Disabled,
-                UnstableFeatureVersions::Enabled,
-            ),
+            unstable_feature_versions: unstable_versions(values),
             inter_broker_protocol_version: values
                 .entries
                 .get("inter.broker.protocol.version")
@@ -132,6 +132,19 @@ fn with_synonyms(lines: &Entries) -> Option<Entries> {
     Some(entries)
 }
 
+/// Each release defines one of the two keys: 3.8 renamed it.
+fn unstable_versions(values: &Values) -> UnstableFeatureVersions {
+    let keys = [
+        "unstable.feature.versions.enable",
+        "unstable.metadata.versions.enable",
+    ];
+    if keys.into_iter().any(|key| values.is_on(key)) {
+        UnstableFeatureVersions::Enabled
+    } else {
+        UnstableFeatureVersions::Disabled
+    }
+}
+
 fn process_roles(values: &Values) -> Result<Vec<ProcessRole>, ConfigError> {
     let mut roles = Vec::new();
     for found in values.list("process.roles").unwrap_or_default() {
@@ -151,13 +164,13 @@ fn process_roles(values: &Values) -> Result<Vec<ProcessRole>, ConfigError> {
     Ok(roles)
 }
 
-fn node_id(values: &Values, roles: &[ProcessRole]) -> Result<NodeId, ConfigError> {
+fn node_id(rules: &Rules, values: &Values, roles: &[ProcessRole]) -> Result<NodeId, ConfigError> {
     let (node, broker) = (values.int("node.id", -1), values.int("broker.id", -1));
     if node != broker {
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
     match values.rules.zookeeper_server {
-        ZooKeeperServer::Known => validate::zookeeper_days(values, roles, node)?,
+        ZooKeeperServer::Known => validate::zookeeper_days(values, rules.features, roles, node)?,
         ZooKeeperServer::Gone => {}
     }
     Ok(NodeId(node))

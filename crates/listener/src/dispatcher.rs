@@ -168,6 +168,14 @@ impl Dispatcher {
         }
     }
 
+    /// Reports the local replica as the leader although it has resigned, in releases whose contract allows this.
+    pub fn resigned_leader_changed(&mut self, leader: LeaderAndEpoch) {
+        if self.is_news(leader) {
+            self.last_announced = leader;
+            self.queue.push_back(Event::LeaderChange(leader));
+        }
+    }
+
     fn is_news(&self, leader: LeaderAndEpoch) -> bool {
         leader != self.last_announced
             && (leader.epoch > self.last_announced.epoch

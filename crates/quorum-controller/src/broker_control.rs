@@ -10,6 +10,7 @@ use records::metadata::{
     RegisterBrokerRecord, VersionedRecord,
 };
 use records::{NodeId, Uuid};
+use releases::replication::BrokerRegistration as RegistrationRule;
 
 use crate::api_error::ErrorCode;
 use crate::heartbeats::{BrokerState, Heartbeats, Report};
@@ -61,10 +62,19 @@ pub(crate) fn register_broker(
         record.fenced = known.fenced;
         record.in_controlled_shutdown = known.in_controlled_shutdown;
         record.broker_epoch = known.broker_epoch;
-    } else {
+    }
+    let rule = view.rules.replication.broker_registration;
+    if is_new || rule != RegistrationRule::FinalizedFeatures {
         let known_epoch = existing.as_ref().map(|known| known.broker_epoch);
         let was_clean = known_epoch.is_some() && known_epoch == registration.previous_epoch;
-        end_old_incarnation(view, id, was_clean, &mut records)?;
+        let ends_old = match rule {
+            RegistrationRule::NamedFinalizedFeatures => false,
+            RegistrationRule::NamedFeatures => !was_clean,
+            RegistrationRule::FinalizedFeatures => true,
+        };
+        if ends_old {
+            end_old_incarnation(view, id, was_clean, &mut records)?;
+        }
         record.broker_epoch = next_offset
             .ok_or_else(|| WriteFailure::Unexpected("the next offset is not known".to_owned()))?;
     }
@@ -138,8 +148,22 @@ fn check_features(
         (METADATA_VERSION, metadata_version),
         (KRAFT_VERSION, kraft_version),
     ];
-    for (name, level) in levels.chain(own) {
+    let rule = view.rules.replication.broker_registration;
+    let named = registration.features.iter().map(|(name, _)| name.as_str());
+    let unfinalized = named
+        .filter(|name| rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION)
+        .map(|name| (name, view.image().features().level(name)));
+    for (name, level) in levels.chain(own).chain(unfinalized) {
         let supported = registration.features.iter().find(|(of, _)| of == name);
+        let is_checked = match rule {
+            RegistrationRule::FinalizedFeatures => true,
+            _ if name == METADATA_VERSION => true,
+            RegistrationRule::NamedFeatures => supported.is_some(),
+            RegistrationRule::NamedFinalizedFeatures => supported.is_some() && level > 0,
+        };
+        if !is_checked {
+            continue;
+        }
         let range = supported.map_or(VersionRange { min: 0, max: 0 }, |(_, range)| *range);
         if !range.contains(level) {
             return Err(RequestError::UnsupportedVersion {

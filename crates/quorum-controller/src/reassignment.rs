@@ -45,6 +45,7 @@ impl Reassignment<'_> {
         }
         let is_complete = match end {
             ReassignmentEnd::AllInSync => all_in(&replicas, &isr),
+            ReassignmentEnd::OnlyAddedInSync => all_in(self.adding, &isr),
             ReassignmentEnd::AddedInSync => {
                 let shrinks = self.adding.len() < self.removing.len();
                 all_in(self.adding, &isr) && (!shrinks || all_in(&replicas, &isr))

@@ -39,7 +39,7 @@ pub enum QuorumStateVersion {
         cluster_id: String,
         /// Always 0.
         applied_offset: i64,
-        /// The voters at the time of writing. No decision depends on them.
+        /// The voters at the time of writing. Only 3.7 checks them.
         current_voters: Vec<NodeId>,
     },
     /// `data_version` 1.
@@ -135,6 +135,15 @@ impl QuorumStateFile {
             voted_id: node(voted_id),
             version,
         })
+    }
+
+    /// Whether the first line is a JSON object with `data_version`, even if its fields are wrong.
+    pub fn has_data_version(bytes: &Bytes) -> bool {
+        let first = lines(FILE_NAME, bytes)
+            .ok()
+            .and_then(|lines| lines.first().copied());
+        let fields = first.and_then(|line| Fields::parse(FILE_NAME, line.text, line.text).ok());
+        fields.is_some_and(|fields| fields.field("data_version").is_ok())
     }
 
     /// The content of the file: one line without a line end.

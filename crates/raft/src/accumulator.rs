@@ -4,6 +4,7 @@ use listener::AppendError;
 use raft_log::batch::{BATCH_OVERHEAD, Batch, BatchBuilder};
 use records::EncodeError;
 use records::metadata::{USUAL_SIZE, VersionedRecord};
+use releases::raft::BatchDrain;
 
 use crate::SharedBatches;
 use crate::buffer_pool::{BufferId, BufferPool};
@@ -22,6 +23,7 @@ pub(crate) struct Accumulator {
     max_batch_bytes: usize,
     max_batches: usize,
     shared_batches: SharedBatches,
+    rule: BatchDrain,
     next_offset: i64,
     current: Option<OpenBatch>,
     completed: VecDeque<CompletedBatch>,
@@ -84,6 +86,7 @@ impl Accumulator {
             max_batch_bytes,
             max_batches,
             shared_batches: SharedBatches::UntilDrain,
+            rule: BatchDrain::WhenComplete,
             next_offset: base_offset,
             current: None,
             completed: VecDeque::new(),
@@ -99,6 +102,11 @@ impl Accumulator {
             shared_batches,
             ..self
         }
+    }
+
+    #[must_use]
+    pub(crate) fn draining(self, rule: BatchDrain) -> Self {
+        Accumulator { rule, ..self }
     }
 
     /// Adds the records of one append to the open batch. They cannot be drained before [`Accumulator::allow_drain`].
@@ -119,7 +127,7 @@ impl Accumulator {
                 current: self.epoch,
             });
         }
-        if self.completed.len() >= self.max_batches {
+        if self.rule == BatchDrain::WhenComplete && self.completed.len() >= self.max_batches {
             return Err(AppendError::TooManyBatches {
                 waiting: self.completed.len(),
             });
@@ -237,11 +245,14 @@ impl Accumulator {
     /// Milliseconds until a batch can be drained; 0 if one can be drained now, `i64::MAX` if there is nothing to
     /// drain.
     pub(crate) fn time_until_drain_ms(&self, now_ms: i64) -> i64 {
-        if self
-            .completed
-            .front()
-            .is_some_and(|batch| batch.is_drainable(self.drain_offset))
-        {
+        let first = self.completed.front();
+        let is_due = match self.rule {
+            BatchDrain::AfterLinger => self.drain == Drain::AlreadyClosed,
+            BatchDrain::WhenComplete => {
+                first.is_some_and(|batch| batch.is_drainable(self.drain_offset))
+            }
+        };
+        if is_due {
             return 0;
         }
         self.linger_deadline_ms

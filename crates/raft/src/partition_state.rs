@@ -4,7 +4,7 @@ use raft_log::log::MetadataLog;
 use records::control::{ControlRecord, VotersRecord};
 use records::{NodeId, ReplicaKey};
 use releases::Safeguard;
-use releases::raft::VotersAfterTruncation;
+use releases::raft::{VoterRecords, VotersAfterTruncation};
 
 use crate::history::LogHistory;
 use crate::{
@@ -25,6 +25,7 @@ pub(crate) struct PartitionState {
     kraft_versions: LogHistory<i16>,
     next_offset: i64,
     any_voters: Safeguard,
+    voter_records: VoterRecords,
 }
 
 /// How data batches are handled.
@@ -48,6 +49,15 @@ impl PartitionState {
             kraft_versions: LogHistory::default(),
             next_offset: STARTING_NEXT_OFFSET,
             any_voters,
+            voter_records: VoterRecords::Followed,
+        }
+    }
+
+    #[must_use]
+    pub(crate) fn reading(self, voter_records: VoterRecords) -> Self {
+        PartitionState {
+            voter_records,
+            ..self
         }
     }
 
@@ -166,6 +176,13 @@ impl PartitionState {
         for (delta, record) in (0..).zip(batch.control_records()?) {
             let offset = all_at.unwrap_or(batch.base_offset() + delta);
             let added = match record {
+                ControlRecord::KRaftVoters(_) | ControlRecord::KRaftVersion(_)
+                    if self.voter_records == VoterRecords::Unsupported =>
+                {
+                    return Err(RaftFault::illegal(format!(
+                        "the record at offset {offset} belongs to a dynamic quorum, which needs Kafka 3.9 or later"
+                    )));
+                }
                 ControlRecord::KRaftVoters(voters) => {
                     let voters = voter_set_of(&voters);
                     self.check_overlap(&voters)?;

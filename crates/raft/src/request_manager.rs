@@ -155,6 +155,35 @@ impl RequestManager {
         }
     }
 
+    /// The voter that an observer of 3.7 asks: the last ready one after a random start. `None` while a request to any
+    /// voter is in flight (`findReadyVoter` in `3.7:raft/…/RequestManager.java`).
+    pub(crate) fn find_last_ready_voter(&self, now_ms: i64, draws: &mut Draws) -> Option<Node> {
+        let count = self.bootstrap_servers.len();
+        let start = draws.next_int(count as i32) as usize;
+        let voters = (0..count).map(|i| &self.bootstrap_servers[(start + i) % count]);
+        let is_asked = |node: &Node| self.remaining_request_time_ms(node.id, now_ms) > 0;
+        if voters.clone().any(is_asked) {
+            return None;
+        }
+        voters
+            .rev()
+            .find(|node| !self.is_backing_off(node.id, now_ms))
+            .cloned()
+    }
+
+    /// The time until any voter is ready, even if a request to another one is in flight.
+    pub(crate) fn backoff_before_any_voter(&self, now_ms: i64) -> i64 {
+        let busy_ms = |node: &Node| {
+            self.remaining_backoff_ms(node.id, now_ms)
+                + self.remaining_request_time_ms(node.id, now_ms)
+        };
+        self.bootstrap_servers
+            .iter()
+            .map(busy_ms)
+            .min()
+            .unwrap_or(i64::MAX)
+    }
+
     pub(crate) fn has_request_timed_out(&self, node: NodeId, now_ms: i64) -> bool {
         self.connection(node.0)
             .is_some_and(|c| c.has_timed_out(now_ms, self.request_timeout_ms))

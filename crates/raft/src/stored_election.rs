@@ -2,10 +2,13 @@
 //!
 //! Source: `4.4:raft/…/{QuorumState,ElectionState}.java`.
 
-use raft_log::quorum_state::{self, QuorumStateFile};
-use records::{OffsetAndEpoch, ReplicaKey};
+use std::collections::BTreeSet;
+
+use raft_log::ReadError;
+use raft_log::quorum_state::{self, QuorumStateFile, QuorumStateVersion};
+use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::mutant;
-use releases::raft::{OwnVoteAtStart, VoteMemory};
+use releases::raft::{OwnVoteAtStart, StoredElection, VoteMemory};
 
 use crate::RaftFault;
 use crate::partition_state::is_reconfig_supported;
@@ -50,7 +53,13 @@ impl Replica {
             State::Candidate(self.candidate(cx, stored.epoch, None, 1)?)
         } else if let (Some(leader), None) = (stored.leader, self.vote_that_hides_leader(stored)) {
             let endpoints = voters.listeners(leader);
-            if endpoints.is_empty() {
+            if endpoints.is_empty()
+                && self.shared.rules.raft.stored_election != StoredElection::Readable
+            {
+                return Err(RaftFault::illegal(format!(
+                    "quorum-state names the leader {leader}, which is none of the voters {voters}"
+                )));
+            } else if endpoints.is_empty() {
                 let voted = self.remembered_vote(stored.voted_key);
                 self.unattached(cx, stored.epoch, Some(leader), voted, None)
             } else {
@@ -126,9 +135,53 @@ impl Replica {
         Ok(())
     }
 
+    /// Reads `quorum-state` as `3.7:raft/…/QuorumState.java` does.
+    fn read_with_same_voters(
+        &self,
+        cx: &mut Cx<'_>,
+        path: &str,
+    ) -> Result<Option<QuorumStateFile>, RaftFault> {
+        let file = match QuorumStateFile::read(cx.disk, path) {
+            Ok(Some(file)) => file,
+            Err(ReadError::Corrupt(_))
+                if !QuorumStateFile::has_data_version(&cx.disk.read(path)?) =>
+            {
+                cx.disk.remove(path)?;
+                return Ok(None);
+            }
+            other => return Ok(other?),
+        };
+        let QuorumStateVersion::V0 { current_voters, .. } = &file.version else {
+            return Err(RaftFault::illegal(
+                "quorum-state has data_version 1, which needs Kafka 3.8 or later",
+            ));
+        };
+        let voters = self.shared.partition.last_voter_set();
+        let stored: BTreeSet<NodeId> = current_voters.iter().copied().collect();
+        if !stored.is_empty() && stored != voters.voter_ids().collect() {
+            let stored: Vec<String> = stored.iter().map(ToString::to_string).collect();
+            return Err(RaftFault::illegal(format!(
+                "quorum-state has the voters {{{}}}, but controller.quorum.voters has {voters}",
+                stored.join(", ")
+            )));
+        }
+        if file.voted_id.is_some() && !self.shared.is_voter() {
+            return Err(RaftFault::illegal(
+                "quorum-state contains a vote, but the node is no voter",
+            ));
+        }
+        Ok(Some(file))
+    }
+
     /// The stored election state. If there is none, it is epoch 0 without leader and vote.
     pub(crate) fn read_election(&self, cx: &mut Cx<'_>) -> Result<Election, RaftFault> {
-        let file = QuorumStateFile::read(cx.disk, &self.quorum_state_path())?;
+        let path = self.quorum_state_path();
+        let file = match self.shared.rules.raft.stored_election {
+            StoredElection::SameVoters => self.read_with_same_voters(cx, &path)?,
+            StoredElection::LeaderIsVoter | StoredElection::Readable => {
+                QuorumStateFile::read(cx.disk, &path)?
+            }
+        };
         let file = file.filter(|_| !mutant!(self.shared.rules, ElectionForgotten));
         Ok(match file {
             None => Election {

@@ -61,8 +61,14 @@ impl ClientForms {
         ClientForms {
             highest_error_code: in_force(
                 line,
-                127,
-                &[(Line::V4_0, 129), (Line::V4_1, 133), (Line::V4_4, 136)],
+                119,
+                &[
+                    (Line::V3_8, 120),
+                    (Line::V3_9, 127),
+                    (Line::V4_0, 129),
+                    (Line::V4_1, 133),
+                    (Line::V4_4, 136),
+                ],
             ),
             alter_partition_topics: in_force(
                 line,

@@ -10,6 +10,8 @@ behaviours! {
         AtItsVoterAddress,
         /// The host name of its machine.
         AtMachineName,
+        /// `0.0.0.0` if it listens at this address, or else the host name of its machine.
+        AsBound,
     }
     /// Whether `process.roles` can be missing, for a server that uses `ZooKeeper`.
     ZooKeeperServer {
@@ -53,13 +55,35 @@ behaviours! {
         /// It cannot be a controller listener.
         NoControllerListener,
     }
+    /// Whether a controller listener can be bound to `0.0.0.0` without being advertised.
+    WildcardControllerListener {
+        /// It can.
+        Accepted,
+        /// The configuration is refused; this is a bug.
+        Refused,
+    }
+    /// How a node can find the controllers, and be found.
+    QuorumAddresses {
+        /// Only with `controller.quorum.voters`. A controller listener cannot be advertised, and a node without the
+        /// broker role cannot have `advertised.listeners`.
+        StaticVoters,
+        /// Also with `controller.quorum.bootstrap.servers` and advertised controller listeners (KIP-853).
+        Advertised,
+    }
+    /// Whether tiered storage works with several log directories.
+    TieredLogDirs {
+        /// The configuration is refused.
+        One,
+        /// It does.
+        Several,
+    }
 }
 
 rules! {
     /// Rules of the configuration.
     ConfigRules, "config" {
         /// What is the address of a controller that listens on all addresses and advertises none?
-        unadvertised_controller: UnadvertisedController = AtItsVoterAddress;
+        unadvertised_controller: UnadvertisedController = AsBound, since V3_9 AtItsVoterAddress;
             "core/src/main/scala/kafka/server/KafkaConfig.scala";
         /// Can process.roles be missing?
         zookeeper_server: ZooKeeperServer = Known, since V4_0 Gone;
@@ -80,5 +104,14 @@ rules! {
         inter_broker_listener_of_controller: InterBrokerListenerOfController = Any,
             since V4_0 NoControllerListener;
             "core/src/main/scala/kafka/server/KafkaConfig.scala";
+        /// Can a controller listener be bound to 0.0.0.0 without being advertised?
+        wildcard_controller_listener: WildcardControllerListener = Accepted;
+            "3.9:core/src/main/scala/kafka/server/KafkaConfig.scala";
+        /// How can a node find the controllers?
+        quorum_addresses: QuorumAddresses = StaticVoters, since V3_9 Advertised;
+            "3.8:core/src/main/scala/kafka/server/KafkaConfig.scala";
+        /// How many log directories can a node with tiered storage have?
+        tiered_log_dirs: TieredLogDirs = One, since V3_8 Several;
+            "3.7:core/src/main/scala/kafka/server/KafkaConfig.scala";
     }
 }

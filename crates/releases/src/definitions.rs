@@ -1,7 +1,7 @@
 //! The definitions of the keys of `server.properties` in a release: types, defaults, valid values, and relations
 //! between two keys.
 //!
-//! The releases themselves printed `data/definitions.tsv` (`tests/config-definitions`). `data/relations.tsv` comes
+//! The releases themselves printed `data/definitions.tsv` (`cargo xtask release`). `data/relations.tsv` comes
 //! from `KafkaConfig`, `GroupCoordinatorConfig` and `ShareGroupConfig` of each branch.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -329,7 +329,8 @@ mod tests {
         assert_eq!(
             counts,
             [
-                328, 329, 306, 306, 306, 336, 336, 341, 341, 360, 360, 379, 379
+                295, 313, 328, 328, 329, 306, 306, 306, 336, 336, 336, 341, 341, 342, 360, 360,
+                361, 379, 379
             ]
         );
         let relations = Release::ALL.map(|release| {
@@ -337,7 +338,8 @@ mod tests {
             let keys = definitions.iter().map(|row| row.key);
             definitions.relations(keys).len()
         });
-        assert_eq!((relations[0], relations[11]), (21, 50));
+        let of = |release| relations[release as usize];
+        assert_eq!((of(Release::V3_9_1), of(Release::V4_4_0)), (21, 50));
     }
 
     #[test]

@@ -1,6 +1,14 @@
-//! Bugs of releases before 3.9.1. No simulated release has them, but every release can get them.
+//! Bugs of releases before 3.9.1. A few simulated releases have some of them, and every release can get them.
 
-use crate::{Quirk, Rules, Safeguard};
+use crate::{Quirk, Release, Rules, Safeguard};
+
+const BEFORE_3_9: &[Release] = &[Release::V3_7_2, Release::V3_8_1];
+
+impl Quirk {
+    const fn affecting(self, affects: &'static [Release]) -> Quirk {
+        Quirk { affects, ..self }
+    }
+}
 
 /// A bug that consists in leaving out one step of [`crate::safeguards`].
 macro_rules! missing {
@@ -160,13 +168,13 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
          loss, the file is empty.",
         "fixed in 3.8: storage/src/main/java/org/apache/kafka/storage/internals/checkpoint/LeaderEpochCheckpointFile.java",
         "-planted"
-    ),
+    ).affecting(&[Release::V3_7_2]),
     missing!(
         "KAFKA-16842",
         voters_can_be_unset,
         "A server does not start without controller.quorum.voters, so a quorum cannot be dynamic.",
         "fixed in 3.9.0: core/src/main/scala/kafka/server/KafkaConfig.scala"
-    ),
+    ).affecting(BEFORE_3_9),
     missing!(
         "KAFKA-17030",
         unattached_voter_fetches,
@@ -174,7 +182,7 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
          removal therefore starts elections again and again.",
         "fixed in 3.9.1: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         "-planted"
-    ),
+    ).affecting(&[Release::V3_7_2, Release::V3_8_1, Release::V3_9_0]),
     missing!(
         "KAFKA-17067",
         only_voters_stand,
@@ -182,14 +190,14 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
          even if it is no voter. The process then ends with an error.",
         "fixed in 3.9.0: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
         "-planted"
-    ),
+    ).affecting(&[Release::V3_8_1]),
     missing!(
         "KAFKA-17304",
         offsets_come_from_raft,
         "The controller predicts the offset of its next record. If raft writes a voter set first, the \
          prediction is wrong, and the controller renounces.",
         "fixed in 3.9.0: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java"
-    ),
+    ).affecting(BEFORE_3_9),
     missing!(
         "KAFKA-17332",
         observer_controller_syncs,
@@ -204,14 +212,14 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
         "A leader that restarts tells its controller that it still leads, although it has resigned \
          and the controller has read no records.",
         "fixed in 3.9.0: raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java"
-    ),
+    ).affecting(BEFORE_3_9),
     missing!(
         "KAFKA-17608",
         control_batches_are_skipped,
         "The commit of raft's own records moves the offset to which a controller reverts, but there \
          is no saved state at this offset. When the controller renounces, its process ends.",
         "fixed in 3.9.0: metadata/src/main/java/org/apache/kafka/controller/QuorumController.java"
-    ),
+    ).affecting(BEFORE_3_9),
     missing!(
         "KAFKA-17636",
         scram_is_written,
@@ -237,7 +245,7 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
         "A replica ends when it reads a voter set that differs from the previous one in more than \
          one voter.",
         "fixed in 3.9.1: raft/src/main/java/org/apache/kafka/raft/internals/VoterSetHistory.java"
-    ),
+    ).affecting(&[Release::V3_9_0]),
     missing!(
         "KAFKA-18001",
         update_voter_can_be_sent,
@@ -245,5 +253,5 @@ pub(crate) const EARLY_BUGS: &[Quirk] = &[
          it wants to send this request.",
         "fixed in 3.9.1: core/src/main/java/kafka/raft/KafkaNetworkChannel.java",
         "-planted"
-    ),
+    ).affecting(&[Release::V3_9_0]),
 ];

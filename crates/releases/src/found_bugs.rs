@@ -3,10 +3,13 @@
 use crate::controller::{CheckpointState, OpenTransactionRecords, TransactionAfterLeadership};
 use crate::loader::AbortedRecords;
 use crate::raft::{OwnVoteAtStart, VotersAfterCheckpoint, VotersAfterTruncation};
+use crate::release::between;
 use crate::{Quirk, Release, Safeguard};
 
 /// The releases in which a controller can add itself to the voters.
-const SINCE_AUTO_JOIN: &[Release] = Release::ALL.split_at(Release::V4_2_0 as usize).1;
+const SINCE_AUTO_JOIN: &[Release] = between(Release::V4_2_0, Release::Kip1170);
+/// The releases in which the log contains voter sets.
+const SINCE_KIP_853: &[Release] = between(Release::V3_9_0, Release::Kip1170);
 
 pub(crate) const FOUND_BUGS: &[Quirk] = &[
     Quirk {
@@ -83,7 +86,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "VOTERS-AFTER-CHECKPOINT",
-        affects: &Release::ALL,
+        affects: SINCE_KIP_853,
         field: "raft.voters_after_checkpoint",
         summary: "If the first record after a new checkpoint is an uncommitted voter set, a replica forgets all earlier \
                   voter sets. If another leader replaces this record, the replica knows no voters at all.",
@@ -96,7 +99,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "VOTERS-AFTER-TRUNCATION",
-        affects: &Release::ALL,
+        affects: SINCE_KIP_853,
         field: "raft.voters_after_truncation",
         summary: "After a replica truncates its log, it continues to look for voter sets from the old end of \
                   the log. It never sees a voter set that is appended before that offset. It then counts \

@@ -17,6 +17,14 @@ behaviours! {
         /// There is no limit within a segment, up to the high watermark.
         WholeSegment,
     }
+    /// What a listener can rely on when it is told that its replica leads.
+    LeaderPromise {
+        /// It has read the log, unless the replica has already resigned. Every restart of a leader shows this
+        /// (KAFKA-17333), so it is no violation of the contract in these releases.
+        UnlessResigned,
+        /// It has read the log up to the start of the epoch.
+        CaughtUp,
+    }
 }
 
 rules! {
@@ -30,5 +38,8 @@ rules! {
         /// How many bytes can one handleCommit contain?
         committed_read_limit: CommittedReadLimit = EightMebibytes, since V4_3 WholeSegment;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// What can a listener rely on when it is told that its replica leads?
+        leader_promise: LeaderPromise = UnlessResigned, since V3_9 CaughtUp;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
     }
 }

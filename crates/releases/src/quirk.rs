@@ -1,7 +1,11 @@
 //! Known bugs: deviations of some releases, which can also be added to any other release.
 
+mod patches;
+
+use std::collections::BTreeMap;
+
 use crate::bootstrap::LegacyFileLevel;
-use crate::config::UnadvertisedController;
+use crate::config::{UnadvertisedController, WildcardControllerListener};
 use crate::controller::{EmptyLogTest, KRaftVersionFeatureRecord};
 use crate::early_bugs::EARLY_BUGS;
 use crate::found_bugs::FOUND_BUGS;
@@ -10,10 +14,12 @@ use crate::raft::{
     CheckQuorum, CommitEpoch, ElectionBackoff, HighWatermarkNews, LeaderOutsideVoters,
     ObserverFetchTimeout,
 };
+use crate::release::between;
 use crate::storage::{FormatKRaftVersion, StaticVotersWithDynamicFlag};
 use crate::{Mutant, Release, Rules, Safeguard, mutant};
 
 pub use crate::rules::Quirk;
+pub use patches::{PATCHES, Patch};
 
 /// All quirks: those of the simulated releases, those that kraftsim found, and those of early releases.
 pub const QUIRKS: &[Quirk] = &{
@@ -41,13 +47,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-14145",
-        affects: &[
-            Release::V3_9_1,
-            Release::V3_9_2,
-            Release::V4_0_0,
-            Release::V4_0_1,
-            Release::V4_0_2,
-        ],
+        affects: between(Release::V3_7_2, Release::V4_0_2),
         field: "raft.high_watermark_news",
         summary: "A follower learns that a record is committed only with the response to its next fetch, and \
                   the leader can delay this response for 500 ms.",
@@ -84,8 +84,26 @@ const PUBLISHED_BUGS: &[Quirk] = &[
         apply: |rules| rules.raft.leader_outside_voters = LeaderOutsideVoters::Counted,
     },
     Quirk {
+        id: "KAFKA-18281",
+        affects: &[Release::V3_9_0],
+        field: "config.wildcard_controller_listener",
+        summary: "A configuration is refused if a controller listener is bound to 0.0.0.0 and not advertised. Up to \
+                  3.8, this was valid, and a controller listener could not be advertised at all.",
+        source: "fixed in 3.9.1: core/src/main/scala/kafka/server/KafkaConfig.scala",
+        scenario: Some("simulations/museum/KAFKA-18281.scenario"),
+        apply: |rules| {
+            rules.config.wildcard_controller_listener = WildcardControllerListener::Refused;
+        },
+    },
+    Quirk {
         id: "KAFKA-18345",
-        affects: &[Release::V3_9_1, Release::V4_0_0],
+        affects: &[
+            Release::V3_7_2,
+            Release::V3_8_1,
+            Release::V3_9_0,
+            Release::V3_9_1,
+            Release::V4_0_0,
+        ],
         field: "raft.election_backoff",
         summary: "After several lost elections every candidate waits for the same time, the configured \
                   maximum. The candidates then start their next elections together and split the votes again.",
@@ -95,7 +113,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-18979",
-        affects: &[Release::V3_9_1, Release::V3_9_2],
+        affects: between(Release::V3_7_2, Release::V3_9_2),
         field: "controller.kraft_version_feature_record",
         summary: "A feature record for kraft.version changes the level that the controller reports, \
                   although raft does not use this record.",
@@ -118,15 +136,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-19354",
-        affects: &[
-            Release::V3_9_1,
-            Release::V3_9_2,
-            Release::V4_0_0,
-            Release::V4_0_1,
-            Release::V4_0_2,
-            Release::V4_1_1,
-            Release::V4_1_2,
-        ],
+        affects: between(Release::V3_7_2, Release::V4_1_2),
         field: "raft.observer_fetch_timeout",
         summary: "An observer that received nothing from the leader for a fetch timeout asks only its bootstrap \
                   servers. If they are not the leader, it does not fetch any records.",
@@ -138,7 +148,13 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-19489",
-        affects: &[Release::V3_9_1, Release::V4_0_0, Release::V4_0_1],
+        affects: &[
+            Release::V3_9_0,
+            Release::V3_9_1,
+            Release::V4_0_0,
+            Release::V4_0_1,
+            Release::V4_1_0,
+        ],
         field: "storage.static_voters_with_dynamic_flag",
         summary: "A node with controller.quorum.voters can be formatted with --standalone or \
                   --initial-controllers. If one of three nodes with the same list is formatted like this, and \
@@ -152,7 +168,12 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-19719",
-        affects: &[Release::V3_9_1, Release::V4_0_0, Release::V4_0_1],
+        affects: &[
+            Release::V3_9_1,
+            Release::V4_0_0,
+            Release::V4_0_1,
+            Release::V4_1_0,
+        ],
         field: "storage.kraft_version",
         summary: "A node with controller.quorum.voters cannot be formatted with --no-initial-controllers and a \
                   --release-version before 3.9, because that flag alone makes the formatter choose kraft.version 1.",
@@ -163,19 +184,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-19964",
-        affects: &[
-            Release::V3_9_1,
-            Release::V3_9_2,
-            Release::V4_0_0,
-            Release::V4_0_1,
-            Release::V4_0_2,
-            Release::V4_1_1,
-            Release::V4_1_2,
-            Release::V4_2_0,
-            Release::V4_2_1,
-            Release::V4_3_0,
-            Release::V4_3_1,
-        ],
+        affects: between(Release::V3_7_2, Release::V4_3_2),
         field: "loader.unknown_features",
         summary: "Before a node knows any metadata, it tells its clients that the metadata.version is the oldest \
                   one of its release.",
@@ -184,7 +193,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-19964.scenario"),
         apply: |rules| rules.loader.unknown_features = UnknownFeatures::CalledOldest,
     },
-    // 3.9.1 to 4.2.0 have this bug. They do not get it by default: in `quorum/static-to-dynamic.scenario`, an observer
+    // The releases up to 4.2.0 have this bug. They do not get it by default: in `quorum/static-to-dynamic.scenario`, an observer
     // would then never register, and real Kafka was not asked about this.
     Quirk {
         id: "KAFKA-20247",
@@ -200,16 +209,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-20380",
-        affects: &[
-            Release::V3_9_1,
-            Release::V3_9_2,
-            Release::V4_0_0,
-            Release::V4_0_1,
-            Release::V4_0_2,
-            Release::V4_1_1,
-            Release::V4_1_2,
-            Release::V4_2_0,
-        ],
+        affects: between(Release::V3_9_0, Release::V4_2_0),
         field: "config.unadvertised_controller",
         summary: "If a controller of a static quorum listens on every address and advertises none, it \
                   advertises the name of its machine. Other nodes may not be able to resolve this name, \
@@ -220,13 +220,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
     },
     Quirk {
         id: "KAFKA-20839",
-        affects: &[
-            Release::V3_9_1,
-            Release::V3_9_2,
-            Release::V4_0_0,
-            Release::V4_0_1,
-            Release::V4_0_2,
-        ],
+        affects: between(Release::V3_7_2, Release::V4_0_2),
         field: "controller.empty_log_test",
         summary: "If a controller loses leadership before its bootstrap records are committed, it treats the \
                   log as not empty until its process ends. When it leads again, it never writes the bootstrap \
@@ -309,7 +303,18 @@ impl Rules {
             .filter(|quirk| quirk.is_in(release))
             .map(|quirk| (quirk.id, quirk))
             .collect();
-        Self::plain(release, release.rule_set()).rebuilt(own)
+        Self::plain(release, release.rule_set()).with_quirks(own)
+    }
+
+    /// The rules of the same release with its patches and these quirks. A quirk overrules a patch.
+    fn with_quirks(&self, quirks: BTreeMap<&'static str, &'static Quirk>) -> Self {
+        let mut rules = self.rebuilt(quirks);
+        for patch in PATCHES.iter().filter(|patch| patch.release == self.release) {
+            if rules.quirks().all(|quirk| quirk.field != patch.field) {
+                (patch.apply)(&mut rules);
+            }
+        }
+        rules
     }
 
     /// The same rules with an additional quirk or mutant. If it is already active, nothing changes.
@@ -322,7 +327,7 @@ impl Rules {
         let quirk = Quirk::named(quirk)?;
         let mut quirks = self.quirks.clone();
         quirks.insert(quirk.id, quirk);
-        Ok(self.rebuilt(quirks))
+        Ok(self.with_quirks(quirks))
     }
 
     /// The same rules without this quirk or mutant. If it is not active, nothing changes.
@@ -334,7 +339,7 @@ impl Rules {
         }
         let mut quirks = self.quirks.clone();
         quirks.remove(Quirk::named(quirk)?.id);
-        Ok(self.rebuilt(quirks))
+        Ok(self.with_quirks(quirks))
     }
 
     /// The id of a quirk or mutant that [`Self::with`] accepts.

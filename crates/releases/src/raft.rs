@@ -69,6 +69,8 @@ behaviours! {
         EveryVoter,
         /// The voters that have not fetched recently.
         SilentVoters,
+        /// The voters that have not acknowledged the epoch yet, without a pause.
+        UnacknowledgedVoters,
     }
     /// The versions of raft's own RPCs that a release supports.
     RaftApiVersions {
@@ -82,6 +84,8 @@ behaviours! {
         AutoJoin,
         /// Also `ApiVersions` 5: the cluster and the node that the client expects (KIP-1242).
         CheckedIdentity,
+        /// `VOTE` 0, `FETCH` 16: no directory ids, no endpoints and no changes of the voters.
+        StaticVoters,
     }
     /// What a candidate does after it was rejected by a majority, or after its election timed out.
     ElectionLoss {
@@ -219,6 +223,85 @@ behaviours! {
         /// It asks the leader, or the bootstrap servers while the leader does not respond.
         FetchesFromBestNode,
     }
+    /// What a replica does with the control records for kraft.version and for voter sets (KIP-853).
+    VoterRecords {
+        /// It takes its voters from them.
+        Followed,
+        /// The process ends. Kafka 3.7 cannot read them. Kafka 3.8 reads them, but its RPCs lack the directory ids
+        /// for such a quorum; kraftsim does not model what follows from this.
+        Unsupported,
+    }
+    /// The order in which a replica sends a request to several voters.
+    RequestOrder {
+        /// That of a hash table of their ids.
+        ById,
+        /// That of a hash table of their ids with their addresses.
+        ByNode,
+        /// That of a hash table of their keys. A resigned leader uses their ids with their addresses.
+        ByKey,
+    }
+    /// How a replica keeps track of its requests.
+    RequestTracking {
+        /// For each voter by itself. An observer can fetch from several voters at once, and a poll that sends a
+        /// request does not wake up for its timeout.
+        PerVoter,
+        /// For all nodes together. An observer has at most one fetch in flight.
+        Shared,
+    }
+    /// What a replica does if a request or a response names a candidate or a leader that is not among its voters.
+    UnknownVoter {
+        /// It answers a request with `INCONSISTENT_VOTER_SET`, as an observer always does. Such a leader in a response
+        /// ends the process.
+        Inconsistent,
+        /// It can vote for such a candidate. It takes only the epoch of such a leader.
+        LeaderIgnored,
+        /// It can vote for such a candidate, and follows such a leader at the address in the message.
+        Accepted,
+    }
+    /// How `quorum-state` is checked at the start.
+    StoredElection {
+        /// Its voters must be those of the configuration, and its version must be 0. A file that is not JSON is deleted.
+        SameVoters,
+        /// Its leader must be a voter.
+        LeaderIsVoter,
+        /// It only has to be readable.
+        Readable,
+    }
+    /// When a leader appends its batches, and how many may wait.
+    BatchDrain {
+        /// After the linger time or a control batch. Any number may wait. A poll that appends does not wait for a message.
+        AfterLinger,
+        /// Also as soon as a batch is full. At most ten may wait.
+        WhenComplete,
+    }
+    /// What happens if a listener appends no records.
+    EmptyAppend {
+        /// The linger time begins, and nothing is written.
+        Accepted,
+        /// It is an error.
+        Refused,
+    }
+    /// How long a follower waits if a resigned leader does not name it as a successor.
+    UnnamedSuccessor {
+        /// It does not wait.
+        StandsAtOnce,
+        /// For the maximum backoff time.
+        WaitsLongest,
+    }
+    /// Whether a leader offers the zero checkpoint to a replica with an empty log.
+    ZeroCheckpointOffer {
+        /// It does, like any other snapshot. A replica that has this checkpoint then never fetches a record.
+        Offered,
+        /// It does not.
+        Withheld,
+    }
+    /// What happens if the connection of a `FETCH_SNAPSHOT` request fails.
+    LostFetchSnapshot {
+        /// The network channel cannot make the error response, so the request runs into its timeout.
+        TimesOut,
+        /// The request fails at once.
+        Fails,
+    }
 }
 
 rules! {
@@ -249,10 +332,13 @@ rules! {
         high_watermark_news: HighWatermarkNews = Pushed;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// To which voters does a leader send `BeginQuorumEpoch` again?
-        begin_quorum_epoch_targets: BeginQuorumEpochTargets = EveryVoter, since V4_2 SilentVoters;
+        begin_quorum_epoch_targets: BeginQuorumEpochTargets = UnacknowledgedVoters,
+            since V3_9 EveryVoter,
+            since V4_2 SilentVoters;
             "raft/src/main/java/org/apache/kafka/raft/LeaderState.java";
         /// Which versions of raft's RPCs are supported?
-        api_versions: RaftApiVersions = Reconfiguration,
+        api_versions: RaftApiVersions = StaticVoters,
+            since V3_9 Reconfiguration,
             since V4_0 PreVote,
             since V4_1 FetchHighWatermark,
             since V4_2 AutoJoin,
@@ -291,7 +377,7 @@ rules! {
         update_voter_idle: UpdateVoterIdle = FetchesFromLeader, since V4_1 FetchesFromBestNode;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does the period for voter updates wake a follower?
-        voter_update_wakeup: VoterUpdateWakeup = Counted, since V4_2 NotCounted;
+        voter_update_wakeup: VoterUpdateWakeup = NotCounted, since V3_9 Counted, since V4_2 NotCounted;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Where does a replica continue to look for voters after its log was truncated?
         voters_after_truncation: VotersAfterTruncation = ReadFromTheCut;
@@ -317,5 +403,35 @@ rules! {
         /// What does an observer do after a fetch timeout?
         observer_fetch_timeout: ObserverFetchTimeout = NoChange;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Can the log contain voter sets?
+        voter_records: VoterRecords = Unsupported, since V3_9 Followed;
+            "3.7:raft/src/main/java/org/apache/kafka/raft/internals/RecordsIterator.java";
+        /// In which order is a request sent to several voters?
+        request_order: RequestOrder = ById, since V3_8 ByNode, since V3_9 ByKey;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// How does a replica keep track of its requests?
+        request_tracking: RequestTracking = PerVoter, since V3_8 Shared;
+            "3.7:raft/src/main/java/org/apache/kafka/raft/RequestManager.java";
+        /// What does a replica do with a candidate or a leader that is not among its voters?
+        unknown_voter: UnknownVoter = Inconsistent, since V3_8 LeaderIgnored, since V3_9 Accepted;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// How is `quorum-state` checked at the start?
+        stored_election: StoredElection = SameVoters, since V3_8 LeaderIsVoter, since V3_9 Readable;
+            "3.7:raft/src/main/java/org/apache/kafka/raft/QuorumState.java";
+        /// When does a leader append its batches?
+        batch_drain: BatchDrain = AfterLinger, since V3_9 WhenComplete;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/internals/BatchAccumulator.java";
+        /// Can a listener append no records?
+        empty_append: EmptyAppend = Accepted, since V3_9 Refused;
+            "3.9:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// How long does a follower wait if it is not named as a successor?
+        unnamed_successor: UnnamedSuccessor = StandsAtOnce, since V3_9 WaitsLongest;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does a leader offer the zero checkpoint?
+        zero_checkpoint_offer: ZeroCheckpointOffer = Offered, since V3_9 Withheld;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// What happens if the connection of a `FETCH_SNAPSHOT` request fails?
+        lost_fetch_snapshot: LostFetchSnapshot = TimesOut, since V3_8 Fails;
+            "3.7:raft/src/main/java/org/apache/kafka/raft/RaftUtil.java";
     }
 }

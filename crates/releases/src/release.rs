@@ -1,14 +1,21 @@
 //! The releases that can be simulated, and the rule set of each.
 
-use std::cmp::Reverse;
 use std::fmt;
 use std::str::FromStr;
 
 use records::feature::Line;
 
-/// Rules that several patch releases share. Quirks describe the differences between these patch releases.
+mod unknown;
+
+pub use unknown::{UnknownRelease, nearest};
+
+/// Rules that several patch releases share. Quirks and [patches](crate::quirk::PATCHES) describe the differences between them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RuleSet {
+    /// Kafka 3.7.x.
+    V3_7,
+    /// Kafka 3.8.x, the last line without dynamic quorums (KIP-853).
+    V3_8,
     /// Kafka 3.9.x, the last line with `ZooKeeper`.
     V3_9,
     /// Kafka 4.0.x.
@@ -27,7 +34,9 @@ pub enum RuleSet {
 
 impl RuleSet {
     /// All rule sets, oldest first. The drafts are the last.
-    pub const ALL: [RuleSet; 7] = [
+    pub const ALL: [RuleSet; 9] = [
+        RuleSet::V3_7,
+        RuleSet::V3_8,
         RuleSet::V3_9,
         RuleSet::V4_0,
         RuleSet::V4_1,
@@ -40,6 +49,8 @@ impl RuleSet {
     /// The line with the schemas and feature levels of this rule set. For the drafts, this is 4.4.
     pub fn line(self) -> Line {
         match self {
+            RuleSet::V3_7 => Line::V3_7,
+            RuleSet::V3_8 => Line::V3_8,
             RuleSet::V3_9 => Line::V3_9,
             RuleSet::V4_0 => Line::V4_0,
             RuleSet::V4_1 => Line::V4_1,
@@ -52,6 +63,8 @@ impl RuleSet {
     /// `3.9`, …, `kip-1170`.
     pub fn name(self) -> &'static str {
         match self {
+            RuleSet::V3_7 => "3.7",
+            RuleSet::V3_8 => "3.8",
             RuleSet::V3_9 => "3.9",
             RuleSet::V4_0 => "4.0",
             RuleSet::V4_1 => "4.1",
@@ -72,6 +85,12 @@ impl fmt::Display for RuleSet {
 /// A Kafka release, or the drafts of KIP-1170, whose behaviour can be simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Release {
+    /// Kafka 3.7.2.
+    V3_7_2,
+    /// Kafka 3.8.1.
+    V3_8_1,
+    /// Kafka 3.9.0.
+    V3_9_0,
     /// Kafka 3.9.1.
     V3_9_1,
     /// Kafka 3.9.2.
@@ -82,6 +101,8 @@ pub enum Release {
     V4_0_1,
     /// Kafka 4.0.2.
     V4_0_2,
+    /// Kafka 4.1.0.
+    V4_1_0,
     /// Kafka 4.1.1.
     V4_1_1,
     /// Kafka 4.1.2.
@@ -90,10 +111,14 @@ pub enum Release {
     V4_2_0,
     /// Kafka 4.2.1.
     V4_2_1,
+    /// Kafka 4.2.2.
+    V4_2_2,
     /// Kafka 4.3.0.
     V4_3_0,
     /// Kafka 4.3.1.
     V4_3_1,
+    /// Kafka 4.3.2.
+    V4_3_2,
     /// Kafka 4.4.0.
     V4_4_0,
     /// KIP-1170 as first drafted; never released.
@@ -102,7 +127,31 @@ pub enum Release {
 
 impl Release {
     /// All releases, oldest first. The drafts are the last.
-    pub const ALL: [Release; 13] = [
+    pub const ALL: [Release; 19] = [
+        Release::V3_7_2,
+        Release::V3_8_1,
+        Release::V3_9_0,
+        Release::V3_9_1,
+        Release::V3_9_2,
+        Release::V4_0_0,
+        Release::V4_0_1,
+        Release::V4_0_2,
+        Release::V4_1_0,
+        Release::V4_1_1,
+        Release::V4_1_2,
+        Release::V4_2_0,
+        Release::V4_2_1,
+        Release::V4_2_2,
+        Release::V4_3_0,
+        Release::V4_3_1,
+        Release::V4_3_2,
+        Release::V4_4_0,
+        Release::Kip1170,
+    ];
+
+    /// The releases from which random upgrade paths are drawn by default. The list does not grow, because a seed must
+    /// keep its path.
+    pub const DRAWN: [Release; 12] = [
         Release::V3_9_1,
         Release::V3_9_2,
         Release::V4_0_0,
@@ -115,23 +164,28 @@ impl Release {
         Release::V4_3_0,
         Release::V4_3_1,
         Release::V4_4_0,
-        Release::Kip1170,
     ];
 
     /// `3.9.1`, …, `kip-1170`.
     pub fn name(self) -> &'static str {
         match self {
+            Release::V3_7_2 => "3.7.2",
+            Release::V3_8_1 => "3.8.1",
+            Release::V3_9_0 => "3.9.0",
             Release::V3_9_1 => "3.9.1",
             Release::V3_9_2 => "3.9.2",
             Release::V4_0_0 => "4.0.0",
             Release::V4_0_1 => "4.0.1",
             Release::V4_0_2 => "4.0.2",
+            Release::V4_1_0 => "4.1.0",
             Release::V4_1_1 => "4.1.1",
             Release::V4_1_2 => "4.1.2",
             Release::V4_2_0 => "4.2.0",
             Release::V4_2_1 => "4.2.1",
+            Release::V4_2_2 => "4.2.2",
             Release::V4_3_0 => "4.3.0",
             Release::V4_3_1 => "4.3.1",
+            Release::V4_3_2 => "4.3.2",
             Release::V4_4_0 => "4.4.0",
             Release::Kip1170 => "kip-1170",
         }
@@ -160,15 +214,23 @@ impl Release {
     /// The rules of this release without its quirks.
     pub fn rule_set(self) -> RuleSet {
         match self {
-            Release::V3_9_1 | Release::V3_9_2 => RuleSet::V3_9,
+            Release::V3_7_2 => RuleSet::V3_7,
+            Release::V3_8_1 => RuleSet::V3_8,
+            Release::V3_9_0 | Release::V3_9_1 | Release::V3_9_2 => RuleSet::V3_9,
             Release::V4_0_0 | Release::V4_0_1 | Release::V4_0_2 => RuleSet::V4_0,
-            Release::V4_1_1 | Release::V4_1_2 => RuleSet::V4_1,
-            Release::V4_2_0 | Release::V4_2_1 => RuleSet::V4_2,
-            Release::V4_3_0 | Release::V4_3_1 => RuleSet::V4_3,
+            Release::V4_1_0 | Release::V4_1_1 | Release::V4_1_2 => RuleSet::V4_1,
+            Release::V4_2_0 | Release::V4_2_1 | Release::V4_2_2 => RuleSet::V4_2,
+            Release::V4_3_0 | Release::V4_3_1 | Release::V4_3_2 => RuleSet::V4_3,
             Release::V4_4_0 => RuleSet::V4_4,
             Release::Kip1170 => RuleSet::Kip1170,
         }
     }
+}
+
+/// The releases from `first` to `last`, both included.
+pub(crate) const fn between(first: Release, last: Release) -> &'static [Release] {
+    let all: &[Release] = &Release::ALL;
+    all.split_at(last as usize + 1).0.split_at(first as usize).1
 }
 
 impl fmt::Display for Release {
@@ -177,95 +239,15 @@ impl fmt::Display for Release {
     }
 }
 
-/// There is no release with this name.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub struct UnknownRelease {
-    /// The given name.
-    pub given: String,
-    /// The release with the most similar name.
-    pub nearest: Release,
-}
-
-impl fmt::Display for UnknownRelease {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.not_modelled() {
-            Some(why) => write!(f, "{why}.")?,
-            None => write!(
-                f,
-                "unknown release `{}`: did you mean {}?",
-                self.given, self.nearest
-            )?,
-        }
-        write!(
-            f,
-            " Known are {}",
-            Release::ALL.map(Release::name).join(", ")
-        )
-    }
-}
-
-impl UnknownRelease {
-    /// The explanation, if the name is another version and not a misspelling. No release is suggested then, because
-    /// even patch releases differ in what they accept (KAFKA-18281).
-    pub fn not_modelled(&self) -> Option<String> {
-        let given = &self.given;
-        let version = given
-            .trim_start_matches(['v', 'V'])
-            .trim_start_matches("cp-");
-        let mut numbers = version.split(['.', '-']).map(str::parse::<u32>);
-        let (major, minor) = (numbers.next()?.ok()?, numbers.next()?.ok()?);
-        let is_meant =
-            |release: Release| release.name() == version || release.rule_set().name() == version;
-        if Release::ALL.into_iter().any(is_meant) {
-            return None;
-        }
-        let confluent = match major {
-            7 | 8 => format!(
-                " (Confluent Platform {major}.{minor} is based on Kafka {}.{minor})",
-                major - 4
-            ),
-            _ => String::new(),
-        };
-        Some(format!(
-            "release `{given}` is not modelled{confluent}, and a neighbouring release may behave differently"
-        ))
-    }
-}
-
 impl FromStr for Release {
     type Err = UnknownRelease;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        if let Some(release) = Release::ALL
+        let found = Release::ALL
             .into_iter()
-            .find(|release| release.name() == text)
-        {
-            return Ok(release);
-        }
-        let nearest = nearest(text, Release::ALL.map(Release::name));
-        let nearest = Release::ALL
-            .into_iter()
-            .find(|r| r.name() == nearest)
-            .expect("nearest picks one of the names");
-        Err(UnknownRelease {
-            given: text.to_owned(),
-            nearest,
-        })
+            .find(|release| release.name() == text);
+        found.ok_or_else(|| UnknownRelease::new(text))
     }
-}
-
-/// The name with the smallest edit distance to `given`. If several names have the same distance, the result is the
-/// one with the longest common beginning, and then the last one, which is the newest release.
-pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> &'a str {
-    let agreement = |name: &str| {
-        given
-            .chars()
-            .zip(name.chars())
-            .take_while(|(a, b)| a == b)
-            .count()
-    };
-    let closeness = |name: &&str| (Reverse(strsim::levenshtein(given, name)), agreement(name));
-    names.into_iter().max_by_key(closeness).unwrap_or("")
 }
 
 #[cfg(test)]
@@ -282,7 +264,7 @@ mod tests {
     #[test]
     fn a_wrong_name_gets_the_nearest_one() {
         let nearest = |text: &str| text.parse::<Release>().unwrap_err().nearest;
-        assert_eq!(nearest("4.1.0"), Release::V4_1_2);
+        assert_eq!(nearest("4.1.7"), Release::V4_1_2);
         assert_eq!(nearest("4.4"), Release::V4_4_0);
         assert_eq!(nearest("kip1170"), Release::Kip1170);
         assert_eq!(nearest("3.9.3"), Release::V3_9_2);

@@ -72,6 +72,8 @@ behaviours! {
         /// When all added replicas are in sync. If the replication factor decreases, all target replicas must be in
         /// sync.
         AddedInSync,
+        /// When all added replicas are in sync, even if the replication factor decreases.
+        OnlyAddedInSync,
     }
     /// How a key with two or three parts is hashed. The hash decides the order in which partitions and sessions are
     /// visited.
@@ -109,6 +111,30 @@ behaviours! {
         /// It requires a certain metadata.version, and a controller can only remove directories from it.
         Checked,
     }
+    /// How a controller handles the registration of a broker.
+    BrokerRegistration {
+        /// Every registration gets a new epoch. Of the features that the broker names, the finalized ones are checked.
+        /// Its partitions never change.
+        NamedFinalizedFeatures,
+        /// Every registration gets a new epoch. All features that the broker names are checked.
+        NamedFeatures,
+        /// A process that registers again keeps its epoch. All finalized features are checked.
+        FinalizedFeatures,
+    }
+    /// The effect of `unclean.leader.election.enable`.
+    UncleanElections {
+        /// It has none. Only an operator can start an unclean election.
+        OnRequest,
+        /// The controller elects a replica that is not in sync, at a change of the partition or in a periodic task.
+        Configurable,
+    }
+    /// When a partition gets a new leader epoch because its ISR shrinks, if the metadata.version requires this.
+    IsrShrinkEpoch {
+        /// Whenever a replica should leave the ISR, even the last one, which stays in it.
+        WhenWanted,
+        /// When the record contains a smaller ISR.
+        WhenWritten,
+    }
 }
 
 rules! {
@@ -144,7 +170,7 @@ rules! {
         last_known_leader_note: LastKnownLeaderNote = WithInSyncReplicas, since V4_1 WithLeader;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
         /// When is a reassignment complete?
-        reassignment_end: ReassignmentEnd = AllInSync, since V4_3 AddedInSync;
+        reassignment_end: ReassignmentEnd = OnlyAddedInSync, since V3_8 AllInSync, since V4_3 AddedInSync;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java";
         /// Can a configuration value be very long?
         long_config_values: LongConfigValues = Accepted, since V4_1 Refused;
@@ -162,5 +188,16 @@ rules! {
         /// Does cordoned.log.dirs have a special meaning?
         cordoned_log_dirs: CordonedLogDirs = Unknown, since V4_3 Checked;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
+        /// How is the registration of a broker handled?
+        broker_registration: BrokerRegistration = NamedFinalizedFeatures,
+            since V3_8 NamedFeatures,
+            since V3_9 FinalizedFeatures;
+            "3.8:metadata/src/main/java/org/apache/kafka/controller/ClusterControlManager.java";
+        /// What is the effect of unclean.leader.election.enable?
+        unclean_elections: UncleanElections = OnRequest, since V3_9 Configurable;
+            "3.8:metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
+        /// When does a shrinking ISR cause a new leader epoch?
+        isr_shrink_epoch: IsrShrinkEpoch = WhenWanted, since V3_8 WhenWritten;
+            "3.7:metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
     }
 }

@@ -11,44 +11,57 @@ use crate::rule::in_force;
 /// are not included.
 struct Row {
     api_key: i16,
+    /// Before KIP-853; `None` if the API does not exist.
+    static_voters: Option<(i16, i16)>,
     ranges: [(i16, i16); 5],
 }
 
 /// Source: `clients/src/main/resources/common/message` of each branch, `validVersions` without `latestVersionUnstable`.
 const ROWS: [Row; 11] = [
     // Fetch
-    row(1, [(0, 17), (4, 17), (4, 18), (4, 18), (4, 18)]),
+    row(
+        1,
+        Some((0, 16)),
+        [(0, 17), (4, 17), (4, 18), (4, 18), (4, 18)],
+    ),
     // ApiVersions
-    row(18, [(0, 4), (0, 4), (0, 4), (0, 4), (0, 5)]),
+    row(18, Some((0, 3)), [(0, 4), (0, 4), (0, 4), (0, 4), (0, 5)]),
     // Vote
-    row(52, [(0, 1), (0, 2), (0, 2), (0, 2), (0, 2)]),
+    row(52, Some((0, 0)), [(0, 1), (0, 2), (0, 2), (0, 2), (0, 2)]),
     // BeginQuorumEpoch
-    row(53, [(0, 1); 5]),
+    row(53, Some((0, 0)), [(0, 1); 5]),
     // EndQuorumEpoch
-    row(54, [(0, 1); 5]),
+    row(54, Some((0, 0)), [(0, 1); 5]),
     // DescribeQuorum
-    row(55, [(0, 2); 5]),
+    row(55, Some((0, 1)), [(0, 2); 5]),
     // FetchSnapshot
-    row(59, [(0, 1); 5]),
+    row(59, Some((0, 0)), [(0, 1); 5]),
     // ControllerRegistration
-    row(70, [(0, 0); 5]),
+    row(70, Some((0, 0)), [(0, 0); 5]),
     // AddRaftVoter
-    row(80, [(0, 0), (0, 0), (0, 0), (0, 1), (0, 1)]),
+    row(80, None, [(0, 0), (0, 0), (0, 0), (0, 1), (0, 1)]),
     // RemoveRaftVoter
-    row(81, [(0, 0); 5]),
+    row(81, None, [(0, 0); 5]),
     // UpdateRaftVoter
-    row(82, [(0, 0); 5]),
+    row(82, None, [(0, 0); 5]),
 ];
 
-const fn row(api_key: i16, ranges: [(i16, i16); 5]) -> Row {
-    Row { api_key, ranges }
+const fn row(api_key: i16, static_voters: Option<(i16, i16)>, ranges: [(i16, i16); 5]) -> Row {
+    Row {
+        api_key,
+        static_voters,
+        ranges,
+    }
 }
 
 impl RaftApiVersions {
-    /// The versions of an API with this number; `None` if the API is not in the table.
+    /// The versions of an API with this number; `None` if these releases lack the API, or if it is not in the table.
     pub fn versions(self, api_key: i16) -> Option<RangeInclusive<i16>> {
         let row = ROWS.iter().find(|row| row.api_key == api_key)?;
-        let (min, max) = row.ranges[self as usize];
+        let (min, max) = match self {
+            RaftApiVersions::StaticVoters => row.static_voters?,
+            later => row.ranges[later as usize],
+        };
         Some(min..=max)
     }
 
@@ -80,7 +93,7 @@ pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusiv
         // UpdateFeatures
         57 => in_force(line, Some((0, 1)), &[(Line::V4_0, Some((0, 2)))]),
         // BrokerRegistration
-        62 => Some((0, 4)),
+        62 => in_force(line, Some((0, 3)), &[(Line::V3_9, Some((0, 4)))]),
         // BrokerHeartbeat
         63 => in_force(line, Some((0, 1)), &[(Line::V4_3, Some((0, 2)))]),
         // UnregisterBroker

@@ -147,6 +147,6 @@ mod tests {
             .iter()
             .map(|rule_set| in_force(*rule_set, 'a', &changes))
             .collect();
-        assert_eq!(found, "abbbbcc");
+        assert_eq!(found, "aaabbbbcc");
     }
 }

@@ -36,7 +36,7 @@ rules! {
         /// Does a new listener learn the current leader?
         late_listener_is_told: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does a voter without a leader ask the bootstrap servers for one?
+        /// Does a voter without a reachable leader ask the bootstrap servers for one?
         unattached_voter_fetches: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a replica that voted check that it is a voter before it stands for election?

@@ -22,6 +22,8 @@ behaviours! {
         InterBrokerProtocolOrNewest,
         /// The newest production version. If unstable features are enabled, it is the newest version of all.
         Newest,
+        /// `inter.broker.protocol.version` if it is set, or else the newest production version. `--feature` overrules it.
+        InterBrokerProtocolOrProduction,
     }
     /// What happens if the tool does not know the `--release-version`.
     UnknownReleaseVersion {
@@ -60,6 +62,31 @@ behaviours! {
         /// If `--standalone`, `--initial-controllers` or `--no-initial-controllers` is given, even with static
         /// voters. This requires metadata.version 3.9-IV0, so an older `--release-version` is refused.
         WithQuorumFlag,
+        /// If `--standalone` or `--initial-controllers` is given. This requires metadata.version 3.9-IV0.
+        WithInitialVoters,
+    }
+    /// The options of `format` for features and for dynamic quorums.
+    FormatOptions {
+        /// There are none.
+        Basic,
+        /// There is `--feature`, but not together with `--release-version`. Only metadata.version has an effect.
+        MetadataVersionFeature,
+        /// There are `--feature`, `--standalone`, `--initial-controllers` and `--no-initial-controllers`.
+        FeaturesAndQuorum,
+    }
+    /// Whether the tool checks that the metadata.version supports a broker with several log directories.
+    SeveralLogDirs {
+        /// It refuses them below 3.7-IV2.
+        Checked,
+        /// It does not check this.
+        Unchecked,
+    }
+    /// What the tool does if the `meta.properties` of one directory is unreadable.
+    UnreadableDirectory {
+        /// It formats nothing.
+        Refused,
+        /// It formats the other directories.
+        Skipped,
     }
 }
 
@@ -72,7 +99,8 @@ rules! {
             since Kip1170 ZeroCheckpointAndLegacyDeleted;
             "metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
         /// Which metadata.version does the tool use if none is requested?
-        default_release_version: DefaultReleaseVersion = InterBrokerProtocolOrNewest,
+        default_release_version: DefaultReleaseVersion = InterBrokerProtocolOrProduction,
+            since V3_9 InterBrokerProtocolOrNewest,
             since V4_0 Newest;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
         /// What happens if the tool does not know the release version?
@@ -90,5 +118,16 @@ rules! {
         /// When does the tool use kraft.version 1?
         kraft_version: FormatKRaftVersion = WithoutStaticVoters;
             "metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
+        /// Which options does format have for features and for dynamic quorums?
+        format_options: FormatOptions = Basic,
+            since V3_8 MetadataVersionFeature,
+            since V3_9 FeaturesAndQuorum;
+            "3.8:core/src/main/scala/kafka/tools/StorageTool.scala";
+        /// Does the tool check the metadata.version of a broker with several log directories?
+        several_log_dirs: SeveralLogDirs = Checked, since V3_9 Unchecked;
+            "3.8:core/src/main/scala/kafka/tools/StorageTool.scala";
+        /// What does the tool do if one directory is unreadable?
+        unreadable_directory: UnreadableDirectory = Refused, since V3_8 Skipped;
+            "3.7:core/src/main/scala/kafka/tools/StorageTool.scala";
     }
 }

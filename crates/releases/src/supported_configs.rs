@@ -57,22 +57,32 @@ pub enum SupportedConfigs {
     All,
     /// Those of brokers, and those whose name this line defines for the type of their resource.
     DefinedBy(Line),
+    /// The same for a patch release that defines more than its line.
+    DefinedByRelease(Release),
 }
 
 impl SupportedConfigs {
     /// The filter of a release.
     pub fn of(release: Release) -> Self {
+        let line = release.rule_set().line();
         if release < Release::V4_2_1 {
             SupportedConfigs::All
+        } else if TopicConfig::of_release(release).count() == TopicConfig::of(line).count() {
+            SupportedConfigs::DefinedBy(line)
         } else {
-            SupportedConfigs::DefinedBy(release.rule_set().line())
+            SupportedConfigs::DefinedByRelease(release)
         }
     }
 
     /// Whether a record for this type of resource and this config is replayed.
     pub fn contains(self, resource_type: i8, name: &str) -> bool {
-        let SupportedConfigs::DefinedBy(line) = self else {
-            return true;
+        let line = match self {
+            SupportedConfigs::All => return true,
+            SupportedConfigs::DefinedByRelease(release) if resource_type == TOPIC => {
+                return TopicConfig::named_in(release, name).is_some();
+            }
+            SupportedConfigs::DefinedByRelease(release) => release.rule_set().line(),
+            SupportedConfigs::DefinedBy(line) => line,
         };
         match resource_type {
             TOPIC => TopicConfig::named(line, name).is_some(),

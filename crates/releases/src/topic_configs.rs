@@ -3,7 +3,9 @@
 //! the classes of 3.9.2, 4.0.2, 4.1.2, 4.3.1 and 4.4.0.
 
 use records::feature::Line;
-use records::feature::Line::{V3_9, V4_0, V4_1, V4_4};
+use records::feature::Line::{V3_7, V3_8, V3_9, V4_0, V4_1, V4_4};
+
+use crate::Release;
 
 use ConfigKind::{Boolean, ListOf, Number, NumberOr, OneOf, Ratio, Text, ThrottledReplicas};
 
@@ -19,6 +21,8 @@ pub struct TopicConfig {
     pub visibility: Visibility,
     since: Line,
     until: Line,
+    /// Patch releases of earlier lines that have it too.
+    backports: &'static [Release],
 }
 
 /// The node configuration that corresponds to a topic configuration.
@@ -66,10 +70,33 @@ impl TopicConfig {
         TOPIC_CONFIGS.iter()
     }
 
-    /// The configurations of topics in a line, sorted by name.
+    /// The configurations of topics in all releases of a line, sorted by name.
     pub fn of(line: Line) -> impl Iterator<Item = &'static TopicConfig> {
-        let known = move |config: &&TopicConfig| config.since <= line && line <= config.until;
+        TOPIC_CONFIGS
+            .iter()
+            .filter(move |config| config.is_in(line))
+    }
+
+    /// The configurations of topics in a release, sorted by name.
+    pub fn of_release(release: Release) -> impl Iterator<Item = &'static TopicConfig> {
+        let line = release.rule_set().line();
+        let known =
+            move |config: &&TopicConfig| config.is_in(line) || config.backports.contains(&release);
         TOPIC_CONFIGS.iter().filter(known)
+    }
+
+    /// The configuration with this name in a release.
+    pub fn named_in(release: Release, name: &str) -> Option<&'static TopicConfig> {
+        Self::of_release(release).find(|config| config.name == name)
+    }
+
+    fn is_in(&self, line: Line) -> bool {
+        self.since <= line && line <= self.until
+    }
+
+    const fn also_in(mut self, releases: &'static [Release]) -> Self {
+        self.backports = releases;
+        self
     }
 
     /// The configuration with this name.
@@ -125,7 +152,8 @@ const fn config(
         default: Some(default),
         synonyms,
         visibility: Visibility::Public,
-        since: V3_9,
+        since: V3_7,
+        backports: &[],
         until: V4_4,
     }
 }
@@ -141,10 +169,10 @@ const fn internal(name: &'static str, kind: ConfigKind) -> TopicConfig {
 #[rustfmt::skip]
 const TOPIC_CONFIGS: &[TopicConfig] = &[
     config("cleanup.policy", ListOf(&["compact", "delete"]), "delete", &[same("log.cleanup.policy")]),
-    config("compression.gzip.level", NumberOr(1, 9, -1), "-1", &[same("compression.gzip.level")]),
-    config("compression.lz4.level", Number(1, 17), "9", &[same("compression.lz4.level")]),
+    config("compression.gzip.level", NumberOr(1, 9, -1), "-1", &[same("compression.gzip.level")]).since(V3_8),
+    config("compression.lz4.level", Number(1, 17), "9", &[same("compression.lz4.level")]).since(V3_8),
     config("compression.type", OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]), "producer", &[same("compression.type")]),
-    config("compression.zstd.level", Number(-131_072, 22), "3", &[same("compression.zstd.level")]),
+    config("compression.zstd.level", Number(-131_072, 22), "3", &[same("compression.zstd.level")]).since(V3_8),
     config("delete.retention.ms", long(0), "86400000", &[same("log.cleaner.delete.retention.ms")]),
     config("errors.deadletterqueue.group.enable", Boolean, "false", &[]).since(V4_4),
     config("file.delete.delay.ms", long(0), "60000", &[same("log.segment.delete.delay.ms")]),
@@ -157,7 +185,7 @@ const TOPIC_CONFIGS: &[TopicConfig] = &[
     config("local.retention.bytes", long(-2), "-2", &[same("log.local.retention.bytes")]),
     config("local.retention.ms", long(-2), "-2", &[same("log.local.retention.ms")]),
     config("max.compaction.lag.ms", long(1), "9223372036854775807", &[same("log.cleaner.max.compaction.lag.ms")]),
-    config("max.decompressed.message.bytes", Number(1, 2_147_483_639), "2147483639", &[same("max.decompressed.message.bytes")]).since(V4_4),
+    config("max.decompressed.message.bytes", Number(1, 2_147_483_639), "2147483639", &[same("max.decompressed.message.bytes")]).since(V4_4).also_in(&[Release::V4_2_2, Release::V4_3_2]),
     config("max.message.bytes", int(0), "1048588", &[same("message.max.bytes")]),
     config("message.downconversion.enable", Boolean, "true", &[same("log.message.downconversion.enable")]).until(V3_9),
     config("message.format.version", Text, "3.0-IV1", &[same("log.message.format.version")]).until(V3_9),
@@ -172,8 +200,8 @@ const TOPIC_CONFIGS: &[TopicConfig] = &[
     config("preallocate", Boolean, "false", &[same("log.preallocate")]),
     config("remote.copy.lag.bytes", long(-1), "-1", &[same("log.remote.copy.lag.bytes")]).since(V4_4),
     config("remote.copy.lag.ms", long(-1), "0", &[same("log.remote.copy.lag.ms")]).since(V4_4),
-    config("remote.log.copy.disable", Boolean, "false", &[]),
-    config("remote.log.delete.on.disable", Boolean, "false", &[]),
+    config("remote.log.copy.disable", Boolean, "false", &[]).since(V3_9),
+    config("remote.log.delete.on.disable", Boolean, "false", &[]).since(V3_9),
     config("remote.storage.enable", Boolean, "false", &[]),
     config("retention.bytes", long(i64::MIN), "-1", &[same("log.retention.bytes")]),
     config("retention.ms", long(-1), "604800000", &[same("log.retention.ms"), minutes("log.retention.minutes"), hours("log.retention.hours")]),
@@ -190,7 +218,7 @@ mod tests {
 
     #[test]
     fn a_name_is_known_once_in_a_line() {
-        for line in [V3_9, V4_0, V4_1, Line::V4_2, Line::V4_3, V4_4] {
+        for line in Line::ALL {
             let names: Vec<_> = TopicConfig::of(line).map(|config| config.name).collect();
             assert!(
                 names.is_sorted_by(|one, other| one < other),
@@ -198,7 +226,12 @@ mod tests {
             );
         }
         let count = |line| TopicConfig::of(line).count();
-        assert_eq!([V3_9, V4_0, V4_1, V4_4].map(count), [36, 33, 34, 38]);
+        assert_eq!(
+            [V3_7, V3_8, V3_9, V4_0, V4_1, V4_4].map(count),
+            [31, 34, 36, 33, 34, 38]
+        );
+        let count = |release| TopicConfig::of_release(release).count();
+        assert_eq!([Release::V4_2_1, Release::V4_2_2].map(count), [34, 35]);
     }
 
     #[test]

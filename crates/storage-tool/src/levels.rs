@@ -8,7 +8,7 @@ use records::feature::{
     UnstableFeatureVersions,
 };
 use releases::Rules;
-use releases::storage::FormatKRaftVersion;
+use releases::storage::{FormatKRaftVersion, FormatOptions};
 
 use crate::{QuorumFlag, Refusal};
 
@@ -42,6 +42,12 @@ pub(crate) fn effective(
     requested: &Levels,
 ) -> Result<Levels, Refusal> {
     let table = rules.features;
+    if rules.storage.format_options != FormatOptions::FeaturesAndQuorum {
+        return Ok(Levels::from([(
+            METADATA_VERSION.to_owned(),
+            version.version.0,
+        )]));
+    }
     if let Some(name) = requested
         .keys()
         .find(|name| *name != METADATA_VERSION && table.feature(name).is_none())
@@ -81,6 +87,10 @@ fn kraft_version(
     let dynamic = match rules.storage.kraft_version {
         FormatKRaftVersion::WithoutStaticVoters => config.quorum_voters.is_empty(),
         FormatKRaftVersion::WithQuorumFlag => *quorum != QuorumFlag::None,
+        FormatKRaftVersion::WithInitialVoters => matches!(
+            quorum,
+            QuorumFlag::Standalone | QuorumFlag::InitialControllers(_)
+        ),
     };
     match (requested, dynamic) {
         (Some(0), true) => Err(Refusal::KRaftVersionOfDynamicQuorum),
@@ -144,11 +154,9 @@ pub(crate) fn dependencies(
     level: &FeatureLevel,
 ) -> Vec<(&'static str, i16)> {
     let mut needs = level.dependencies.to_vec();
-    match rules.storage.kraft_version {
-        FormatKRaftVersion::WithQuorumFlag if feature.name == KRAFT_VERSION && level.level == 1 => {
-            needs.push((METADATA_VERSION, KRAFT_VERSION_1_SINCE));
-        }
-        FormatKRaftVersion::WithQuorumFlag | FormatKRaftVersion::WithoutStaticVoters => {}
+    let needs_version = rules.storage.kraft_version != FormatKRaftVersion::WithoutStaticVoters;
+    if needs_version && feature.name == KRAFT_VERSION && level.level == 1 {
+        needs.push((METADATA_VERSION, KRAFT_VERSION_1_SINCE));
     }
     needs
 }

@@ -12,7 +12,9 @@ use records::control::VotersRecord;
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersionInfo};
 use records::metadata::VersionedRecord;
 use records::{NodeId, Uuid};
-use releases::storage::{BootstrapFile, StaticVotersWithDynamicFlag};
+use releases::storage::{
+    BootstrapFile, FormatOptions, SeveralLogDirs, StaticVotersWithDynamicFlag, UnreadableDirectory,
+};
 use releases::{Rules, Safeguard, mutant};
 
 use crate::dynamic_voters::DynamicVoters;
@@ -132,6 +134,7 @@ pub fn plan(
     disk: &mut impl Disk,
     draws: &mut impl Draws,
 ) -> Result<FormatPlan, FormatError> {
+    check_options(rules, request)?;
     if config.process_roles.is_empty() {
         return Err(Refusal::NoRoles.into());
     }
@@ -149,6 +152,7 @@ pub fn plan(
     let level = requested.get(METADATA_VERSION).copied();
     let version = version::choose(rules, config, named, level)?;
     let levels = levels::effective(rules, config, &request.quorum, version, &requested)?;
+    check_log_dirs(rules, config, version)?;
     version::check_bootstrap(rules, version)?;
     let mut bootstrap_records = bootstrap_records::of_levels(&levels);
     if mutant!(rules, FormatLosesAFeature) && bootstrap_records.len() > 1 {
@@ -172,6 +176,12 @@ pub fn plan(
         }
         .into());
     }
+    if rules.storage.unreadable_directory == UnreadableDirectory::Refused
+        && let Some((_, problem)) = existing.unreadable.first()
+    {
+        let problem = problem.clone();
+        return Err(Refusal::UnreadableDirectory { problem }.into());
+    }
     existing.check_usable()?;
     let directories = directories(config, request, &existing, voters.as_ref(), draws);
     let listener_name = &config.controller_listener_names[0];
@@ -180,11 +190,47 @@ pub fn plan(
         bootstrap_records,
         directories,
         unreadable: existing.unreadable,
-        kraft_version: levels[KRAFT_VERSION],
+        kraft_version: levels.get(KRAFT_VERSION).copied().unwrap_or(0),
         voters: voters.map(|voters| recorded_voters(rules, &voters, listener_name)),
         bootstrap_file: rules.storage.bootstrap_file,
         is_controller,
     })
+}
+
+/// Checks that the tool of the release has the given options.
+fn check_options(rules: &Rules, request: &FormatRequest) -> Result<(), Refusal> {
+    let has_features = !request.features.is_empty();
+    let (option, since) = match (rules.storage.format_options, &request.quorum) {
+        (FormatOptions::FeaturesAndQuorum, _) => return Ok(()),
+        (_, QuorumFlag::Standalone) => ("--standalone", "3.9"),
+        (_, QuorumFlag::InitialControllers(_)) => ("--initial-controllers", "3.9"),
+        (_, QuorumFlag::NoInitialControllers) => ("--no-initial-controllers", "3.9"),
+        (FormatOptions::Basic, _) if has_features => ("--feature", "3.8"),
+        _ if has_features && request.release_version.is_some() => {
+            ("--feature together with --release-version", "3.9")
+        }
+        _ => return Ok(()),
+    };
+    Err(Refusal::UnknownOption { option, since })
+}
+
+fn check_log_dirs(
+    rules: &Rules,
+    config: &ServerConfig,
+    version: &MetadataVersionInfo,
+) -> Result<(), Refusal> {
+    if rules.storage.several_log_dirs == SeveralLogDirs::Checked
+        && config.has_role(ProcessRole::Broker)
+        && config.log_dirs.len() > 1
+        && !rules
+            .features
+            .supports(version.version, Capability::DirectoryAssignment)
+    {
+        return Err(Refusal::SeveralLogDirs {
+            found: version.name,
+        });
+    }
+    Ok(())
 }
 
 /// Records that are appended to a checkpoint together must fit into one batch. In the legacy file, each single record

@@ -168,6 +168,23 @@ pub enum Refusal {
         found: String,
         problem: String,
     },
+    /// The tool of the release does not have an option.
+    #[error(
+        "the kafka-storage of this release does not accept {option}: leave it out, or use Kafka {since} or later"
+    )]
+    UnknownOption {
+        option: &'static str,
+        /// The first line that accepts it.
+        since: &'static str,
+    },
+    /// The metadata.version does not support a broker with several log directories.
+    #[error(
+        "metadata.version {found} does not support a broker with several log directories: choose 3.7-IV2 or a newer one"
+    )]
+    SeveralLogDirs { found: &'static str },
+    /// One directory cannot be read, and the tool of the release does not skip it.
+    #[error("a meta.properties is unreadable ({problem}): repair or remove it")]
+    UnreadableDirectory { problem: String },
     /// No directory can be read.
     #[error(
         "none of the directories can be formatted: the meta.properties of every one is unreadable ({first})"

@@ -26,7 +26,8 @@ pub(crate) fn by_name(
     release_version: Option<&str>,
 ) -> Result<Option<Named>, Refusal> {
     let configured = match rules.storage.default_release_version {
-        DefaultReleaseVersion::InterBrokerProtocolOrNewest => {
+        DefaultReleaseVersion::InterBrokerProtocolOrNewest
+        | DefaultReleaseVersion::InterBrokerProtocolOrProduction => {
             config.inter_broker_protocol_version.as_deref()
         }
         DefaultReleaseVersion::Newest => None,
@@ -50,6 +51,9 @@ pub(crate) fn choose(
 ) -> Result<&'static MetadataVersionInfo, Refusal> {
     let table = rules.features;
     let unstable = config.unstable_feature_versions;
+    let is_lenient = rules.storage.default_release_version
+        == DefaultReleaseVersion::InterBrokerProtocolOrProduction;
+    let named = named.filter(|_| !is_lenient || feature_level.is_none());
     let chosen = match (named, feature_level) {
         (Some((other, _)), Some(_)) => return Err(Refusal::TwoVersions { other }),
         (Some((_, version)), None) => version,
@@ -62,6 +66,7 @@ pub(crate) fn choose(
                     expected: range(table),
                 }
             })?,
+        (None, None) if is_lenient => newest(table, UnstableFeatureVersions::Disabled),
         (None, None) => newest(table, unstable),
     };
     if unstable == UnstableFeatureVersions::Disabled && !table.is_production(chosen.version) {

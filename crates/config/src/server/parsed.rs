@@ -47,9 +47,9 @@ pub struct ServerConfig {
     pub min_insync_replicas: i32,
     /// `unstable.feature.versions.enable`.
     pub unstable_feature_versions: UnstableFeatureVersions,
-    /// `inter.broker.protocol.version`; `None` if the line is missing. Only 3.9 uses it.
+    /// `inter.broker.protocol.version`; `None` if the line is missing. Only releases up to 3.9 use it.
     pub inter_broker_protocol_version: Option<String>,
-    /// `zookeeper.metadata.migration.enable`. Only 3.9 uses it.
+    /// `zookeeper.metadata.migration.enable`. Only releases up to 3.9 use it.
     pub zookeeper_migration: ZookeeperMigration,
     /// All lines of the file. They include the default configuration of topics.
     pub lines: BTreeMap<String, String>,
@@ -131,7 +131,8 @@ impl ServerConfig {
                     self.quorum_voter(self.node_id)
                 }
                 UnadvertisedController::AtItsVoterAddress
-                | UnadvertisedController::AtMachineName => None,
+                | UnadvertisedController::AtMachineName
+                | UnadvertisedController::AsBound => None,
             };
             effective.push(match own_voter {
                 Some(address) => Listener {
@@ -139,10 +140,14 @@ impl ServerConfig {
                     port: i32::from(address.port),
                     ..listener.clone()
                 },
-                None if listener.binds_everywhere() => Listener {
-                    host: None,
-                    ..listener.clone()
-                },
+                None if listener.binds_everywhere()
+                    && unadvertised != UnadvertisedController::AsBound =>
+                {
+                    Listener {
+                        host: None,
+                        ..listener.clone()
+                    }
+                }
                 None => listener.clone(),
             });
         }

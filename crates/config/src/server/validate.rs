@@ -2,9 +2,12 @@
 //! (4.4:core/src/main/scala/kafka/server/KafkaConfig.scala, `validateValues`, and the earlier checks of its
 //! constructor).
 
-use records::feature::{FeatureTable, Line};
+use records::feature::FeatureTable;
 use releases::Rules;
-use releases::config::{InterBrokerListenerOfController, UnadvertisedController, ZooKeeperServer};
+use releases::config::{
+    InterBrokerListenerOfController, QuorumAddresses, TieredLogDirs, UnadvertisedController,
+    WildcardControllerListener, ZooKeeperServer,
+};
 
 use super::error::inconsistent;
 use super::listeners::{self, Listener, inter_broker_listener, list_of_names, normalised};
@@ -61,9 +64,10 @@ pub(super) fn rebalance_protocols(
     Ok(())
 }
 
-/// The rules of 3.9 for the node id, and for a server of a `ZooKeeper` cluster.
+/// The rules up to 3.9 for the node id, and for a server of a `ZooKeeper` cluster.
 pub(super) fn zookeeper_days(
     values: &Values,
+    table: &FeatureTable,
     roles: &[ProcessRole],
     id: i32,
 ) -> Result<(), ConfigError> {
@@ -73,7 +77,6 @@ pub(super) fn zookeeper_days(
         if id < 0 {
             return Err(ConfigError::Missing { key: "node.id" });
         }
-        let table = FeatureTable::of(Line::V3_9);
         if let Some(found) = values.entries.get(VERSION)
             && table.metadata_version_named(trim(found)).is_none()
         {
@@ -119,6 +122,10 @@ pub(super) fn validate(
     let controller = config.has_role(ProcessRole::Controller);
     let broker = config.has_role(ProcessRole::Broker);
     let unadvertised = rules.config.unadvertised_controller;
+    tiered_storage(config, values)?;
+    if (controller || broker) && rules.config.quorum_addresses == QuorumAddresses::StaticVoters {
+        only_static_voters(config)?;
+    }
     if (controller || broker)
         && config.quorum_voters.is_empty()
         && config.quorum_bootstrap_servers.is_empty()
@@ -160,16 +167,96 @@ pub(super) fn validate(
     if broker || is_zookeeper {
         advertised_by_broker(config, values, &advertised)?;
     }
-    let of_controllers = config.effective_advertised_controller_listeners(unadvertised);
-    let mut all = advertised.iter().copied().chain(&of_controllers);
-    if all.any(|listener| listener.host.as_deref() == Some("0.0.0.0")) {
+    routable_listeners(config, rules, &advertised)?;
+    limits::sasl(values)?;
+    limits::connections(values)
+}
+
+fn tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
+    const KEY: &str = "remote.log.storage.system.enable";
+    if values.rules.tiered_log_dirs == TieredLogDirs::One
+        && values.is_on(KEY)
+        && config.log_dirs.len() > 1
+    {
+        return inconsistent(
+            format!("{KEY} is set with several log directories"),
+            "keep one directory, or use Kafka 3.8 or later",
+        );
+    }
+    Ok(())
+}
+
+/// The checks of the releases without KIP-853 (3.8:core/…/KafkaConfig.scala).
+fn only_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
+    let release = config.release;
+    if config.quorum_voters.is_empty() {
+        return inconsistent(
+            format!(
+                "{} is not set, but Kafka {release} has no dynamic quorums",
+                quorum::VOTERS
+            ),
+            "list the controllers there, or use Kafka 3.9 or later",
+        );
+    }
+    let Some(advertised) = &config.advertised_listeners else {
+        return Ok(());
+    };
+    if !config.has_role(ProcessRole::Broker) {
+        return inconsistent(
+            format!(
+                "advertised.listeners is set for process.roles=controller, which Kafka {release} refuses"
+            ),
+            "leave it out before Kafka 3.9",
+        );
+    }
+    let names = &config.controller_listener_names;
+    match advertised
+        .iter()
+        .find(|listener| names.contains(&listener.name))
+    {
+        Some(Listener { name, .. }) => inconsistent(
+            format!(
+                "advertised.listeners holds the controller listener {name}, which Kafka {release} refuses"
+            ),
+            "leave that listener out before Kafka 3.9",
+        ),
+        None => Ok(()),
+    }
+}
+
+/// No listener may be advertised at 0.0.0.0. `of_broker` are the advertised listeners of the broker.
+fn routable_listeners(
+    config: &ServerConfig,
+    rules: &Rules,
+    of_broker: &[&Listener],
+) -> Result<(), ConfigError> {
+    let is_wildcard = |listener: &Listener| listener.host.as_deref() == Some("0.0.0.0");
+    let of_controller = |rule| config.effective_advertised_controller_listeners(rule);
+    let advertised = of_controller(UnadvertisedController::AtMachineName);
+    if of_broker
+        .iter()
+        .copied()
+        .chain(&advertised)
+        .any(is_wildcard)
+    {
         return inconsistent(
             "a listener would be advertised at 0.0.0.0, which no one can connect to".to_owned(),
             "set advertised.listeners to an address that others reach",
         );
     }
-    limits::sasl(values)?;
-    limits::connections(values)
+    if rules.config.wildcard_controller_listener == WildcardControllerListener::Refused
+        && let Some(Listener { name, .. }) = of_controller(UnadvertisedController::AsBound)
+            .into_iter()
+            .find(is_wildcard)
+    {
+        return inconsistent(
+            format!(
+                "the controller listener {name} is bound to 0.0.0.0 and is not in advertised.listeners (KAFKA-18281)"
+            ),
+            "advertise it at an address that others reach, leave out the 0.0.0.0, or use Kafka 3.9.1 or later",
+        );
+    }
+    Ok(())
 }
 
 /// A server of a `ZooKeeper` cluster has no controller listeners, unless it migrates.

@@ -21,6 +21,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Ask, Exception> {
     let name = command.get("api").ok_or(Exception::NullPointer("api"))?;
     let name = name.as_str().unwrap_or_default();
     let known = ApiKey::ALL.into_iter().find(|api| api.name() == name);
+    let known = known.filter(|api| api.latest_version(&rules.raft) >= 0);
     let api = known.ok_or_else(|| Exception::illegal_argument(format!("no API {name}")))?;
     let version = command["version"].as_i64();
     let version = version.map_or_else(|| api.latest_version(&rules.raft), |given| given as i16);

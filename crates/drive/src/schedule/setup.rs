@@ -60,8 +60,13 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
         },
         properties: {
             if fields.flag("unstable")? == Some(true) {
-                let key = "unstable.feature.versions.enable".to_owned();
-                properties.insert(key, "true".to_owned());
+                // 3.8 renamed the key, and a release ignores the name that it does not define.
+                for kind in ["feature", "metadata"] {
+                    properties.insert(
+                        format!("unstable.{kind}.versions.enable"),
+                        "true".to_owned(),
+                    );
+                }
             }
             properties
         },

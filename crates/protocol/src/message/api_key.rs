@@ -63,12 +63,10 @@ impl ApiKey {
         ][self as usize]
     }
 
-    /// The newest version that a release supports.
+    /// The newest version that a release supports; −1 if it does not have the API.
     pub fn latest_version(self, rules: &RaftRules) -> i16 {
         let versions = rules.api_versions.versions(self.code());
-        *versions
-            .expect("releases has a row for each API of raft")
-            .end()
+        versions.map_or(-1, |versions| *versions.end())
     }
 
     /// The version that two releases use between each other.

@@ -39,6 +39,8 @@ errors! {
     REQUEST_TIMED_OUT = 7,
     /// The receiver is shutting down, or is not reachable.
     BROKER_NOT_AVAILABLE = 8,
+    /// The connection could not be authenticated.
+    NETWORK_EXCEPTION = 13,
     /// The sender is not authorized.
     CLUSTER_AUTHORIZATION_FAILED = 31,
     /// The receiver does not support the version.
@@ -53,6 +55,8 @@ errors! {
     FENCED_LEADER_EPOCH = 74,
     /// The receiver does not know the sender's epoch yet.
     UNKNOWN_LEADER_EPOCH = 75,
+    /// Only one of the sender and the receiver is a voter, before KIP-853.
+    INCONSISTENT_VOTER_SET = 94,
     /// The requested feature level is not possible.
     INVALID_UPDATE_VERSION = 95,
     /// The checkpoint does not exist.

@@ -6,6 +6,7 @@ use determinism::java::{HashTable, hash_string};
 use records::feature::{Capability, METADATA_VERSION};
 use records::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
 use releases::controller::PeriodicTasks;
+use releases::replication::UncleanElections;
 
 use super::Controller;
 use super::event::ControllerEvent;
@@ -165,6 +166,7 @@ impl Controller {
                     self.balance_schedule = TaskSchedule::Scheduled;
                 }
                 if let Some(interval) = PeriodicTask::ElectUnclean.period(&self.config)
+                    && self.rules.replication.unclean_elections == UncleanElections::Configurable
                     && self.unclean_schedule != TaskSchedule::Scheduled
                     && self.offsets.state().in_sync.some_are_without_leader()
                 {

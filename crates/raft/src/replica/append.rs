@@ -7,7 +7,9 @@ use listener::{
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::mutant;
-use releases::raft::{HighWatermarkNews, KRaftVersionUpgrade as UpgradeRule};
+use releases::raft::{
+    BatchDrain, EmptyAppend, HighWatermarkNews, KRaftVersionUpgrade as UpgradeRule,
+};
 
 use super::Replica;
 use super::shared::{Cx, Shared};
@@ -46,6 +48,9 @@ impl Leader {
             self.update_end_offset(shared, cx)?;
             if !mutant!(shared.rules, LeaderDoesNotSync) {
                 shared.log.flush(cx.disk)?;
+            }
+            if shared.rules.raft.batch_drain == BatchDrain::AfterLinger {
+                return Ok(0);
             }
         }
         Ok(self.accumulator.time_until_drain_ms(cx.now_ms))
@@ -111,7 +116,7 @@ impl RaftClient for Replica {
         let State::Leader(leader) = &mut self.role else {
             return Err(AppendError::NotLeader { epoch });
         };
-        if records.is_empty() {
+        if records.is_empty() && self.shared.rules.raft.empty_append == EmptyAppend::Refused {
             return Err(AppendError::NoRecords);
         }
         let is_first_append = leader.accumulator.is_empty();

@@ -7,7 +7,7 @@ use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use raft_log::log::{LogAppendError, Validity};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::mutant;
-use releases::raft::{FetchLimit, HighWatermarkNews, SnapshotAlignment};
+use releases::raft::{FetchLimit, HighWatermarkNews, SnapshotAlignment, ZeroCheckpointOffer};
 
 use super::Replica;
 use super::asker::Asker;
@@ -132,7 +132,7 @@ impl Leader {
         let newest = shared
             .log
             .latest_snapshot_id()
-            .filter(|id| *id != BOOTSTRAP_SNAPSHOT_ID);
+            .filter(|id| shared.is_replicated(*id));
         let offers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
         let (validity, place) = match newest {
             // If a replica has no records, a checkpoint is always faster.
@@ -225,6 +225,12 @@ impl Leader {
 }
 
 impl Shared {
+    /// Whether other replicas can fetch this checkpoint.
+    pub(super) fn is_replicated(&self, id: OffsetAndEpoch) -> bool {
+        id != BOOTSTRAP_SNAPSHOT_ID
+            || self.rules.raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered
+    }
+
     fn is_worth_an_answer(&self, request: &FetchRequest, response: &FetchResponse) -> bool {
         let Some(partition) = &response.partition else {
             return true;

@@ -15,7 +15,6 @@ use crate::message::{
 };
 use crate::request_manager::ResponseOutcome;
 use crate::role::{EpochState, Follower, Leader};
-use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use raft_log::log::Truncated;
 
 const NO_SNAPSHOT: OffsetAndEpoch = OffsetAndEpoch {
@@ -94,7 +93,7 @@ impl Leader {
         asker: &Asker,
         request: &FetchSnapshotRequest,
     ) -> Result<FetchSnapshotResponse, RaftFault> {
-        let is_replicated = request.snapshot_id != BOOTSTRAP_SNAPSHOT_ID;
+        let is_replicated = shared.is_replicated(request.snapshot_id);
         let checkpoint = shared.log.read_snapshot(cx.disk, request.snapshot_id)?;
         let Some(checkpoint) = checkpoint.filter(|_| is_replicated) else {
             return Ok(fetch_snapshot_error(

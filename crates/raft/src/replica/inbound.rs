@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use records::{NodeId, ReplicaKey, Uuid};
+use releases::raft::{LostFetchSnapshot, UnknownVoter};
 
 use super::Replica;
 use super::asker::Asker;
@@ -19,6 +20,7 @@ impl Replica {
     ) -> Result<(), RaftFault> {
         match inbound {
             Inbound::Request(request) => self.handle_request(cx, request),
+            Inbound::Response { response, .. } if self.is_never_made(&response) => Ok(()),
             Inbound::Response {
                 source,
                 correlation_id,
@@ -37,6 +39,13 @@ impl Replica {
                 Ok(())
             }
         }
+    }
+
+    /// Whether this is an error response that the network channel of the release fails to make.
+    fn is_never_made(&self, response: &Response) -> bool {
+        let of_channel = [Errors::BROKER_NOT_AVAILABLE, Errors::NETWORK_EXCEPTION];
+        self.shared.rules.raft.lost_fetch_snapshot == LostFetchSnapshot::TimesOut
+            && matches!(response, Response::FetchSnapshot(fetch) if of_channel.contains(&fetch.error_code))
     }
 
     fn handle_request(
@@ -126,6 +135,16 @@ impl Replica {
             Some(Errors::FENCED_LEADER_EPOCH)
         } else if remote < 0 {
             Some(Errors::INVALID_REQUEST)
+        } else if self.shared.rules.raft.unknown_voter == UnknownVoter::Inconsistent
+            && (!self.shared.is_voter()
+                || self
+                    .shared
+                    .partition
+                    .last_voter_set()
+                    .voter(NodeId(remote))
+                    .is_none())
+        {
+            Some(Errors::INCONSISTENT_VOTER_SET)
         } else {
             None
         }

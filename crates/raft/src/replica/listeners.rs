@@ -3,7 +3,7 @@
 use listener::{BrokenContract, Event, ListenerId, ReadMode, SnapshotReader};
 use raft_log::batch::Batch;
 use raft_log::checkpoint::Checkpoint;
-use releases::listener::CommittedReadLimit;
+use releases::listener::{CommittedReadLimit, LeaderPromise};
 use releases::{Safeguard, mutant};
 
 use super::Replica;
@@ -53,6 +53,8 @@ impl Replica {
             }
             shared.update_listeners_progress(cx, high_watermark)?;
         }
+        self.announce_resigned_leader();
+        let shared = &mut self.shared;
         let rules = &shared.rules.safeguards;
         match &self.role {
             State::Leader(leader) => leader.announce(shared),
@@ -62,6 +64,20 @@ impl Replica {
             _ => {}
         }
         Ok(())
+    }
+
+    /// Before 3.9, a resigned replica tells its listeners that it leads, whatever they have read (KAFKA-17333).
+    pub(super) fn announce_resigned_leader(&mut self) {
+        let rules = &self.shared.rules;
+        if matches!(self.role, State::Resigned(_))
+            && rules.listener.leader_promise == LeaderPromise::UnlessResigned
+            && !rules.safeguards.resigned_leader_is_silent.is_present()
+        {
+            let leader = self.role.leader_and_epoch();
+            for dispatcher in self.shared.told_listeners() {
+                dispatcher.resigned_leader_changed(leader);
+            }
+        }
     }
 
     pub(super) fn announce_leader(&mut self) {

@@ -93,7 +93,8 @@ impl Replica {
             rules: Arc::new(rules.clone()),
             draws,
             log,
-            partition: PartitionState::new(static_voters, rules.safeguards.any_voters_record),
+            partition: PartitionState::new(static_voters, rules.safeguards.any_voters_record)
+                .reading(rules.raft.voter_records),
             requests,
             waiting_fetches: Purgatory::default(),
             uncommitted: Purgatory::default(),

@@ -3,8 +3,8 @@
 use records::ReplicaKey;
 use releases::Safeguard;
 use releases::raft::{
-    AutoJoin, FetchLimit, HighWatermarkNews, ObserverFetchTimeout, UpdateVoter, UpdateVoterIdle,
-    VoterUpdateWakeup,
+    AutoJoin, FetchLimit, HighWatermarkNews, ObserverFetchTimeout, RequestTracking, UpdateVoter,
+    UpdateVoterIdle, VoterUpdateWakeup,
 };
 
 use super::shared::{Cx, Shared};
@@ -37,8 +37,16 @@ impl Follower {
             return Ok(Turn::Change(RoleChange::StandForElection));
         } else if self.update_voter_timer.is_expired(cx.now_ms) {
             self.end_update_voter_period(shared, cx)?
-        } else {
+        } else if shared
+            .rules
+            .safeguards
+            .unattached_voter_fetches
+            .is_present()
+        {
             self.maybe_send_fetch_to_best_node(shared, cx)?
+        } else {
+            // Before KAFKA-17030, a voter never asks the bootstrap servers.
+            self.maybe_send_fetch_or_fetch_snapshot(shared, cx)?
         };
         let fetch_ms = self.fetch_timer.remaining_ms(cx.now_ms);
         let update_ms = match shared.rules.raft.voter_update_wakeup {
@@ -156,12 +164,19 @@ impl Follower {
     ) -> Result<i64, RaftFault> {
         let leader = self.leader_node(&shared.config.listener_name)?;
         let requests = &mut shared.requests;
-        if requests.has_request_timed_out(self.leader, cx.now_ms) {
+        let is_per_voter = shared.rules.raft.request_tracking == RequestTracking::PerVoter;
+        let has_timed_out = requests.has_request_timed_out(self.leader, cx.now_ms);
+        if has_timed_out && is_per_voter {
+            // The reset comes last, so it also forgets a new fetch from the leader.
+            let wait_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
+            shared.requests.reset(leader.id);
+            Ok(wait_ms)
+        } else if has_timed_out {
             requests.reset(leader.id);
             shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)
         } else if requests.is_backing_off(leader.id, cx.now_ms) {
             shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)
-        } else if requests.has_any_inflight_request(cx.now_ms) {
+        } else if !is_per_voter && requests.has_any_inflight_request(cx.now_ms) {
             Ok(requests.backoff_before_available_bootstrap_server(cx.now_ms))
         } else {
             self.maybe_send_fetch_or_fetch_snapshot(shared, cx)

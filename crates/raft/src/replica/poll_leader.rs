@@ -34,10 +34,11 @@ impl Leader {
         cx: &Cx<'_>,
     ) -> Result<i64, RaftFault> {
         let remaining_ms = self.time_until_begin_quorum_epoch_ms(cx.now_ms);
-        if remaining_ms != 0 {
+        let rule = shared.rules.raft.begin_quorum_epoch_targets;
+        if remaining_ms != 0 && rule != BeginQuorumEpochTargets::UnacknowledgedVoters {
             return Ok(remaining_ms);
         }
-        let targets = match shared.rules.raft.begin_quorum_epoch_targets {
+        let targets = match rule {
             BeginQuorumEpochTargets::EveryVoter => {
                 let order = shared.rules.raft.voter_keys_order;
                 let mut keys = shared.partition.last_voter_set().set_of_keys(order);
@@ -47,6 +48,13 @@ impl Leader {
                 keys
             }
             BeginQuorumEpochTargets::SilentVoters => self.silent_voters(cx.now_ms),
+            BeginQuorumEpochTargets::UnacknowledgedVoters => {
+                let waiting = self
+                    .voter_states()
+                    .iter()
+                    .filter(|state| !state.has_acknowledged_leader);
+                waiting.map(|state| state.key).collect()
+            }
         };
         let wait_ms = shared.maybe_send_to_voters(cx, &targets, |shared, voter| {
             Ok(self.build_begin_quorum_epoch(shared, voter))

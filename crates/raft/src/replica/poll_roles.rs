@@ -2,7 +2,7 @@
 
 use determinism::java::HashTable;
 use records::ReplicaKey;
-use releases::raft::{AfterResignation, ElectionBackoff, ElectionLoss};
+use releases::raft::{AfterResignation, ElectionBackoff, ElectionLoss, RequestOrder};
 use releases::{Rules, mutant};
 
 use super::shared::{Cx, Shared};
@@ -180,7 +180,9 @@ impl Resigned {
             .map(|id| shared.voter_node(*id))
             .collect::<Result<_, _>>()?;
         let rule = shared.rules.raft.node_hash;
-        HashTable::new().sort(&mut nodes, |node| node.hash_code(rule));
+        if shared.rules.raft.request_order != RequestOrder::ById {
+            HashTable::new().sort(&mut nodes, |node| node.hash_code(rule));
+        }
         let mut request_ms = i64::MAX;
         for node in nodes {
             let sent = shared.maybe_send_request(cx.now_ms, &node, |shared| {

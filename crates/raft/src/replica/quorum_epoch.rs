@@ -1,6 +1,7 @@
 //! `BEGIN_QUORUM_EPOCH` and `END_QUORUM_EPOCH`.
 
 use records::{NodeId, ReplicaKey};
+use releases::raft::UnnamedSuccessor;
 
 use super::Replica;
 use super::asker::Asker;
@@ -29,7 +30,7 @@ impl Replica {
             return Ok(self.quorum_epoch_response(asker, error));
         }
         let endpoints = self.endpoints_or_known(leader, &request.leader_endpoints);
-        self.maybe_transition(cx, Some(NodeId(leader)), epoch, endpoints)?;
+        self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
         let is_meant = self.is_valid_voter_key(request.voter_id, request.voter_directory_id);
         let error = if is_meant {
             Errors::NONE
@@ -65,7 +66,7 @@ impl Replica {
             return Ok(self.quorum_epoch_response(asker, error));
         }
         let endpoints = self.endpoints_or_known(leader, &request.leader_endpoints);
-        self.maybe_transition(cx, Some(NodeId(leader)), epoch, endpoints)?;
+        self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
         let backoff_ms = self.end_epoch_backoff_ms(&request.preferred_candidates);
         if let State::Follower(follower) = &mut self.role
             && follower.leader == NodeId(leader)
@@ -87,6 +88,7 @@ impl Replica {
         let max_ms = self.shared.config.election_backoff_max_ms;
         let backoff_ms = match position {
             Some(0) => 0,
+            None if self.shared.rules.raft.unnamed_successor == UnnamedSuccessor::StandsAtOnce => 0,
             None => max_ms,
             Some(position) => {
                 let shift = |by: usize| u32::try_from(by).unwrap_or(u32::MAX).min(31);

@@ -2,6 +2,7 @@
 
 use listener::LeaderAndEpoch;
 use records::NodeId;
+use releases::raft::UnknownVoter;
 
 use super::Replica;
 use super::shared::{Cx, Shared};
@@ -158,6 +159,13 @@ impl Replica {
 }
 
 impl Shared {
+    /// The leader with this id in a message; `None` if there is none, or if the release ignores it.
+    pub(super) fn known_leader(&self, id: i32) -> Option<NodeId> {
+        let is_ignored = self.rules.raft.unknown_voter == UnknownVoter::LeaderIgnored
+            && self.partition.last_voter_set().voter(NodeId(id)).is_none();
+        (id >= 0 && !is_ignored).then_some(NodeId(id))
+    }
+
     /// The leader in a response. Its endpoint comes from the response, or else from the voter set.
     pub(super) fn leader_news(
         &self,
@@ -165,7 +173,7 @@ impl Shared {
         epoch: i32,
         endpoint: Option<&NodeEndpoint>,
     ) -> LeaderNews {
-        let leader = (leader_id >= 0).then_some(NodeId(leader_id));
+        let leader = self.known_leader(leader_id);
         let endpoints = match (leader, endpoint) {
             (Some(leader), None) => self.partition.last_voter_set().listeners(leader),
             (Some(leader), Some(endpoint)) if endpoint.node_id == leader.0 => {

@@ -86,7 +86,8 @@ impl Replica {
             MAX_BATCH_SIZE_BYTES,
             MAX_NUMBER_OF_BATCHES,
         )
-        .sharing(self.shared.config.shared_batches);
+        .sharing(self.shared.config.shared_batches)
+        .draining(self.shared.rules.raft.batch_drain);
         let mut leader = self.leader_of_new_epoch(cx, elected, accumulator)?;
         if !mutant!(self.shared.rules, LeadershipNotStored) {
             self.store_election(cx, &leader)?;
@@ -118,6 +119,7 @@ impl Replica {
         self.shared
             .fail_waiting_fetches(&*self.role, Errors::NOT_LEADER_OR_FOLLOWER);
         self.become_resigned(cx, preferred_successors)?;
+        self.announce_resigned_leader();
         self.shared.requests.reset_all();
         Ok(())
     }

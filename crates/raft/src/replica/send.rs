@@ -1,4 +1,8 @@
+use std::borrow::Cow;
+
+use determinism::java::HashTable;
 use records::{NodeId, ReplicaKey};
+use releases::raft::{RequestOrder, RequestTracking};
 
 use super::shared::{Cx, Shared};
 use crate::RaftFault;
@@ -35,7 +39,12 @@ impl Shared {
                 request,
             });
         }
-        let time_to_wait_ms = self.requests.remaining_request_time_ms(to.id, now_ms);
+        let time_to_wait_ms = match self.rules.raft.request_tracking {
+            RequestTracking::PerVoter if request_sent => i64::MAX,
+            RequestTracking::PerVoter | RequestTracking::Shared => {
+                self.requests.remaining_request_time_ms(to.id, now_ms)
+            }
+        };
         Ok(SendResult {
             request_sent,
             time_to_wait_ms,
@@ -50,12 +59,34 @@ impl Shared {
         build: impl Fn(&Shared, ReplicaKey) -> Result<Request, RaftFault>,
     ) -> Result<i64, RaftFault> {
         let mut shortest_ms = i64::MAX;
-        for voter in voters {
+        for voter in self.in_request_order(voters)?.iter() {
             let to = self.voter_node(voter.id)?;
             let sent = self.maybe_send_request(cx.now_ms, &to, |shared| build(shared, *voter))?;
             shortest_ms = shortest_ms.min(sent.time_to_wait_ms);
         }
         Ok(shortest_ms)
+    }
+
+    /// The voters in the order in which they get a request. `voters` is in the order of a set of their keys.
+    fn in_request_order<'v>(
+        &self,
+        voters: &'v [ReplicaKey],
+    ) -> Result<Cow<'v, [ReplicaKey]>, RaftFault> {
+        let order = self.rules.raft.request_order;
+        if order == RequestOrder::ByKey {
+            return Ok(Cow::Borrowed(voters));
+        }
+        let hashed = voters.iter().map(|key| {
+            let node = self.voter_node(key.id)?;
+            Ok((*key, node.hash_code(self.rules.raft.node_hash)))
+        });
+        let mut hashed = hashed.collect::<Result<Vec<_>, RaftFault>>()?;
+        hashed.sort_unstable();
+        HashTable::new().sort(&mut hashed, |(key, _)| key.id.0);
+        if order == RequestOrder::ByNode {
+            HashTable::new().sort(&mut hashed, |(_, hash)| *hash);
+        }
+        Ok(hashed.into_iter().map(|(key, _)| key).collect())
     }
 
     /// The address of a voter.
@@ -78,9 +109,13 @@ impl Shared {
         now_ms: i64,
         state: &dyn EpochState,
     ) -> Result<i64, RaftFault> {
-        let ready = self
-            .requests
-            .find_ready_bootstrap_server(now_ms, &mut self.draws);
+        let is_per_voter = self.rules.raft.request_tracking == RequestTracking::PerVoter;
+        let ready = if is_per_voter {
+            self.requests.find_last_ready_voter(now_ms, &mut self.draws)
+        } else {
+            self.requests
+                .find_ready_bootstrap_server(now_ms, &mut self.draws)
+        };
         match ready {
             Some(node) => {
                 let sent = self.maybe_send_request(now_ms, &node, |shared| {
@@ -88,6 +123,7 @@ impl Shared {
                 })?;
                 Ok(sent.time_to_wait_ms)
             }
+            None if is_per_voter => Ok(self.requests.backoff_before_any_voter(now_ms)),
             None => Ok(self
                 .requests
                 .backoff_before_available_bootstrap_server(now_ms)),

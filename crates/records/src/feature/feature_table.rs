@@ -6,7 +6,7 @@ use super::{Capability, Line, METADATA_VERSION, MetadataVersion, MetadataVersion
 
 /// The features of one line. All patch releases of a line share this table.
 ///
-/// In 3.9, levels 22 and 23 of `metadata.version` are unstable. They mean something else there than in 4.0.
+/// Up to 3.9, the unstable levels of `metadata.version` mean something else than in the next line.
 #[derive(Debug)]
 pub struct FeatureTable {
     pub line: Line,

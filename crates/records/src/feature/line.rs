@@ -6,6 +6,10 @@ use std::str::FromStr;
 /// A minor release of Kafka with all its patch releases, which share schemas and feature levels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Line {
+    /// 3.7.x
+    V3_7,
+    /// 3.8.x
+    V3_8,
     /// 3.9.x
     V3_9,
     /// 4.0.x
@@ -22,7 +26,9 @@ pub enum Line {
 
 impl Line {
     /// All lines, oldest first.
-    pub const ALL: [Line; 6] = [
+    pub const ALL: [Line; 8] = [
+        Line::V3_7,
+        Line::V3_8,
         Line::V3_9,
         Line::V4_0,
         Line::V4_1,
@@ -33,7 +39,7 @@ impl Line {
 
     /// `3.9`
     pub const fn name(self) -> &'static str {
-        ["3.9", "4.0", "4.1", "4.2", "4.3", "4.4"][self as usize]
+        ["3.7", "3.8", "3.9", "4.0", "4.1", "4.2", "4.3", "4.4"][self as usize]
     }
 
     /// Whether this line is `first` or a later one.
@@ -50,7 +56,7 @@ impl fmt::Display for Line {
 
 /// The text is not the name of a [`Line`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("`{0}` is not a line of releases: expected 3.9, 4.0, 4.1, 4.2, 4.3 or 4.4")]
+#[error("`{0}` is not a line of releases: expected 3.7, 3.8, 3.9, 4.0, 4.1, 4.2, 4.3 or 4.4")]
 pub struct ParseLineError(pub String);
 
 impl FromStr for Line {

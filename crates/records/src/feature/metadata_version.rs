@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-/// A level of the feature `metadata.version`. A number has the same meaning in every line, except for the two
-/// unstable levels of 3.9 (see [`FeatureTable`](super::FeatureTable)). Each line defines which levels exist, and
+/// A level of the feature `metadata.version`. A number has the same meaning in every line, except for the
+/// unstable levels up to 3.9 (see [`FeatureTable`](super::FeatureTable)). Each line defines which levels exist, and
 /// their names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MetadataVersion(pub i16);

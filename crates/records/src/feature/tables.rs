@@ -1,8 +1,8 @@
 //! The data of [`FeatureTable`], one table per line.
 //!
 //! Source: `…:server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
-//! each branch. The patch releases of a line (3.9.1 and 3.9.2; 4.0.0, 4.0.1 and 4.0.2; 4.1.1 and 4.1.2) differ in
-//! only one point: in 3.9.1, 4.0.0 and 4.0.1, level 1 of kraft.version depends on metadata.version 3.9-IV0.
+//! each branch. The patch releases of a line differ in only one point: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
+//! of kraft.version depends on metadata.version 3.9-IV0.
 //! KAFKA-19719 removed this dependency, and the quirk of that number restores it.
 
 use super::feature_table::{Feature, FeatureLevel, FeatureTable};
@@ -15,7 +15,7 @@ use super::{
 impl FeatureTable {
     /// The features of this line's releases.
     pub fn of(line: Line) -> &'static FeatureTable {
-        [&V3_9, &V4_0, &V4_1, &V4_2, &V4_3, &V4_4][line as usize]
+        [&V3_7, &V3_8, &V3_9, &V4_0, &V4_1, &V4_2, &V4_3, &V4_4][line as usize]
     }
 }
 
@@ -153,6 +153,30 @@ const GROUP: Feature = feature(GROUP_VERSION, 1, &GROUP_LEVELS);
 const ELR: Feature = feature(ELIGIBLE_LEADER_REPLICAS_VERSION, 1, &ELR_LEVELS);
 const SHARE: Feature = feature(SHARE_VERSION, 1, &SHARE_LEVELS);
 const STREAMS: Feature = feature(STREAMS_VERSION, 1, &STREAMS_LEVELS);
+
+static V3_7: FeatureTable = FeatureTable {
+    line: Line::V3_7,
+    metadata_versions: &METADATA_VERSIONS_3_7,
+    latest_production: MetadataVersion(19),
+    latest_testing: MetadataVersion(20),
+    minimum_supported: MetadataVersion(1),
+    minimum_bootstrap: MetadataVersion(4),
+    features: &[],
+};
+static METADATA_VERSIONS_3_7: [MetadataVersionInfo; 20] =
+    with(levels(1), mv(20, "3.8-IV0", Changed, 16, 8));
+
+static V3_8: FeatureTable = FeatureTable {
+    line: Line::V3_8,
+    metadata_versions: &METADATA_VERSIONS_3_8,
+    latest_production: MetadataVersion(20),
+    latest_testing: MetadataVersion(21),
+    minimum_supported: MetadataVersion(1),
+    minimum_bootstrap: MetadataVersion(4),
+    features: &[],
+};
+static METADATA_VERSIONS_3_8: [MetadataVersionInfo; 21] =
+    with(levels(1), mv(21, "3.9-IV0", Changed, 16, 8));
 
 static V3_9: FeatureTable = FeatureTable {
     line: Line::V3_9,

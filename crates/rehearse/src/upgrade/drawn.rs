@@ -40,7 +40,7 @@ const TRIES: usize = 16;
 impl Path {
     /// The path of a seed, among all published releases.
     pub fn drawn(seed: u64, scope: Scope) -> Self {
-        Path::drawn_among(seed, scope, &published())
+        Path::drawn_among(seed, scope, &Release::DRAWN)
     }
 
     /// The path of a seed, among at least one release.

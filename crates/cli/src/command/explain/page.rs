@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Write as _};
 
+use releases::quirk::PATCHES;
 use releases::{QUIRKS, Release, RuleRow, RuleSet, Rules};
 
 use super::full_name;
@@ -137,6 +138,14 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             writeln!(page, "\nReleases with {id}: {releases}.")?;
         }
     }
+    for patch in PATCHES.iter().filter(|patch| patch.field == full_name(row)) {
+        let rows = patch.release.rules().rows();
+        let own = rows.iter().filter(|own| full_name(own) == patch.field);
+        for own in own {
+            let (release, name, source) = (patch.release, own.behaviour.name, patch.source);
+            writeln!(page, "\nUnlike its line, {release} has {name} ({source}).")?;
+        }
+    }
     Ok(())
 }
 
@@ -157,6 +166,7 @@ fn sets(quirk: &str, row: &RuleRow) -> &'static str {
 fn plain(rule_set: RuleSet) -> Rules {
     let newest = Release::ALL
         .into_iter()
+        .filter(|release| PATCHES.iter().all(|patch| patch.release != *release))
         .rfind(|release| release.rule_set() == rule_set);
     let mut rules = newest.expect("every line has a release").rules();
     let quirks: Vec<&str> = rules.quirks().map(|quirk| quirk.id).collect();

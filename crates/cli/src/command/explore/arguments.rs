@@ -184,8 +184,11 @@ impl ExploreArgs {
         releases: &[Release],
         selection: Selection,
     ) -> Result<Campaign, Diagnosis> {
-        let all = published();
-        let releases = if releases.is_empty() { &all } else { releases };
+        let releases = if releases.is_empty() {
+            &Release::DRAWN
+        } else {
+            releases
+        };
         let quirks = self.quirks_on(releases)?;
         let exploration = match &self.profile {
             SeedKind::Faults(profile) => {

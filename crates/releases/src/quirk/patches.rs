@@ -1,0 +1,73 @@
+//! Rules in which a patch release differs from its line, and for which there is no [`Quirk`](super::Quirk).
+
+use crate::raft::EmptyAppend;
+use crate::replication::{CordonedAssignment, LastKnownLeaderNote};
+use crate::storage::FormatKRaftVersion;
+use crate::{Release, Rules};
+
+/// One rule of one release. Unlike a quirk, it cannot be removed, or added to another release.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Patch {
+    pub release: Release,
+    /// The rule, as `room.field`.
+    pub field: &'static str,
+    /// The change in Kafka that causes the difference.
+    pub source: &'static str,
+    pub(super) apply: fn(&mut Rules),
+}
+
+/// All patches, ordered by release.
+pub const PATCHES: &[Patch] = &[
+    Patch {
+        release: Release::V3_9_0,
+        field: "storage.kraft_version",
+        source: "KAFKA-18028, in 3.9.1",
+        apply: |rules| rules.storage.kraft_version = FormatKRaftVersion::WithInitialVoters,
+    },
+    Patch {
+        release: Release::V3_9_0,
+        field: "raft.empty_append",
+        source: "KAFKA-18723, in 3.9.1",
+        apply: |rules| rules.raft.empty_append = EmptyAppend::Accepted,
+    },
+    Patch {
+        release: Release::V4_1_0,
+        field: "replication.last_known_leader_note",
+        source: "pull request 20655, in 4.1.1",
+        apply: |rules| {
+            rules.replication.last_known_leader_note = LastKnownLeaderNote::WithInSyncReplicas;
+        },
+    },
+    Patch {
+        release: Release::V4_3_2,
+        field: "replication.cordoned_assignment",
+        source: "KAFKA-20832, in 4.3.2",
+        apply: |rules| rules.replication.cordoned_assignment = CordonedAssignment::Refused,
+    },
+];
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_patch_changes_its_rule_and_survives_changes_of_the_quirks() {
+        for patch in PATCHES {
+            let row = |rules: &Rules| {
+                let mut rows = rules.rows().into_iter();
+                rows.find(|row| patch.field.split_once('.') == Some((row.room, row.name)))
+                    .unwrap()
+            };
+            let plain = Rules::plain(patch.release, patch.release.rule_set());
+            let own = patch.release.rules();
+            assert_ne!(row(&own), row(&plain), "{}", patch.field);
+            let changed = own
+                .with("KAFKA-12619")
+                .unwrap()
+                .without("KAFKA-19964")
+                .unwrap();
+            assert_eq!(row(&changed), row(&own), "{}", patch.field);
+        }
+    }
+}

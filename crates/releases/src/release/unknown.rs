@@ -1,0 +1,175 @@
+//! What to tell a user who names a release that cannot be simulated.
+
+use std::cmp::Reverse;
+use std::fmt;
+
+use super::Release;
+
+/// The first line whose directories a modelled release can start on: `KRaft` became ready for production with it.
+const OLDEST_READABLE: (u32, u32) = (3, 3);
+
+/// There is no release with this name.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub struct UnknownRelease {
+    /// The given name.
+    pub given: String,
+    /// The release with the most similar name. It is meant only if [`Self::not_modelled`] is `None`.
+    pub nearest: Release,
+}
+
+impl fmt::Display for UnknownRelease {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.not_modelled() {
+            Some(why) => write!(f, "{why}.")?,
+            None => write!(
+                f,
+                "unknown release `{}`: did you mean {}?",
+                self.given, self.nearest
+            )?,
+        }
+        write!(
+            f,
+            " Known are {}",
+            Release::ALL.map(Release::name).join(", ")
+        )
+    }
+}
+
+impl UnknownRelease {
+    pub(super) fn new(given: &str) -> Self {
+        let name = nearest(
+            given.trim_start_matches(['v', 'V']),
+            Release::ALL.map(Release::name),
+        );
+        let nearest = Release::ALL
+            .into_iter()
+            .find(|release| release.name() == name);
+        UnknownRelease {
+            given: given.to_owned(),
+            nearest: nearest.expect("nearest picks one of the names"),
+        }
+    }
+
+    /// The explanation, if the name is another version and not a misspelling. It names no release of another line,
+    /// and warns about those of the same line, because even patch releases differ in what they accept (KAFKA-18281).
+    pub fn not_modelled(&self) -> Option<String> {
+        let given = &self.given;
+        let version = given.trim_start_matches(['v', 'V']);
+        let is_meant =
+            |release: Release| release.name() == version || release.rule_set().name() == version;
+        if Release::ALL.into_iter().any(is_meant) {
+            return None;
+        }
+        let version = version.trim_start_matches("cp-");
+        let (major, minor) = line_of(version)?;
+        let (line, origin) = match kafka_of_confluent(major, minor) {
+            Some(line @ (kafka_major, kafka_minor)) => (
+                line,
+                format!(
+                    " (Confluent Platform {major}.{minor} is based on Kafka {kafka_major}.{kafka_minor})"
+                ),
+            ),
+            None => ((major, minor), String::new()),
+        };
+        Some(format!(
+            "release `{given}` is not modelled{origin}{}",
+            advice(line)
+        ))
+    }
+}
+
+fn line_of(version: &str) -> Option<(u32, u32)> {
+    let mut numbers = version.split(['.', '-']).map(str::parse::<u32>);
+    Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
+}
+
+/// The line of Kafka in a line of Confluent Platform. Their patch numbers are unrelated.
+fn kafka_of_confluent(major: u32, minor: u32) -> Option<(u32, u32)> {
+    match (major, minor) {
+        (6, 0..=2) => Some((2, minor + 6)),
+        (7, 0..=9) | (8, _) => Some((major - 4, minor)),
+        _ => None,
+    }
+}
+
+/// The end of the sentence about a release of this line of Kafka.
+fn advice(line: (u32, u32)) -> String {
+    let names = Release::ALL.map(Release::name);
+    let same: Vec<&str> = names
+        .into_iter()
+        .filter(|name| line_of(name) == Some(line))
+        .collect();
+    let (major, minor) = line;
+    if !same.is_empty() {
+        let same = same.join(", ");
+        format!(", and another release of Kafka {major}.{minor} ({same}) may behave differently")
+    } else if line < OLDEST_READABLE {
+        ": before Kafka 3.3, KRaft was a preview, and kraftsim does not support its directories"
+            .to_owned()
+    } else if Some(line) < line_of(names[0]) {
+        format!(
+            ", but kraftsim reads the directories of Kafka {major}.{minor}. Such a cluster can be rehearsed from a restart \
+             on a modelled release: name the release to which you upgrade. A rolling upgrade from {major}.{minor} is not simulated"
+        )
+    } else {
+        ", and an earlier release may behave differently".to_owned()
+    }
+}
+
+/// The name with the smallest edit distance to `given`. If several names have the same distance, the result is the
+/// one with the longest common beginning, and then the last one, which is the newest release.
+pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> &'a str {
+    let agreement = |name: &str| {
+        given
+            .chars()
+            .zip(name.chars())
+            .take_while(|(a, b)| a == b)
+            .count()
+    };
+    let closeness = |name: &&str| (Reverse(strsim::levenshtein(given, name)), agreement(name));
+    names.into_iter().max_by_key(closeness).unwrap_or("")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn why(name: &str) -> String {
+        UnknownRelease::new(name).not_modelled().unwrap()
+    }
+
+    #[test]
+    fn only_releases_of_the_same_line_are_named() {
+        for (given, line) in [
+            ("7.9.0", "3.9"),
+            ("cp-7.7.1", "3.7"),
+            ("8.0.1-ccs", "4.0"),
+            ("3.8.0", "3.8"),
+            ("3.5.2", "3.5"),
+            ("7.4.0", "3.4"),
+            ("6.2.1", "2.8"),
+            ("4.9.0", "4.9"),
+        ] {
+            let why = why(given).replace(given, "");
+            for release in Release::ALL {
+                let is_same = release.rule_set().name() == line;
+                assert_eq!(why.contains(release.name()), is_same, "{given}: {why}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_restart_is_offered_only_for_readable_directories() {
+        for (given, is_offered) in [
+            ("3.2.3", false),
+            ("3.3.2", true),
+            ("7.6.1", true),
+            ("3.7.0", false),
+            ("7.2.0", false),
+            ("5.0.0", false),
+        ] {
+            assert_eq!(why(given).contains("from a restart"), is_offered, "{given}");
+        }
+        assert!(why("7.6.1").contains("Confluent Platform 7.6 is based on Kafka 3.6"));
+    }
+}
