@@ -48,6 +48,9 @@ impl Crafted<'_> {
                 ApiKey::DescribeQuorum,
             ])
             .unwrap_or(&ApiKey::Vote);
+        // Before 3.9 there are no changes of the voters.
+        let exists = api.latest_version(&self.rules.raft) >= 0;
+        let api = if exists { api } else { ApiKey::DescribeQuorum };
         let latest = api.latest_version(&self.rules.raft);
         let lowest = if api == ApiKey::Fetch { 12 } else { 0 };
         let version = if self.rng.chance(6, 10) {
@@ -131,7 +134,7 @@ impl Crafted<'_> {
     }
 
     fn vote(&mut self, node: i32, version: i16) -> Value {
-        let of = if self.rules.features.line == Line::V3_9 {
+        let of = if self.rules.features.line <= Line::V3_9 {
             "candidate"
         } else {
             "replica"

@@ -11,7 +11,7 @@ use crate::repository;
 /// the middle of a schedule, a new one is started.
 #[derive(Debug)]
 pub struct Kafka {
-    release: Release,
+    version: String,
     jvm: Option<Jvm>,
 }
 
@@ -53,9 +53,14 @@ pub enum KafkaError {
 impl Kafka {
     /// Starts the JVM.
     pub fn start(release: Release) -> Result<Self, KafkaError> {
+        Self::start_version(release.name())
+    }
+
+    /// Starts the JVM of any fetched release, even if kraftsim does not model it.
+    pub fn start_version(version: &str) -> Result<Self, KafkaError> {
         Ok(Kafka {
-            release,
-            jvm: Some(Jvm::start(release)?),
+            version: version.to_owned(),
+            jvm: Some(Jvm::start(version)?),
         })
     }
 
@@ -63,7 +68,7 @@ impl Kafka {
     pub fn run(&mut self, schedule: &[Value]) -> Result<Answered, KafkaError> {
         let mut jvm = match self.jvm.take() {
             Some(jvm) => jvm,
-            None => Jvm::start(self.release)?,
+            None => Jvm::start(&self.version)?,
         };
         let answered = jvm.run(schedule)?;
         if answered.end == End::Whole && jvm.waits {
@@ -85,12 +90,12 @@ struct Jvm {
 }
 
 impl Jvm {
-    fn start(release: Release) -> Result<Self, KafkaError> {
+    fn start(version: &str) -> Result<Self, KafkaError> {
         let root = repository::root();
         let mut child = Command::new("python3")
             .arg(root.join("tests/step-by-step/many.py"))
             .arg(root.join("oracle"))
-            .arg(release.to_string())
+            .arg(version)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;

@@ -5,6 +5,7 @@ mod dist;
 mod museum;
 mod mutants;
 mod paths;
+mod release;
 mod schedules;
 
 use std::process::ExitCode;
@@ -24,6 +25,7 @@ enum Task {
     Agree(agree::Request),
     Paths(paths::Request),
     Schedules(schedules::Request),
+    Release(release::Request),
     Museum(museum::Request),
     Mutants(mutants::Request),
     /// Builds an archive in target/dist: the optimised program with the in-page simulator, completions and manual pages
@@ -36,6 +38,7 @@ pub fn main() -> ExitCode {
         Task::Agree(request) => agree::run(&request),
         Task::Paths(request) => paths::run(&request),
         Task::Schedules(request) => schedules::run(&request),
+        Task::Release(request) => release::run(&request),
         Task::Museum(request) => museum::run(request),
         Task::Mutants(request) => mutants::run(request),
         Task::Dist => dist::run(),
