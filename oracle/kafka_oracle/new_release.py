@@ -14,6 +14,8 @@ GOLDEN = home.HERE.parent / "tests" / "golden"
 RELEASE = re.compile(r"(?<![\d.])\d\.\d+\.\d+(?![\d.])")
 # A release with fewer cases is only a sample of its line, and does not cover the groups.
 MIN_TEMPLATE_CASES = 20
+# Class-data archives make a start faster, but making them costs several starts.
+MIN_CASES_TO_WARM = 12
 # Three controllers, of which one after the other moves to the newest release; and the release that they leave.
 ROLLING, ROLLING_FROM = "f-rolling-static", "4.3.1"
 
@@ -59,8 +61,9 @@ def record(args: Namespace, matrix: Matrix) -> int:
     total = len(specs)
     specs = [spec for at, spec in enumerate(specs) if args.cases is None or at < args.cases or spec["id"] in args.case]
     for release in sorted({args.version, *RELEASE.findall(json.dumps([[spec["steps"], spec.get("phases")] for spec in specs]))}):
-        if not home.class_archive(release, "kafka.Kafka").exists():
-            print(home.fetch(release), home.warm(release), sep="\n", flush=True)
+        print(home.fetch(release), flush=True)
+        if len(specs) >= MIN_CASES_TO_WARM and not home.class_archive(release, "kafka.Kafka").exists():
+            print(home.warm(release), flush=True)
     known = release_tables.modelled()
     like = args.like or min((other for other in known if other != args.version), key=lambda other: distance(other, args.version))
     if not (args.out / "classes.tsv").exists():

@@ -61,7 +61,19 @@ ATOMIC_APPEND = """case "scheduleAtomicAppend": {
             }
             """
 
+# A server sends the bytes of a checkpoint without this class, which cannot write them before 3.9.
+ACCESSOR = """new ByteBufferAccessor(bytes) {
+            @Override public void writeRecords(org.apache.kafka.common.record.BaseRecords records) {
+                if (records instanceof UnalignedMemoryRecords) {
+                    writeByteBuffer(((UnalignedMemoryRecords) records).buffer());
+                } else {
+                    super.writeRecords(records);
+                }
+            }
+        }"""
+
 BEFORE_3_9 = [
+    text("data.write(new ByteBufferAccessor(bytes)", f"data.write({ACCESSOR}"),
     *no_imports("Formatter", "DynamicVoters", "Endpoints", "VoterSet"),
     between("Formatter f = new Formatter();", 'Path meta = r.dir.resolve("meta.properties");', FORMAT),
     text("c.getParameterCount() == 18", "c.getParameterCount() == 15"),

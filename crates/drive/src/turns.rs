@@ -60,7 +60,7 @@ impl Drive {
     }
 
     fn run_thread(&mut self, node: NodeId, thread: Thread) -> (Result<(), Ended>, Watching) {
-        let mut watching = Watching::new(self.setup.rules.bootstrap.zero_checkpoint);
+        let mut watching = Watching::new(&self.setup.rules);
         let outcome = self.world.run_thread(node, thread, &mut watching);
         self.observe(node);
         (outcome, watching)

@@ -1,7 +1,9 @@
 use listener::Event;
 use node::{Listener, RaftCall, SeamWatcher};
 use quorum_controller::EventKind;
+use releases::Rules;
 use releases::bootstrap::ZeroCheckpointUse;
+use releases::listener::SnapshotBatches;
 
 use super::{Call, ReadBatch};
 
@@ -9,6 +11,7 @@ use super::{Call, ReadBatch};
 #[derive(Debug)]
 pub(super) struct Watching {
     zero_checkpoint: ZeroCheckpointUse,
+    snapshot_batches: SnapshotBatches,
     /// The events of the listener, with the batches that it will have read after handling them.
     pub told: Vec<(Call, Told)>,
     /// The calls of the controller.
@@ -28,10 +31,11 @@ pub(super) enum Told {
 }
 
 impl Watching {
-    /// An empty record. `zero_checkpoint` decides which callback the release uses for the zero checkpoint.
-    pub fn new(zero_checkpoint: ZeroCheckpointUse) -> Self {
+    /// An empty record. The rules decide how the listener is given a checkpoint.
+    pub fn new(rules: &Rules) -> Self {
         Watching {
-            zero_checkpoint,
+            zero_checkpoint: rules.bootstrap.zero_checkpoint,
+            snapshot_batches: rules.listener.snapshot_batches,
             told: Vec::new(),
             asked: Vec::new(),
             ran: None,
@@ -41,7 +45,12 @@ impl Watching {
 
 impl SeamWatcher for Watching {
     fn told(&mut self, listener: Listener, event: &Event) {
-        let (call, read) = Call::of(event);
+        let (call, mut read) = Call::of(event);
+        if matches!(event, Event::LoadSnapshot(_))
+            && self.snapshot_batches == SnapshotBatches::WithRecords
+        {
+            read.retain(|batch| !batch.types.is_empty());
+        }
         let told = match (listener, event) {
             (Listener::Recorder | Listener::Loader, _) => Told::Handled(read),
             (Listener::Controller, Event::BeginShutdown) => Told::Discarded,

@@ -17,6 +17,13 @@ behaviours! {
         /// There is no limit within a segment, up to the high watermark.
         WholeSegment,
     }
+    /// Which batches of a checkpoint a listener reads.
+    SnapshotBatches {
+        /// Those with metadata records.
+        WithRecords,
+        /// Control batches too.
+        All,
+    }
     /// What a listener can rely on when it is told that its replica leads.
     LeaderPromise {
         /// It has read the log, unless the replica has already resigned. Every restart of a leader shows this
@@ -38,6 +45,9 @@ rules! {
         /// How many bytes can one handleCommit contain?
         committed_read_limit: CommittedReadLimit = EightMebibytes, since V4_3 WholeSegment;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Which batches of a checkpoint does a listener read?
+        snapshot_batches: SnapshotBatches = WithRecords, since V3_8 All;
+            "3.7:raft/src/main/java/org/apache/kafka/snapshot/RecordsSnapshotReader.java";
         /// What can a listener rely on when it is told that its replica leads?
         leader_promise: LeaderPromise = UnlessResigned, since V3_9 CaughtUp;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";

@@ -26,6 +26,13 @@ behaviours! {
         /// `controller.quorum.fetch.max.bytes` and `controller.quorum.fetch.snapshot.max.bytes`, 1 MiB each by default.
         Configured,
     }
+    /// How many bytes of a checkpoint a follower requests at once.
+    FetchSnapshotLimit {
+        /// All of them.
+        Unlimited,
+        /// As many as [`FetchLimit`] says.
+        Limited,
+    }
     /// Whether a controller can add itself to the voters.
     AutoJoin {
         /// It cannot.
@@ -316,6 +323,9 @@ rules! {
         /// How many bytes does a follower request in one fetch?
         fetch_limit: FetchLimit = EightMebibytes, since V4_3 Configured;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// How many bytes of a checkpoint does a follower request at once?
+        fetch_snapshot_limit: FetchSnapshotLimit = Unlimited, since V3_9 Limited;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Can a controller add itself to the voters?
         auto_join: AutoJoin = Absent, since V4_2 Configurable;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";

@@ -3,8 +3,8 @@
 use records::ReplicaKey;
 use releases::Safeguard;
 use releases::raft::{
-    AutoJoin, FetchLimit, HighWatermarkNews, ObserverFetchTimeout, RequestTracking, UpdateVoter,
-    UpdateVoterIdle, VoterUpdateWakeup,
+    AutoJoin, FetchLimit, FetchSnapshotLimit, HighWatermarkNews, ObserverFetchTimeout,
+    RequestTracking, UpdateVoter, UpdateVoterIdle, VoterUpdateWakeup,
 };
 
 use super::shared::{Cx, Shared};
@@ -205,6 +205,9 @@ impl Follower {
             replica_id: local.id.0,
             replica_directory_id: local.directory_id_or_zero(),
             max_bytes: match shared.rules.raft.fetch_limit {
+                _ if shared.rules.raft.fetch_snapshot_limit == FetchSnapshotLimit::Unlimited => {
+                    i32::MAX
+                }
                 FetchLimit::EightMebibytes => FIXED_FETCH_BYTES,
                 FetchLimit::Configured => shared.config.fetch_snapshot_max_bytes,
             },
