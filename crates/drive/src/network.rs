@@ -4,6 +4,7 @@ use node::{Destination, Payload as Sending};
 use quorum_controller::{ControllerRequest, ControllerResponse};
 use raft::message::{ApiKey, Errors, Request, Response};
 use records::NodeId;
+use releases::raft::LostFetchSnapshot::TimesOut;
 
 use super::directories::port;
 use super::driver_node::{Asked, InboxItem};
@@ -224,9 +225,17 @@ impl Drive {
             FlightPayload::Request(_) => flight.letter.from,
             FlightPayload::Response(_) => flight.to,
         };
+        let is_fetch_snapshot = matches!(
+            flight.payload,
+            FlightPayload::Request(Request::FetchSnapshot(_))
+                | FlightPayload::Response(Response::FetchSnapshot(_))
+        );
         let letter = flight.letter;
         if self.process(asker).is_none() || !self.world.is_awaited(&letter) {
             return Ok(AnswerDetail::Lost);
+        }
+        if is_fetch_snapshot && self.setup.rules.raft.lost_fetch_snapshot == TimesOut {
+            return Err(CommandRefusal::refused("no error response exists"));
         }
         let error = error.ok_or_else(|| CommandRefusal::refused("there is no such error"))?;
         let waiting = InboxItem::Failure { letter, error };

@@ -98,6 +98,12 @@ impl Node {
         request: Request,
     ) {
         let api = request.api();
+        if self.rules.raft.api_versions.versions(api.code()).is_none() {
+            // The sender's network client finds no version of this API, and makes the response itself.
+            self.outbox
+                .push_back(asker.answer(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
+            return;
+        }
         let api_version = match versions {
             Versions::Newest(rules) => {
                 let too_new = mutant!(self.rules, RequestVersionTooNew);

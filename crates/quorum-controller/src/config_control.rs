@@ -108,7 +108,7 @@ fn new_values<'a>(
 fn list_default(view: View<'_>, kind: ResourceKind, key: &str) -> Option<&'static str> {
     match kind {
         ResourceKind::Topic => {
-            let config = TopicConfig::named(view.rules.features.line, key)?;
+            let config = TopicConfig::named_in(view.rules.release, key)?;
             let is_list = matches!(
                 config.kind,
                 ConfigKind::ListOf(_) | ConfigKind::ThrottledReplicas
@@ -294,10 +294,10 @@ fn check_resource(
 
 /// Checks the names and the values of topic configurations.
 fn check_topic_configs(view: View<'_>, wanted: &BTreeMap<&str, &str>) -> Result<(), ApiError> {
-    let line = view.rules.features.line;
+    let release = view.rules.release;
     let invalid = |text: String| Err(ApiError::new(ErrorCode::InvalidConfig, text));
     for (name, value) in wanted {
-        let Some(config) = TopicConfig::named(line, name) else {
+        let Some(config) = TopicConfig::named_in(release, name) else {
             return invalid(format!("topics have no configuration {name}"));
         };
         if !can_be(config.kind, value) {
@@ -307,7 +307,7 @@ fn check_topic_configs(view: View<'_>, wanted: &BTreeMap<&str, &str>) -> Result<
     let number = |name: &str| -> i64 {
         let own = wanted.get(name).map(|value| (*value).to_owned());
         let value = own.or_else(|| {
-            let config = TopicConfig::named(line, name)?;
+            let config = TopicConfig::named_in(release, name)?;
             file_config(view, config)
         });
         value

@@ -95,6 +95,7 @@ pub use request::{
     SetConfigs, UpdateFeatures,
 };
 pub use result::Shape;
+pub use topic_config::can_be as is_valid_config;
 
 #[deprecated = "use `ControllerRng`"]
 pub type Chance = ControllerRng;

@@ -5,7 +5,7 @@ use determinism::java::HashTable;
 use records::Uuid;
 use records::metadata::{PartitionChangeRecord, PartitionRecord, VersionedRecord};
 use releases::ReplicationRules;
-use releases::replication::{LastKnownLeader, LastKnownLeaderNote};
+use releases::replication::{IsrShrinkEpoch, LastKnownLeader, LastKnownLeaderNote};
 
 use crate::broker_partitions::{NO_LEADER, TopicPartition};
 use crate::control_state::eligible_of;
@@ -298,8 +298,10 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn bump_for_isr_shrink(&self, record: &mut PartitionChangeRecord) {
-        let Some(isr) = &record.isr else {
-            return;
+        let isr = match (&record.isr, self.setting.rules.isr_shrink_epoch) {
+            (_, IsrShrinkEpoch::WhenWanted) => &self.isr,
+            (Some(isr), IsrShrinkEpoch::WhenWritten) => isr,
+            (None, IsrShrinkEpoch::WhenWritten) => return,
         };
         let shrinks = self
             .partition

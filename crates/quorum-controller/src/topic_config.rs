@@ -1,6 +1,7 @@
 //! The allowed names and the effective configuration of topics (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
 
 use image::parts::configs::{BROKER, TOPIC};
+use releases::replication::UncleanElections;
 use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use crate::api_error::{ApiError, ErrorCode};
@@ -77,7 +78,7 @@ pub(crate) fn file_config(view: View<'_>, config: &'static TopicConfig) -> Optio
 }
 
 fn topic_config(view: View<'_>, topic: &str, name: &str) -> String {
-    let config = TopicConfig::named(view.rules.features.line, name);
+    let config = TopicConfig::named_in(view.rules.release, name);
     config
         .and_then(|config| effective_config(view, config, Some(topic)).value)
         .unwrap_or_default()
@@ -85,7 +86,8 @@ fn topic_config(view: View<'_>, topic: &str, name: &str) -> String {
 
 pub(crate) fn allows_unclean_elections(view: View<'_>, topic: &str) -> bool {
     let value = topic_config(view, topic, "unclean.leader.election.enable");
-    value.eq_ignore_ascii_case("true")
+    view.rules.replication.unclean_elections == UncleanElections::Configurable
+        && value.eq_ignore_ascii_case("true")
 }
 
 pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> {
@@ -108,7 +110,7 @@ fn converted(value: String, factor: Option<i64>) -> String {
 }
 
 /// Whether `value` is valid for this type of configuration.
-pub(crate) fn can_be(kind: ConfigKind, value: &str) -> bool {
+pub fn can_be(kind: ConfigKind, value: &str) -> bool {
     let value = value.trim();
     let number = value.strip_prefix('+').unwrap_or(value).parse::<i64>().ok();
     let items = || value.split(',').map(str::trim);

@@ -332,7 +332,7 @@ fn new_topic_configs(view: View<'_>, asked: &ConfiguredTopic) -> Vec<EffectiveCo
             (config.visibility == Visibility::Public).then(|| effective_config(view, config, None))
         }
     };
-    TopicConfig::of(view.rules.features.line)
+    TopicConfig::of_release(view.rules.release)
         .filter_map(effective)
         .collect()
 }

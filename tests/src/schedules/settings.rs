@@ -42,6 +42,7 @@ pub(super) fn twist(profile: &Profile, line: Line, init: &mut Value, rng: &mut R
             "4.3-IV0",
         ];
         let known = match line {
+            Line::V3_7 | Line::V3_8 => &names[2..4],
             Line::V3_9 => &names[..4],
             Line::V4_0 => &names[..5],
             Line::V4_1 => &names[..7],

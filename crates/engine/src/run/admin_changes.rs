@@ -7,7 +7,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::{NodeId, ReplicaKey};
 
 use super::Run;
-use super::answers::{failure_in, kind};
+use super::answers::kind;
 use invariants::Observed;
 use invariants::observation::{AdminChange, Answer};
 use world::{AdminRequest, AdminResponse};
@@ -143,7 +143,7 @@ fn meaning(answer: &AdminResponse) -> Answer {
                     Answer::Confirmed
                 }
             }
-            Ok(response) => match failure_in(response) {
+            Ok(response) => match response.first_error() {
                 Some(_) => Answer::Refused,
                 None => Answer::Confirmed,
             },

@@ -1,7 +1,7 @@
 //! Describes the responses to an administrator.
 
 use node::{ToldFeatures, error_code};
-use quorum_controller::{ApiError, ControllerResponse, RequestError};
+use quorum_controller::{ControllerResponse, RequestError};
 use raft::message::{
     DescribeQuorumResponse, Errors, ReplicaStateInfo, Request, Response, VoterChangeResponse,
 };
@@ -34,9 +34,9 @@ pub(super) fn code(answer: &AdminResponse) -> ResponseCode {
                 let refusal = results.values().find_map(|result| result.as_ref().err());
                 refusal.map_or(Errors::NONE, error_code).into()
             }
-            Ok(response) => {
-                failure_in(response).map_or(ResponseCode::NONE, |error| error.error.into())
-            }
+            Ok(response) => response
+                .first_error()
+                .map_or(ResponseCode::NONE, |error| error.error.into()),
             Err(error) => error_code(error).into(),
         },
     }
@@ -115,26 +115,10 @@ fn features(outcome: &Result<ControllerResponse, RequestError>) -> String {
                 .next()
                 .map_or_else(|| Errors::NONE.to_string(), refused)
         }
-        Ok(response) => match failure_in(response) {
+        Ok(response) => match response.first_error() {
             Some(error) => format!("{}: {error}", error.error.name()),
             None => Errors::NONE.to_string(),
         },
         Err(error) => refused(error),
-    }
-}
-
-/// The first error in the response to a request about topics.
-pub(super) fn failure_in(response: &ControllerResponse) -> Option<&ApiError> {
-    match response {
-        ControllerResponse::TopicsCreated(topics) => {
-            let mut topics = topics.iter();
-            topics.find_map(|topic| topic.outcome.as_ref().err())
-        }
-        ControllerResponse::TopicsDeleted(topics) => {
-            let mut topics = topics.iter();
-            topics.find_map(|(_, outcome)| outcome.as_ref().err())
-        }
-        ControllerResponse::Configs { outcome, .. } => outcome.as_ref().err(),
-        _ => None,
     }
 }

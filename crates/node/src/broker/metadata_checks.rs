@@ -3,6 +3,7 @@
 use config::{ConfigError, ServerConfig};
 use image::MetadataImage;
 use image::parts::configs::{BROKER, TOPIC};
+use quorum_controller::is_valid_config;
 use records::NodeId;
 use releases::Rules;
 use releases::topic_configs::{ConfigKind, TopicConfig};
@@ -13,11 +14,11 @@ use super::fault::BrokerFault;
 /// (`fetchTopicConfigOverrides` in `4.4:storage/…/log/LogManager.java`). It ignores unknown keys.
 pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Result<(), BrokerFault> {
     for (resource, topic, key, value) in image.configs().iter() {
-        let config = TopicConfig::named(rules.features.line, key).filter(|_| resource == TOPIC);
+        let config = TopicConfig::named_in(rules.release, key).filter(|_| resource == TOPIC);
         let Some(kind) = config.map(|config| config.kind) else {
             continue;
         };
-        if is_valid(kind, value) || image.topics().named(topic).is_none() {
+        if is_valid_config(kind, value) || image.topics().named(topic).is_none() {
             continue;
         }
         let why = match (kind, value.trim().parse::<i64>()) {
@@ -35,16 +36,6 @@ pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Resul
         });
     }
     Ok(())
-}
-
-fn is_valid(kind: ConfigKind, value: &str) -> bool {
-    match kind {
-        ConfigKind::Number(min, max) => value
-            .trim()
-            .parse()
-            .is_ok_and(|number: i64| (min..=max).contains(&number)),
-        _ => true,
-    }
 }
 
 /// A broker logs an error for an invalid dynamic config, and runs without it (`fromPersistentProps` in

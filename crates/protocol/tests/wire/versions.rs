@@ -71,11 +71,8 @@ fn every_pair_of_releases_talks_in_the_highest_version_that_the_table_gives_both
     for one in Release::ALL {
         for other in Release::ALL {
             for api in Api::all().filter(|api| api.name() != "UnregisterController") {
-                if [one, other]
-                    .iter()
-                    .any(|release| release.rule_set() < releases::RuleSet::V3_9)
-                    && (80..=82).contains(&api.code())
-                {
+                let is_before_kip_853 = one.min(other).rule_set() < RuleSet::V3_9;
+                if is_before_kip_853 && (80..=82).contains(&api.code()) {
                     assert_eq!(version_between(api, &one.rules(), &other.rules()), None);
                     continue;
                 }
