@@ -141,6 +141,34 @@ def empty_append(run: Run) -> Observation:
         return Observation(faults > 0, f"{text}; the broker is {'' if fenced() else 'not '}fenced")
 
 
+def cleared_elr(run: Run) -> Observation:
+    key = "retention.ms=100000" if run.is_control else "min.insync.replicas=1"
+    with Cluster(run, brokers=2) as cluster:
+
+        def tool(name: str, args: str) -> str:
+            ok, output = cluster.tool({"tool": name, "args": args.split()})
+            require(ok, f"kafka-{name} failed: {output[:400]}")
+            return output
+
+        def has_leader() -> bool:
+            return "Leader: 11" in tool("topics", "--describe --topic a")
+
+        cluster.format_nodes([1, 11, 12], run.release)
+        cluster.boot([1, 11, 12], run.release)
+        wait_for("the brokers", lambda: cluster.wait_brokers([11, 12]))
+        tool("topics", "--create --topic a --replica-assignment 11")
+        cluster.stop([11], "term")
+        tool("configs", f"--alter --entity-type topics --entity-name a --add-config {key}")
+        cluster.boot([11], run.release)
+        wait_for("the broker", lambda: cluster.wait_brokers([11, 12]))
+        if holds_within(30, has_leader):
+            return Observation(False, "the broker leads its partition again")
+        state = re.findall(r"Leader:.*", tool("topics", "--describe --topic a"))[0].split()
+        tool("leader-election", "--election-type unclean --topic a --partition 0")
+        repaired = "repairs" if holds_within(30, has_leader) else "does not repair"
+        return Observation(True, f"30 s after the broker is unfenced: {' '.join(state)}; an unclean election {repaired} it")
+
+
 def unsynced_tail(run: Run) -> Observation:
     require(shutil.which("strace"), "strace is not installed")
     script = home.HERE.parent / "tests" / "findings" / "unsynced-tail" / "record"
@@ -165,6 +193,11 @@ def unsynced_tail(run: Run) -> Observation:
 
 
 FINDINGS = [
+    Finding(
+        "cleared-elr", "4.4.0", SERVERS,
+        "a partition gets no leader when its broker returns, if min.insync.replicas was set while it was offline",
+        "retention.ms is set instead", cleared_elr,
+    ),
     Finding(
         "lost-truncation", "4.4.0", EDITED,
         "when its segment is restored to the state before a truncation, a controller keeps other records at committed offsets",

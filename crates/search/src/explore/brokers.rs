@@ -23,9 +23,9 @@ const SETTINGS: [(&str, &str); 3] = [
     ("leader.imbalance.check.interval.seconds", "7"),
 ];
 
-const TOPIC_CONFIGS: [(&str, &str); 4] = [
-    ("min.insync.replicas", "1"),
-    ("min.insync.replicas", "3"),
+/// `min.insync.replicas` changes only before the faults: later it can leave a partition without a leader for good
+/// (`docs/findings/cleared-elr.md`).
+const TOPIC_CONFIGS: [(&str, &str); 2] = [
     ("unclean.leader.election.enable", "true"),
     ("retention.ms", "1000"),
 ];
@@ -70,6 +70,15 @@ pub(super) fn seed(
     if recovered_in.is_some() {
         // Every node is registered, so the controller refuses a feature level that one of them lacks.
         cluster.wait(Fact::Quiet, LIVENESS_BOUND, Some(LIVES));
+        let [topic, key, value] = ["t0", "min.insync.replicas", &rng.range(1, 4).to_string()]
+            .map(|text| Spanned::made(text.to_owned()));
+        cluster.act(ClientAction::CreateTopic {
+            name: topic.clone(),
+            partitions: 3,
+        });
+        cluster.run_for(Time::from_secs(1));
+        cluster.act(ClientAction::SetTopicConfig { topic, key, value });
+        cluster.run_for(Time::from_secs(1));
         let end = cluster.run.now() + Time::from_millis(rng.range(10_000, 30_000));
         cluster.director.begin_faults(cluster.run.now(), faults);
         while cluster.run.now() < end {
@@ -97,12 +106,12 @@ fn change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
     let topic = made(&format!("t{}", rng.below(4)));
     let release = *rng.pick(releases).expect("some release is explored");
     match rng.below(10) {
-        0..4 => cluster.act(ClientAction::CreateTopic {
+        0..5 => cluster.act(ClientAction::CreateTopic {
             name: topic,
             partitions: rng.range(1, 4) as u32,
         }),
-        4 => cluster.act(ClientAction::DeleteTopic(topic)),
-        5..8 => {
+        5 => cluster.act(ClientAction::DeleteTopic(topic)),
+        6..8 => {
             let (key, value) = rng.pick(&TOPIC_CONFIGS).expect("there are some");
             cluster.act(ClientAction::SetTopicConfig {
                 topic,
