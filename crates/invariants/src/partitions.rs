@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use image::MetadataImage;
 use records::metadata::PartitionRecord;
+use releases::replication::LastKnownLeader;
 
 use super::logs::Logs;
 use super::{Breach, Checker, Observation, Observed};
@@ -15,6 +16,8 @@ const RECOVERING: i8 = 1;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Partitions {
     has_brokers: bool,
+    /// Whether a release has run that elects the last known leader while it registers, and is still fenced.
+    elects_fenced: bool,
     last: Option<(i64, MetadataImage)>,
 }
 
@@ -34,6 +37,12 @@ impl Checker for Partitions {
 
     #[inline]
     fn check(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+        if let Observed::Image(known) = seen.what
+            && self.has_brokers
+        {
+            self.elects_fenced |=
+                known.rules.replication.last_known_leader == LastKnownLeader::EvenIfFenced;
+        }
         match seen.what {
             Observed::BrokerStarted { .. } => self.has_brokers = true,
             Observed::Image(known)
@@ -43,7 +52,7 @@ impl Checker for Partitions {
                 let before = self.last.replace((known.offset, known.image.clone()));
                 if let Some((_, before)) = before.filter(|(_, before)| before.hash() != known.hash)
                 {
-                    return compare(&before, known.image, known.offset);
+                    return compare(&before, known.image, known.offset, self.elects_fenced);
                 }
             }
             _ => {}
@@ -52,7 +61,12 @@ impl Checker for Partitions {
     }
 }
 
-fn compare(before: &MetadataImage, now: &MetadataImage, offset: i64) -> Result<(), Breach> {
+fn compare(
+    before: &MetadataImage,
+    now: &MetadataImage,
+    offset: i64,
+    elects_fenced: bool,
+) -> Result<(), Breach> {
     let unfenced = |image: &MetadataImage| -> BTreeSet<i32> {
         image
             .cluster()
@@ -74,7 +88,12 @@ fn compare(before: &MetadataImage, now: &MetadataImage, offset: i64) -> Result<(
             if old == Some(new) && !fenced.iter().any(|id| new.isr.contains(id)) {
                 continue;
             }
-            if let Some(what) = wrong_state(new, &is_unfenced).or_else(|| wrong_change(old?, new)) {
+            let is_excused =
+                elects_fenced && new.leader_recovery_state == RECOVERING && new.isr == [new.leader];
+            if let Some(what) = wrong_state(new, &is_unfenced)
+                .filter(|_| !is_excused)
+                .or_else(|| wrong_change(old?, new))
+            {
                 let partition = format!("{}-{}", topic.name(), new.partition_id);
                 return Err(Breach::PartitionState {
                     partition,

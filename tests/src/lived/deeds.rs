@@ -153,8 +153,9 @@ impl Player<'_, '_, '_> {
         let later = self.recording.actions().iter();
         let later = later.skip_while(|entry| entry.n <= number);
         for (place, entry) in later.enumerate() {
-            if items(entry).iter().any(|item| registers(item, id)) {
-                return true;
+            if let Some(at) = items(entry).iter().position(|item| registers(item, id)) {
+                // The first record of a wait that follows at once came as early as it could. A delay would let an auto-join overtake it.
+                return (place, at) != (0, 0) || !matches!(entry.action.deed, Deed::Wait(_));
             }
             let is_gone = match &entry.action.deed {
                 Deed::Stop(stop) => stop.stopped.contains(&id.0),

@@ -60,7 +60,7 @@ impl Player<'_, '_, '_> {
 }
 
 /// The command of a scenario for these arguments of the tool.
-fn command(args: &[&str]) -> Option<String> {
+pub(super) fn command(args: &[&str]) -> Option<String> {
     let given = |flag| after(args, flag);
     let feature = given("--feature");
     let (name, level) = match (given("--release-version"), given("--metadata")) {

@@ -52,7 +52,7 @@ fn marker(kind: &str) -> Record {
     }
 }
 
-fn fold(image: &mut MetadataImage, recorded: &Record, dialect: &Dialect) -> Option<()> {
+pub(super) fn fold(image: &mut MetadataImage, recorded: &Record, dialect: &Dialect) -> Option<()> {
     let record = VersionedRecord::decode(&record(&json!(recorded)).ok()?).ok()?;
     let marker = matches!(
         record.record,

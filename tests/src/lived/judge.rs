@@ -5,6 +5,7 @@ use kraftsim::recorded;
 use simulator::scenario::run::{Files, Session};
 
 use super::align::{Step, align, same};
+use super::brokers::{BrokerVerdict, judge_brokers};
 use super::header::header;
 use super::log::{Entry, Log};
 use super::player::Player;
@@ -36,6 +37,8 @@ pub struct LivedVerdict {
     /// Number of recorded checkpoints that were also made here, with the same offset and content; and number of those
     /// at another offset.
     pub checkpoints: (usize, usize),
+    /// The second replay, with simulated brokers. Its difference is also in `whole`.
+    pub brokers: Option<BrokerVerdict>,
     /// The scenario with its output.
     pub scenario: String,
 }
@@ -64,7 +67,16 @@ impl LivedVerdict {
 
 /// Repeats a recorded life, and compares the results.
 pub fn judge(recording: &Recording) -> LivedVerdict {
-    judge_against(recording, recording)
+    let mut verdict = judge_against(recording, recording);
+    verdict.brokers = judge_brokers(recording);
+    let difference = verdict
+        .brokers
+        .as_ref()
+        .and_then(|brokers| brokers.difference.as_ref());
+    verdict
+        .whole
+        .extend(difference.map(|what| format!("with simulated brokers, {what}")));
+    verdict
 }
 
 /// Repeats a recorded life, and compares the results with another recording of the same actions.
@@ -134,6 +146,7 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
         given,
         made: (player.ours.entries.len() + registrations).saturating_sub(given),
         checkpoints: (checkpoints.same, checkpoints.elsewhere),
+        brokers: None,
         scenario: player.session.text().to_owned(),
     }
 }
@@ -146,6 +159,7 @@ fn failed(why: String) -> LivedVerdict {
         given: 0,
         made: 0,
         checkpoints: (0, 0),
+        brokers: None,
         scenario: String::new(),
     }
 }

@@ -10,9 +10,10 @@
 //! Reading order: `recording` (a cell, and the parts of an action), `header` (the description of its world), `player`
 //! (the simulated cluster and the recording), `deeds`, `failures`, `tools` and `features` (the actions as commands),
 //! `log`, `align`, `checkpoints`, `fold`, `directories` and `processes` (the comparisons), `names` (the names for
-//! ids), `judge` (the verdict), `table` (the page).
+//! ids), `judge` (the verdict), `table` (the page). `brokers` is a second replay, with simulated brokers.
 
 mod align;
+mod brokers;
 mod checkpoints;
 mod deeds;
 mod directories;
@@ -29,6 +30,7 @@ mod recording;
 mod table;
 pub(crate) mod tools;
 
+pub use brokers::{BrokerVerdict, judge_brokers};
 pub use judge::{ActionVerdict, LivedVerdict, judge, judge_against};
 pub use log::batches_on;
 pub use recording::Recording;

@@ -73,6 +73,10 @@ impl Recording {
         all
     }
 
+    pub fn brokers(&self) -> Vec<NodeId> {
+        (11..).take(self.spec.brokers).map(NodeId).collect()
+    }
+
     /// The default release for actions.
     pub fn version(&self) -> &str {
         &self.spec.version

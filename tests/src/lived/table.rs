@@ -77,8 +77,24 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
         sum.checkpoints.1,
         sum.differences
     );
+    brokers(&mut text, verdicts);
     differences(&mut text, verdicts, known);
     text
+}
+
+fn brokers(text: &mut String, verdicts: &[(String, LivedVerdict)]) {
+    text.push_str("\n## With simulated brokers\n\n| case | actions | agree | records of brokers and partitions that are not injected |\n|---|--:|--:|--:|\n");
+    for (id, verdict) in verdicts {
+        if let Some(brokers) = &verdict.brokers {
+            let _ = writeln!(
+                text,
+                "| {id} | {} | {} | {} |",
+                verdict.actions.len(),
+                brokers.actions,
+                brokers.made
+            );
+        }
+    }
 }
 
 #[derive(Default)]

@@ -351,7 +351,7 @@ pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
     rest.split_whitespace().next()
 }
 
-fn code_of(answer: &AdminResponse) -> String {
+pub(super) fn code_of(answer: &AdminResponse) -> String {
     let code = match answer {
         AdminResponse::Raft(response) => match response {
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed) => {
@@ -375,7 +375,7 @@ fn code_of(answer: &AdminResponse) -> String {
 }
 
 /// The error code for the exception that a tool reported.
-fn recorded_code(entry: &Done) -> String {
+pub(super) fn recorded_code(entry: &Done) -> String {
     if entry.ok {
         return "NONE".to_owned();
     }

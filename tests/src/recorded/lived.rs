@@ -25,6 +25,12 @@ pub struct Spec {
     /// Initial number of controllers.
     #[serde(default = "one")]
     pub controllers: i32,
+    /// Number of brokers. Their ids begin at 11.
+    #[serde(default)]
+    pub brokers: usize,
+    /// The names of the log directories of nodes that have several.
+    #[serde(default)]
+    pub log_dirs: BTreeMap<String, Vec<String>>,
     /// Controllers that are not initial voters.
     #[serde(default)]
     pub extra_controllers: Vec<i32>,

@@ -8,7 +8,7 @@ use std::sync::OnceLock;
 
 use kraftsim_tests::agree::cells_in;
 use kraftsim_tests::lived::{
-    KnownDifferences, LivedVerdict, Recording, judge, judge_against, page,
+    KnownDifferences, LivedVerdict, Recording, judge, judge_against, judge_brokers, page,
 };
 use kraftsim_tests::recorded::Batch;
 use kraftsim_tests::recorded::lived::{Done, Outcome};
@@ -224,4 +224,26 @@ fn another_answer_is_found() {
             .any(|what| what.contains("the answer was NONE there")),
         "{found:?}"
     );
+}
+
+#[test]
+fn another_state_of_a_broker_or_partition_is_found() {
+    let replayed = verdicts().iter().filter(|(_, one)| one.brokers.is_some());
+    assert_eq!(replayed.count(), 17);
+    for (kind, field, value, words) in [
+        ("PARTITION_CHANGE_RECORD", "isr", json!([12]), "ISR {12}"),
+        (
+            "REGISTER_BROKER_RECORD",
+            "features",
+            json!([]),
+            "directories, {}",
+        ),
+    ] {
+        let mut changed = recording("l1-old-4.4.0");
+        let mut records = batches(&mut changed.outcome).flat_map(|batch| &mut batch.records);
+        records.find(|one| one.kind == kind).unwrap().data[field] = value;
+        drop(records);
+        let found = judge_brokers(&changed).unwrap().difference.unwrap();
+        assert!(found.contains(words), "{found}");
+    }
 }

@@ -354,8 +354,8 @@ impl Broker {
             (Some(dirs), Some(disk)) => dirs.follow(disk, &self.image)?,
             _ => Vec::new(),
         };
-        // An image without its registration shows the partitions of an earlier process.
-        let Some(own) = self.registration() else {
+        // Directories are assigned with the epoch in the image, even if that is the one of an earlier process.
+        let Some(own) = self.image.cluster().broker(self.id()) else {
             return Ok(());
         };
         let (broker, broker_epoch) = (own.broker_id, own.broker_epoch);
@@ -366,7 +366,7 @@ impl Broker {
                 broker_epoch,
                 directories,
             })
-        } else if !topics.is_empty() {
+        } else if !topics.is_empty() && self.registration().is_some() {
             ControllerRequest::AlterPartition(AlterPartition {
                 broker,
                 broker_epoch,
