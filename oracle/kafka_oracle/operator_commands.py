@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import fields, replace
 from pathlib import Path
 
-from . import home, plugins, preflight, production, recovery, scale
+from . import broker_paths, home, plugins, preflight, production, recovery, scale
 
 
 def generate(args: Namespace) -> int:
@@ -40,6 +40,10 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser.add_argument("kraftsim", type=Path)
     parser.add_argument("mistakes", nargs="*", help="default: all")
     parser.set_defaults(run=lambda args: recovery.record(args.kraftsim, args.mistakes))
+
+    parser = add_parser("broker-paths", help="run upgrades with brokers on real Kafka; write tests/broker-paths")
+    parser.add_argument("cases", nargs="*", help="names of startup cases, or numbers of random paths; default: all")
+    parser.set_defaults(run=lambda args: broker_paths.record(args.cases))
 
     parser = add_parser("generate", help="write three controller directories of production size")
     parser.add_argument("set", choices=production.SETS)

@@ -35,7 +35,10 @@ impl Inventory {
                 let both = nodes(&[longest.node, log.node]);
                 sentences.push(format!("the logs of {both} are apart from offset {own} on"));
             } else if first_that_matters(longest, common_end).is_some() {
-                behind.entry(common_end).or_default().push(log.node);
+                // A broker wins no election, and fetches what it lacks.
+                if log.is_of_controller {
+                    behind.entry(common_end).or_default().push(log.node);
+                }
             } else {
                 holders.push(log.node);
             }

@@ -9,14 +9,10 @@ fn explore(args: &[&str]) -> (Exit, String) {
 
 fn kraftsim(args: &[&str]) -> (Exit, String) {
     let (exit, out, err) = kraftsim_with_warnings(args);
-    let notes = usize::from(
-        args.windows(2)
-            .any(|it| it[0] == "--seeds" && !it[1].contains("..")),
-    );
-    assert!(
-        err.matches("note: --seeds").take(notes).count() == err.lines().count(),
-        "{err}"
-    );
+    let is_one_seed = |it: &[&str]| it[0] == "--seeds" && !it[1].contains("..");
+    let notes = usize::from(args.windows(2).any(is_one_seed));
+    let expected = err.matches("note: --seeds").take(notes).count();
+    assert_eq!(expected, err.lines().count(), "{err}");
     (exit, out)
 }
 

@@ -226,9 +226,8 @@ fn a_slip_in_the_name_of_a_property_is_named_and_ignored_as_kafka_ignores_it() {
     assert_eq!(warnings, [expected]);
 }
 
-/// Brokers are not modelled, so a rehearsal must refuse them.
 #[test]
-fn a_plain_broker_is_refused() {
+fn a_broker_without_controllers_is_refused() {
     let work = golden_work("c-restart-static-4.4.0");
     let data = work.path().join("phase-2/node-1/data");
     let config = work.write(
@@ -241,11 +240,8 @@ fn a_plain_broker_is_refused() {
     );
     let answer = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
     assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{answer:?}");
-    assert!(
-        answer.err.contains("brokers are not modelled"),
-        "{answer:?}"
-    );
-    assert!(answer.err.contains("broker.properties:1"), "{answer:?}");
+    assert!(answer.err.contains("no node is a controller"), "{answer:?}");
+    assert!(answer.err.contains("broker.properties"), "{answer:?}");
 }
 
 /// Repeated batches in a log are damage from outside. They do not violate any rule of Kafka.

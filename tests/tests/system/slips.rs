@@ -76,7 +76,7 @@ fn what_cannot_be_meant_is_refused() {
         ("at 5s sotp 1", "`sotp` is not a command"),
         (
             "set 1 process.roles broker\nset 1 controller.quorum.voters 9@h:1\nset 1 listeners PLAINTEXT://h:2",
-            "brokers are not modelled",
+            "declare it with `brokers 1`",
         ),
     ] {
         let answer = run_text(&format!("controllers 1\n{command}\n"));

@@ -30,6 +30,7 @@ pub(crate) struct Source {
     pub(crate) name: String,
     /// Whether it has its usual name in the node's `metadata.log.dir`.
     pub(crate) is_configured: bool,
+    pub(crate) is_of_controller: bool,
     pub(crate) cluster_id: Option<String>,
     /// The offsets of all valid batches, with their epochs.
     pub(super) epochs: Vec<(Range<i64>, i32)>,
@@ -93,6 +94,10 @@ impl Source {
             dir: dir.to_owned(),
             name: name.to_owned(),
             is_configured,
+            is_of_controller: node
+                .config
+                .server()
+                .has_role(config::ProcessRole::Controller),
             cluster_id: meta.and_then(|meta| meta.get("cluster.id").map(str::to_owned)),
             ..Source::default()
         };

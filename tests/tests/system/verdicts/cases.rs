@@ -220,6 +220,7 @@ fn old_broker_feature() {
     let told = [
         "needs upgraded brokers",
         "not checked: the release",
+        "roll broker 11 to 4.4.0",
         "broker 11 is registered with metadata.version up to 3.9-IV0",
     ];
     assert_says(&Site::case("old-broker-feature").run(line), 0, &told);
@@ -229,5 +230,6 @@ fn old_broker_feature() {
 fn small_segments_upgrade() {
     let answer = Site::case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
-    assert_says(&answer, 0, &["not checked: the broker half", "1. start"]);
+    let told = "topic small segment.bytes=10000, below the minimum of 1048576";
+    assert_says(&answer, 1, &["2. roll to 4.4.0", told]);
 }

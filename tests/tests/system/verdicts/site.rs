@@ -104,12 +104,31 @@ impl Site {
         site
     }
 
+    /// The cluster of a folder in `tests/broker-paths`.
+    pub fn with_brokers(name: &str) -> Site {
+        let mut site = Site {
+            folder: TempDir::new().unwrap(),
+            configs: Vec::new(),
+        };
+        let archive = root()
+            .join("tests/broker-paths")
+            .join(name)
+            .join("input.tar.gz");
+        fs::copy(archive, site.path("input.tar.gz")).unwrap();
+        site.shell("tar -xzf input.tar.gz && rm input.tar.gz");
+        site.adopt("");
+        site
+    }
+
     /// Adds the configurations in a folder, with their relative paths made absolute.
     pub fn adopt(&mut self, folder: &str) {
         for config in files(&self.path(folder), ".properties") {
             for key in ["log.dirs", "metadata.log.dir"] {
-                if let Some(dir) = get(&config, key) {
-                    set(&config, key, self.path(&dir).to_str().unwrap());
+                if let Some(dirs) = get(&config, key) {
+                    let dirs = dirs
+                        .split(',')
+                        .map(|dir| self.path(dir).display().to_string());
+                    set(&config, key, &dirs.collect::<Vec<_>>().join(","));
                 }
             }
             self.configs.push(config.display().to_string());
