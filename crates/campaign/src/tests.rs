@@ -1,4 +1,4 @@
-use rehearse::upgrade::{Scope, published};
+use rehearse::upgrade::Scope;
 use releases::Release;
 use search::explore::{Exploration, Profile, Quirks};
 
@@ -22,7 +22,7 @@ fn any_order_and_grouping_of_stored_summaries_gives_the_same() {
         Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], quirks.clone()).unwrap();
     for campaign in [
         Campaign::of_faults(exploration, false),
-        Campaign::of_paths(published(), Scope::Supported, quirks),
+        Campaign::of_paths(Release::DRAWN.to_vec(), Scope::Supported, quirks),
     ] {
         let seeds: Vec<Summary> = (1..=6)
             .map(|seed| Summary::of(&campaign.seed(seed, &[])))

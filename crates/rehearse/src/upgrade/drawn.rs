@@ -5,6 +5,7 @@ use disk::Operation;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use releases::Release;
+use releases::raft::VoterRecords;
 
 use super::path::{Checkpoints, Leg, Path, Start};
 use super::standing::Standing;
@@ -38,7 +39,7 @@ const MAX_STEPS: u64 = 5;
 const TRIES: usize = 16;
 
 impl Path {
-    /// The path of a seed, among all published releases.
+    /// The path of a seed, among [`Release::DRAWN`].
     pub fn drawn(seed: u64, scope: Scope) -> Self {
         Path::drawn_among(seed, scope, &Release::DRAWN)
     }
@@ -76,7 +77,12 @@ struct Draw<'a> {
 impl Draw<'_> {
     fn path(&mut self) -> Option<Path> {
         self.is_beyond = false;
-        let quorum = self.one(&[QuorumKind::Static, QuorumKind::Dynamic]);
+        let mut rules = self.releases.iter().map(|release| release.rules());
+        let quorum = if rules.any(|one| one.raft.voter_records == VoterRecords::Unsupported) {
+            QuorumKind::Static
+        } else {
+            self.one(&[QuorumKind::Static, QuorumKind::Dynamic])
+        };
         let tool = self.release();
         let mut path = Path {
             quorum,

@@ -3,6 +3,7 @@ use std::fmt;
 use config::AutoJoin;
 use determinism::Rng;
 use records::NodeId;
+use releases::raft::VoterRecords;
 use releases::{Definitions, Release, Rules};
 
 use super::{Cluster, Supervision};
@@ -65,6 +66,12 @@ const TRANSACTION_BUGS: [&str; 3] = [
 /// An idle leader writes a record after this time.
 const SILENCE: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
 
+/// Whether one of the releases lacks KIP-853, and thus dynamic quorums and controllers that are not voters.
+fn has_only_static_voters(rules: &[Rules]) -> bool {
+    let mut kinds = rules.iter().map(|one| one.raft.voter_records);
+    kinds.any(|kind| kind == VoterRecords::Unsupported)
+}
+
 impl ClusterShape {
     /// Draws a cluster in which each node runs one of `rules`, but not all nodes the same. If they are not given, it
     /// also draws the kind of quorum and its size.
@@ -80,7 +87,11 @@ impl ClusterShape {
         } else {
             QuorumKind::Dynamic
         };
-        let quorum = quorum.unwrap_or(drawn);
+        let quorum = if has_only_static_voters(rules) {
+            QuorumKind::Static
+        } else {
+            quorum.unwrap_or(drawn)
+        };
         let drawn = rng.pick(sizes).copied().unwrap_or(3);
         let size = voters.unwrap_or(drawn);
         let mut shape = Self::of(seed, quorum, size, |_| {
@@ -162,6 +173,9 @@ impl ClusterShape {
 
     /// Adds controllers that are not voters, and may become voters later.
     pub(crate) fn with_observers(mut self, count: u64, rules: &[Rules]) -> Self {
+        if has_only_static_voters(rules) {
+            return self;
+        }
         let mut rng = Rng::from_seed(self.seed).fork("observers");
         for _ in 0..count {
             let own = rng.pick(rules).cloned();

@@ -8,7 +8,8 @@ use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
 use engine::run::Quirks;
 use releases::Release;
-use search::explore::{Exploration, QuorumKind, Selection, Situation};
+use releases::raft::VoterRecords;
+use search::explore::{Exploration, Profile, QuorumKind, Selection, Situation};
 
 use super::profile_parser::ProfileParser;
 use super::releases_of::ReleaseSet;
@@ -90,7 +91,7 @@ pub struct ExploreArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
-    /// default is the newest release, and all releases for profile upgrade
+    /// default is the newest release, and releases from 3.9.1 on for profile upgrade
     #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
     /// The situations into which the quorum may be brought; by default all of them
@@ -102,7 +103,7 @@ pub struct ExploreArgs {
     /// The kind of quorum; by default it is drawn
     #[arg(long, value_name = "KIND", value_parser = quorum_parser())]
     pub quorum: Option<QuorumKind>,
-    /// Print a table, one line for each situation, kind of quorum and release (without --kafka: the last patch of every release)
+    /// Print a table, one line for each situation, kind of quorum and release (without --kafka: one release of each line from 3.9 on)
     #[arg(long)]
     pub table: bool,
     /// Let each path of profile upgrade contain one step that Kafka's documentation does not support, such as a server that is
@@ -189,6 +190,7 @@ impl ExploreArgs {
         } else {
             releases
         };
+        self.check_kind_of_quorum(releases, &selection)?;
         let quirks = self.quirks_on(releases)?;
         let exploration = match &self.profile {
             SeedKind::Faults(profile) => {
@@ -212,6 +214,30 @@ impl ExploreArgs {
             .with(selection)
             .map(|exploration| Campaign::of_faults(exploration, self.new_only))
             .map_err(|error| Diagnosis::new(error.to_string()))
+    }
+
+    /// Refuses runs that need KIP-853 on a release that lacks it.
+    fn check_kind_of_quorum(
+        &self,
+        releases: &[Release],
+        selection: &Selection,
+    ) -> Result<(), Diagnosis> {
+        let quorum = match &self.profile {
+            SeedKind::Faults(Profile::Membership) => Some(QuorumKind::Dynamic),
+            SeedKind::Recipe { recipe, .. } => selection.quorum.or(recipe.quorum),
+            SeedKind::Faults(_) | SeedKind::UpgradePath => selection.quorum,
+        };
+        let lacks =
+            |release: &&Release| release.rules().raft.voter_records == VoterRecords::Unsupported;
+        match releases.iter().find(lacks) {
+            Some(release) if quorum == Some(QuorumKind::Dynamic) => {
+                let problem =
+                    format!("these runs need a dynamic quorum, but Kafka {release} has none");
+                let advice = "use --quorum static and a profile other than membership, or Kafka 3.9 or later";
+                Err(Diagnosis::new(problem).advice(advice))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The bugs that are added to these releases, and removed from them.

@@ -2,6 +2,7 @@
 
 use rayon::prelude::*;
 use releases::Release;
+use releases::raft::VoterRecords;
 use scenario::action::QuorumKind;
 
 use super::cell::{Cell, CellOutcome};
@@ -16,14 +17,14 @@ pub(super) struct Matrix {
 impl Matrix {
     /// Formats and starts everything, in parallel.
     pub(super) fn compute() -> Self {
-        let formatted: Vec<(Release, QuorumKind)> = pairs(&Release::ALL);
+        let formatted: Vec<(Release, QuorumKind)> = pairs(&compared());
         let formatted: Vec<(Release, QuorumKind, Prepared)> = formatted
             .into_par_iter()
             .map(|(formatter, quorum)| (formatter, quorum, Prepared::formatted(formatter, quorum)))
             .collect();
         let starts: Vec<_> = formatted
             .iter()
-            .flat_map(|row| Release::ALL.map(|server| (row, server)))
+            .flat_map(|row| compared().into_iter().map(move |server| (row, server)))
             .collect();
         let formatters = starts
             .into_par_iter()
@@ -36,7 +37,7 @@ impl Matrix {
             .collect();
         let starts: Vec<_> = pairs(&DirectoryState::ALL)
             .into_iter()
-            .flat_map(|row| Release::ALL.map(|server| (row, server)))
+            .flat_map(|row| compared().into_iter().map(move |server| (row, server)))
             .collect();
         let states = starts
             .into_par_iter()
@@ -52,6 +53,13 @@ impl Matrix {
             .collect();
         Matrix { formatters, states }
     }
+}
+
+/// The releases of the matrix: those that have both kinds of quorum.
+pub(super) fn compared() -> Vec<Release> {
+    let has_both =
+        |release: &Release| release.rules().raft.voter_records != VoterRecords::Unsupported;
+    Release::ALL.into_iter().filter(has_both).collect()
 }
 
 fn pairs<T: Copy>(rows: &[T]) -> Vec<(T, QuorumKind)> {

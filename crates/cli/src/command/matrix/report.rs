@@ -11,7 +11,7 @@ use scenario::action::QuorumKind;
 use viewer::{Grid, GridCell, GridRow};
 
 use super::cell::{Cell, CellOutcome, Write};
-use super::cells::Matrix;
+use super::cells::{Matrix, compared};
 use super::prepared::DirectoryState;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, viewed};
@@ -70,7 +70,7 @@ pub(super) fn save(path: &Path, matrix: &Matrix, typed: &[String]) -> Result<(),
 
 fn newest() -> Vec<Release> {
     let of = |rules: RuleSet| {
-        let mut releases = Release::ALL.into_iter().rev();
+        let mut releases = compared().into_iter().rev();
         releases.find(|release| release.rule_set() == rules)
     };
     RuleSet::ALL.into_iter().filter_map(of).collect()

@@ -8,7 +8,7 @@ use releases::Release;
 use scenario::action::QuorumKind;
 
 use super::cell::{Cell, CellOutcome};
-use super::cells::Matrix;
+use super::cells::{Matrix, compared};
 use super::prepared::DirectoryState;
 use terminal::console::Tone;
 use terminal::{Console, Style};
@@ -32,7 +32,10 @@ pub fn print(console: &mut Console, matrix: &Matrix) -> io::Result<()> {
             "{} {columns}",
             console.paint(Tone::Strong, &title)
         )?;
-        let rows = Release::ALL.map(|row| (row.name().to_owned(), row));
+        let rows = compared()
+            .into_iter()
+            .map(|row| (row.name().to_owned(), row));
+        let rows: Vec<_> = rows.collect();
         table(console, &rows, quorum, &matrix.formatters)?;
     }
     for quorum in QuorumKind::ALL {
@@ -63,7 +66,7 @@ fn table<T: PartialEq>(
         Style::Plain => table.force_no_tty(),
         Style::Colour => table.enforce_styling(),
     };
-    table.set_header(std::iter::once("").chain(Release::ALL.iter().map(|server| server.name())));
+    table.set_header(std::iter::once("").chain(compared().into_iter().map(Release::name)));
     for (name, row) in rows {
         let of_row = cells
             .iter()
