@@ -193,7 +193,7 @@ fn what_only_some_releases_refuse() {
     for (more, first, last) in [
         (
             "process.roles=controller,controller",
-            Release::V3_9_1,
+            Release::V3_7_2,
             Release::V4_1_2,
         ),
         ("log.dirs=/a,", Release::V4_2_0, Release::V4_4_0),
@@ -204,12 +204,12 @@ fn what_only_some_releases_refuse() {
         ),
         (
             "controller.quorum.fetch.timeout.ms=-1",
-            Release::V4_1_1,
+            Release::V4_1_0,
             Release::V4_4_0,
         ),
         (
             "zookeeper.metadata.migration.enable=true",
-            Release::V3_9_1,
+            Release::V3_7_2,
             Release::V3_9_2,
         ),
         (

@@ -245,6 +245,7 @@ fn routable_listeners(
         );
     }
     if rules.config.wildcard_controller_listener == WildcardControllerListener::Refused
+        && rules.config.quorum_addresses == QuorumAddresses::Advertised
         && let Some(Listener { name, .. }) = of_controller(UnadvertisedController::AsBound)
             .into_iter()
             .find(is_wildcard)
