@@ -39,16 +39,15 @@ fn every_release_speaks_what_its_jars_say() {
                 .find(|release| release.rule_set() == rule_set)
                 .expect("every rule set has a release");
             let spoken = release.rules().raft.api_versions.versions(api_key);
-            let (first, last) = spoken.expect("in the table").into_inner();
-            let range = if first == last {
-                first.to_string()
-            } else {
-                format!("{first}-{last}")
+            let range = match spoken.map(std::ops::RangeInclusive::into_inner) {
+                None => "-".to_owned(),
+                Some((first, last)) if first == last => first.to_string(),
+                Some((first, last)) => format!("{first}-{last}"),
             };
             let fact = values[column(&format!("valid_{line}"))];
             assert_eq!(range, fact, "{} on {release}", values[column("api")]);
             compared += 1;
         }
     }
-    assert_eq!(compared, 2 * 11 * 7);
+    assert_eq!(compared, 2 * 11 * 9);
 }

@@ -59,13 +59,22 @@ pub fn judge(kraftsim: &Kraftsim, cell: &Cell) -> Verdict {
             if cell.outcome.phases.is_empty() {
                 formatted::judge(kraftsim, &cell)
             } else {
-                rehearsed::judge(kraftsim, &cell)
+                rehearsed::judge(kraftsim, &cell, 0)
             }
         });
     match judged {
         Ok(()) => Verdict::Agree,
         Err(verdict) => verdict,
     }
+}
+
+/// Judges the last phase of a cell whose earlier phases ran a release that is not modelled.
+pub fn judge_last_phase(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Verdict {
+    let Some(earlier) = cell.outcome.phases.len().checked_sub(1) else {
+        return Verdict::Skip("no server was started".to_owned());
+    };
+    let judged = rehearsed::judge(kraftsim, cell, earlier);
+    judged.err().unwrap_or(Verdict::Agree)
 }
 
 /// The result of one step. An error is a verdict that ends the judging.

@@ -21,10 +21,15 @@ use crate::recorded::Batch;
 use crate::recorded::golden::{Phase, Segment, Server, SpecPhase};
 use crate::recorded::same::first_unlike;
 
-/// Rehearses every phase, and compares the log after the last one.
-pub fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Judged<()> {
+/// Rehearses every phase after the first `skipped`, and compares the log after the last one.
+pub fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell, skipped: usize) -> Judged<()> {
     let phases = &cell.outcome.phases;
-    for (at, (expected, spec)) in phases.iter().zip(&cell.spec.phases).enumerate() {
+    for (at, (expected, spec)) in phases
+        .iter()
+        .zip(&cell.spec.phases)
+        .enumerate()
+        .skip(skipped)
+    {
         let number = at + 1;
         let base = cell.work().join(format!("phase-{number}"));
         // This must happen before `@WORK@` is replaced, because the recorder saw the files in this form.

@@ -162,7 +162,11 @@ fn every_release_finds_what_was_there() {
         })
         .map(|(cell, (label, id), saved)| {
             let name = format!("{cell}, {label}, node {id}");
-            for release in Release::ALL {
+            // 3.9 and later wrote these directories, many of them with voter sets. Earlier releases cannot read them.
+            for release in Release::ALL
+                .into_iter()
+                .filter(|release| *release >= Release::V3_9_0)
+            {
                 opens(&name, id, &saved, release);
             }
             1

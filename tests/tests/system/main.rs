@@ -37,6 +37,7 @@ mod lived_directories;
 mod loading;
 mod museum_page;
 mod mutants;
+mod new_releases;
 mod not_read;
 mod opened_by_kafka;
 mod pages;

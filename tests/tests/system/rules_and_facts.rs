@@ -158,7 +158,7 @@ fn defaults(rules: &Rules) -> [(&'static str, i64); 18] {
     let lines = [
         ("process.roles", "controller"),
         ("node.id", "1"),
-        ("controller.quorum.bootstrap.servers", "localhost:9093"),
+        ("controller.quorum.voters", "1@localhost:9093"),
         ("controller.listener.names", "CONTROLLER"),
         ("listeners", "CONTROLLER://localhost:9093"),
     ];

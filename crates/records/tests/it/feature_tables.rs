@@ -150,7 +150,7 @@ fn check_activation(table: &FeatureTable, version: MetadataVersion, row: &Row) {
         _ => "no",
     };
     assert_eq!(min_isr, row["min_isr_config_written_at_activation"]);
-    let zk = transactions && table.line == records::feature::Line::V3_9;
+    let zk = transactions && table.line <= records::feature::Line::V3_9;
     assert_eq!(row["zk_state_record_at_activation"].starts_with("yes"), zk);
 }
 

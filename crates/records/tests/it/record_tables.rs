@@ -167,9 +167,9 @@ fn control_record_schemas_match_every_row() {
     }
 }
 
-/// The level with this name on a line, or, without a line, on the first line that has it.
+/// The level with this name on a line, or, without a line, on the newest line that has it.
 fn level(line: Line, name: &str) -> i16 {
-    let lines = std::iter::once(line).chain(Line::ALL);
+    let lines = std::iter::once(line).chain(Line::ALL.into_iter().rev());
     let mut levels = lines.filter_map(|line| FeatureTable::of(line).metadata_version_named(name));
     levels
         .next()
@@ -206,19 +206,19 @@ fn note_written(row: &Row, spoken: &mut BTreeMap<(Line, i16, RecordKind), i16>) 
 #[test]
 fn written_versions_match_every_row() {
     let mut rows = facts("metadata_record_versions.tsv");
-    // The rows of `PartitionChangeRecord` describe the limits of 3.9 in words. They are the same as for
+    // The rows of `PartitionChangeRecord` describe the limits up to 3.9 in words. They are the same as for
     // `PartitionRecord`.
-    let of_3_9: Vec<Row> = rows
+    let before_4_0: Vec<Row> = rows
         .iter()
-        .filter(|row| row["record"] == "PartitionRecord" && row["branches"] == "3.9")
+        .filter(|row| row["record"] == "PartitionRecord" && row["branches"].starts_with("3."))
         .map(|row| {
             let mut row = row.clone();
             row.insert("record".into(), "PartitionChangeRecord".into());
             row
         })
         .collect();
-    assert_eq!(of_3_9.len(), 2);
-    rows.extend(of_3_9);
+    assert_eq!(before_4_0.len(), 6);
+    rows.extend(before_4_0);
     let mut spoken = BTreeMap::new();
     for row in &rows {
         note_written(row, &mut spoken);

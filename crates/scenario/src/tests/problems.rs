@@ -41,9 +41,9 @@ const CASES: &[(&str, &str)] = &[
     (
         "start 1 on 4.5.0",
         "s:2:12: there is no release `4.5.0`\n  start 1 on 4.5.0\n             ^^^^^ release `4.5.0` is not modelled, \
-         and a neighbouring release may behave differently. \
-         There are 3.9.1, 3.9.2, 4.0.0, 4.0.1, 4.0.2, 4.1.1, 4.1.2, 4.2.0, 4.2.1, 4.3.0, 4.3.1, 4.4.0, \
-         kip-1170",
+         and an earlier release may behave differently. \
+         There are 3.7.2, 3.8.1, 3.9.0, 3.9.1, 3.9.2, 4.0.0, 4.0.1, 4.0.2, 4.1.0, 4.1.1, 4.1.2, 4.2.0, \
+         4.2.1, 4.2.2, 4.3.0, 4.3.1, 4.3.2, 4.4.0, kip-1170",
     ),
     (
         "crash 1 at snc 3 of quorum-state",

@@ -205,8 +205,9 @@ fn no_neighbour_is_suggested_for_another_release() {
     ] {
         for (release, said) in [
             ("7.9.0", "Kafka 3.9"),
-            ("3.9.0", "may behave differently"),
-            ("3.4", "3.9.1"),
+            ("3.8.0", "may behave differently"),
+            ("3.4", "reads the directories of Kafka 3.4"),
+            ("3.5.2", "rehearsed from a restart on a modelled release"),
         ] {
             let text = case.expect(
                 &format!("kraftsim {command} {release}"),
@@ -217,4 +218,12 @@ fn no_neighbour_is_suggested_for_another_release() {
         }
     }
     case.expect("kraftsim drive --kafka 4.4", 2, &["did you mean 4.4.0?"]);
+}
+
+#[test]
+fn only_3_9_0_refuses_a_controller_listener_on_all_addresses() {
+    let case = Case::new("release-outside-range");
+    let rehearse = "kraftsim rehearse -c 1.properties -c 2.properties -c 3.properties --seeds 1 --require active";
+    case.expect(&format!("{rehearse} --on 3.9.0"), 2, &["KAFKA-18281"]);
+    case.expect(&format!("{rehearse} --on 3.9.1"), 0, &[]);
 }

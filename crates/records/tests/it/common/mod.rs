@@ -43,7 +43,7 @@ pub fn facts(file: &str) -> Vec<Row> {
 
 /// The line that a fact table names `branch`.
 pub fn line(branch: &str) -> Line {
-    branch.parse().expect("fact tables know the six lines")
+    branch.parse().expect("fact tables name known lines")
 }
 
 /// One field of a flattened schema.
