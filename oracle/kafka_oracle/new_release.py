@@ -36,6 +36,14 @@ def renamed(text: str, old: str, new: str) -> Spec:
     return spec
 
 
+def needs_newer_level(spec: Spec, release: str) -> bool:
+    """Whether the release would have to prepare a file with a metadata.version of a later line."""
+    formats = [step.get("format_elsewhere", {}) for step in spec.get("steps", [])]
+    levels = [one.get("release_version", "") for one in formats if one.get("version") == release]
+    lines = [(int(found[1]), int(found[2])) for level in levels if (found := re.match(r"(\d+)\.(\d+)", level))]
+    return any(line > home.version_key(release)[:2] for line in lines)
+
+
 def cases(release: str) -> list[Spec]:
     """The cases of the nearest well covered release, for this one. The groups take turns, so any beginning is a fair sample."""
     texts = {path.parent.name: path.read_text() for path in sorted(GOLDEN.glob("*/spec.json"))}
@@ -46,7 +54,9 @@ def cases(release: str) -> list[Spec]:
     for name, text in texts.items():
         is_static = set(re.findall(r'"quorum": "([\w-]+)"', text)) <= {"static"}
         if template in text and (is_static or home.version_key(release) >= (3, 9)):
-            groups.setdefault(name[0], []).append(renamed(text, template, release))
+            spec = renamed(text, template, release)
+            if not needs_newer_level(spec, release):
+                groups.setdefault(name[0], []).append(spec)
     # Within a group, similar cases are neighbours. Reversing the bits of the position spreads a sample over the group.
     spread = [[group[at] for at in sorted(range(len(group)), key=lambda at: f"{at:010b}"[::-1])] for group in groups.values()]
     turns = [spec for turn in zip_longest(*spread) for spec in turn if spec]

@@ -1,4 +1,4 @@
-"""Adapts driver/Drive.java to 3.7 and 3.8, which have no Formatter, no KIP-853 and no prepared appends.
+"""Adapts driver/Drive.java to older releases, mainly to 3.7 and 3.8, which have no Formatter, no KIP-853 and no prepared appends.
 
 The responses keep the form of the newer releases: the role Voted is reported as Unattached with a vote, and an atomic append
 as `prepareAppend` followed by `schedulePreparedAppend`.
@@ -118,15 +118,20 @@ ONLY_3_7 = [
 ]
 
 
-def applies(version: str) -> bool:
-    return home.version_key(version) < (3, 9)
+# In these releases, the formatter of an observer learns of a dynamic quorum only from --no-initial-controllers (KAFKA-19719).
+WITH_QUORUM_FLAG = ("3.9.1", "4.0.0", "4.0.1", "4.1.0")
+QUORUM_FLAG = [text("f.run();", "f.setNoInitialControllersFlag(dynamic() && !r.voter); f.run();")]
+
+
+def edits(version: str) -> list[Edit]:
+    if home.version_key(version) >= (3, 9):
+        return QUORUM_FLAG if version in WITH_QUORUM_FLAG else []
+    return BEFORE_3_9 + (ONLY_3_7 if home.version_key(version) < (3, 8) else ONLY_3_8)
 
 
 def adapted(source: str, version: str) -> str:
     """The source for a release. Stops if Drive.java has changed in a place that an edit expects."""
-    if not applies(version):
-        return source
-    for pattern, new in BEFORE_3_9 + (ONLY_3_7 if home.version_key(version) < (3, 8) else ONLY_3_8):
+    for pattern, new in edits(version):
         source, count = re.subn(pattern, new, source, flags=re.S)
         if not count:
             raise SystemExit(f"{version}: Drive.java no longer contains {pattern}; correct {__file__}")
