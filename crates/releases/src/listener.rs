@@ -17,6 +17,13 @@ behaviours! {
         /// There is no limit within a segment, up to the high watermark.
         WholeSegment,
     }
+    /// How a replica knows that a listener needs its first checkpoint.
+    NewListener {
+        /// The listener is at offset 0. It gets the checkpoint only when the high watermark is higher.
+        AtZero,
+        /// The listener has no offset yet.
+        WithoutOffset,
+    }
     /// Which batches of a checkpoint a listener reads.
     SnapshotBatches {
         /// Those with metadata records.
@@ -45,6 +52,9 @@ rules! {
         /// How many bytes can one handleCommit contain?
         committed_read_limit: CommittedReadLimit = EightMebibytes, since V4_3 WholeSegment;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// How does a replica know that a listener needs its first checkpoint?
+        new_listener: NewListener = AtZero, since V3_9 WithoutOffset;
+            "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Which batches of a checkpoint does a listener read?
         snapshot_batches: SnapshotBatches = WithRecords, since V3_8 All;
             "3.7:raft/src/main/java/org/apache/kafka/snapshot/RecordsSnapshotReader.java";

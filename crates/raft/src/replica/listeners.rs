@@ -3,7 +3,7 @@
 use listener::{BrokenContract, Event, ListenerId, ReadMode, SnapshotReader};
 use raft_log::batch::Batch;
 use raft_log::checkpoint::Checkpoint;
-use releases::listener::{CommittedReadLimit, LeaderPromise};
+use releases::listener::{CommittedReadLimit, LeaderPromise, NewListener};
 use releases::{Safeguard, mutant};
 
 use super::Replica;
@@ -143,12 +143,20 @@ impl Shared {
         index: usize,
         high_watermark: i64,
     ) -> Result<(), RaftFault> {
+        let begins_at_zero = self.rules.listener.new_listener == NewListener::AtZero;
+        if begins_at_zero && self.listeners[index].is_new() {
+            self.listeners[index].begin_at_smallest_offset();
+        }
         let Some(next) = self.listeners[index].next_expected_offset() else {
             return Ok(());
         };
+        if begins_at_zero && next >= high_watermark {
+            return Ok(());
+        }
         let is_new = self.listeners[index].is_new();
         let is_behind_start = next.max(0) < self.log.start_offset();
-        if !is_new && !is_behind_start {
+        let is_at_beginning = is_new || (begins_at_zero && next == 0);
+        if !is_at_beginning && !is_behind_start {
             return Ok(());
         }
         let prefers_snapshot = self.rules.safeguards.snapshot_for_new_listener.is_present();
@@ -161,7 +169,7 @@ impl Shared {
             self.load(index, &checkpoint);
         } else if is_new {
             self.listeners[index].begin_at_smallest_offset();
-        } else {
+        } else if is_behind_start {
             return Err(RaftFault::illegal(format!(
                 "a listener at offset {next} needs a checkpoint: the log starts at {}, the high watermark is \
                  {high_watermark}",
