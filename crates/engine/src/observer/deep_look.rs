@@ -9,6 +9,7 @@ use raft_log::checkpoint::{SnapshotState, parse_name};
 use raft_log::quorum_state;
 use records::{NodeId, OffsetAndEpoch};
 use releases::controller::CheckpointState;
+use releases::listener::LeaderPromise;
 use releases::raft::VoteMemory;
 
 use super::activation;
@@ -186,10 +187,13 @@ impl Look<'_> {
         hearer: Listener,
         heard: Callback,
     ) -> Option<BrokenContract> {
+        // Without this promise, only the listener's own contract knows whether the replica had resigned.
+        let promise = self.machine.started_rules().listener.leader_promise;
         let (position, snapshot_epoch) = &mut seen.deep.listeners[hearer as usize];
         match heard {
             Callback::Commit(_, last) => *position = last.saturating_add(1),
             Callback::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
+            Callback::LeaderChange(_) if promise == LeaderPromise::UnlessResigned => {}
             Callback::LeaderChange(news) if news.is_leader(self.machine.id()) => {
                 let log = self.notes.invariants.logs().of(self.machine.id())?;
                 let passed = log
