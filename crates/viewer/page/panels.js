@@ -6,11 +6,13 @@ const FACTS = [
   ["role", (node) => node.role || "–"],
   ["epoch", (node) => node.epoch ?? "–"],
   ["high watermark", (node) => node.committed ?? "unknown"],
-  ["controller", (node) => (node.active !== null ? "active" : node.up ? "standby" : "–")],
+  ["controller", (node) => (node.active !== null ? "active" : node.up && !node.isOnlyBroker ? "standby" : "–")],
   ["its last callback", (node) => lastCallback(node, "controller")],
   ["its queue", (_, { queue, awaited }) => [...queue, ...awaited.map((offset) => `replies wait for offset ${offset}`)].join(", ") || "–"],
   ["last callback of the metadata loader", (node) => lastCallback(node, "loader")],
 ];
+
+const BROKER_FACT = ["broker", (node) => node.broker || "–"];
 
 function lastCallback({ heard, position }, listener) {
   if (!heard[listener]) return "–";
@@ -19,7 +21,8 @@ function lastCallback({ heard, position }, listener) {
 
 function showNodes(run, before, after, recordedBefore, recorded) {
   const head = [element("td"), ...run.nodes.map((id) => element("th", `node ${id}`))];
-  const rows = FACTS.map(([name, fact]) => {
+  const facts = placesOf(run, "broker").length ? [...FACTS, BROKER_FACT] : FACTS;
+  const rows = facts.map(([name, fact]) => {
     const cells = run.nodes.map((id) => {
       const text = String(fact(after.get(id), recorded.get(id)));
       return element("td", text, text === String(fact(before.get(id), recordedBefore.get(id))) ? "" : "changed");
@@ -32,8 +35,9 @@ function showNodes(run, before, after, recordedBefore, recorded) {
 
 // The main facts of each node, at the end of its lane.
 function showGlance(run, before, after) {
+  const workOf = (node) => (node.isOnlyBroker ? `broker ${node.broker}` : `${node.active === null ? "standby" : "active"} controller`);
   const linesOf = (node) => (node.up
-    ? [node.role ? `${node.role}, epoch ${node.epoch}` : "starts", `${node.active === null ? "standby" : "active"} controller, ${node.release}`, `high watermark ${node.committed ?? "unknown"}`]
+    ? [node.role ? `${node.role}, epoch ${node.epoch}` : "starts", `${workOf(node)}, ${node.release}`, `high watermark ${node.committed ?? "unknown"}`]
     : ["down", node.why]);
   by("glance").style.setProperty("--lane", `${LANE}px`);
   by("glance").replaceChildren(element("p", "After the selected event", "soft"), ...run.nodes.map((id) => {

@@ -1,7 +1,7 @@
 // The state of every node after each event. Copies of some states are stored, so a step back replays only a few events.
 
 function freshNode() {
-  return { up: false, release: "", role: "", epoch: null, active: null, committed: null, log: [], heard: {}, position: {}, why: "" };
+  return { up: false, release: "", role: "", epoch: null, active: null, broker: "", committed: null, log: [], heard: {}, position: {}, why: "" };
 }
 
 class States {
@@ -27,12 +27,13 @@ class States {
     if (!node) return;
     switch (kind) {
       // A new process reads its log from the beginning.
-      case "start": Object.assign(node, freshNode(), { up: true, release: a }); break;
+      case "start": Object.assign(node, freshNode(), { up: true, release: a, isOnlyBroker: Boolean(this.run.onlyBrokers?.includes(id)) }); break;
       case "refuse": Object.assign(node, freshNode(), { why: a }); break;
-      case "end": Object.assign(node, { up: false, role: "", active: null, why: a }); break;
+      case "end": Object.assign(node, { up: false, role: "", active: null, broker: "", why: a }); break;
       case "role": node.role = a; node.epoch = b; break;
       case "active": node.active = a; break;
       case "renounce": node.active = null; break;
+      case "broker": node.broker = b; break;
       case "commit": node.committed = a; break;
       case "callback": {
         node.heard = { ...node.heard, [a]: b };

@@ -299,7 +299,7 @@ class Timeline {
     for (const id of this.run.nodes) {
       const band = this.bands.findLast((one) => one.id === id && one.from <= selected);
       painter.rect(0, this.lanes.get(id), LABEL - 2, LANE, ink("ground"));
-      painter.text(`node ${id}`, 4, this.lanes.get(id) + 18, ink("ink"));
+      painter.text(`${this.run.onlyBrokers?.includes(id) ? "broker" : "node"} ${id}`, 4, this.lanes.get(id) + 18, ink("ink"));
       painter.text(band?.release ?? "", 4, this.lanes.get(id) + 33, ink("soft"));
     }
   }
