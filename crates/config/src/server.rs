@@ -164,13 +164,13 @@ fn process_roles(values: &Values) -> Result<Vec<ProcessRole>, ConfigError> {
     Ok(roles)
 }
 
-fn node_id(rules: &Rules, values: &Values, roles: &[ProcessRole]) -> Result<NodeId, ConfigError> {
+fn node_id(rules: &Rules, values: &Values, kinds: &[ProcessRole]) -> Result<NodeId, ConfigError> {
     let (node, broker) = (values.int("node.id", -1), values.int("broker.id", -1));
     if node != broker {
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
     match values.rules.zookeeper_server {
-        ZooKeeperServer::Known => validate::zookeeper_days(values, rules.features, roles, node)?,
+        ZooKeeperServer::Known => validate::zookeeper_days(values, rules.features, kinds, node)?,
         ZooKeeperServer::Gone => {}
     }
     Ok(NodeId(node))
