@@ -109,7 +109,11 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         let nodes: Vec<i32> = outcome.left.iter().map(|left| left.node.0).collect();
         map.serialize_entry("nodes", &nodes)?;
-        let only_brokers = outcome.left.iter().filter(|left| left.properties.get("process.roles").is_some_and(|roles| roles.trim() == "broker"));
+        let only_brokers = outcome.left.iter().filter(|left| {
+            left.properties
+                .get("process.roles")
+                .is_some_and(|roles| roles.trim() == "broker")
+        });
         let only_brokers: Vec<i32> = only_brokers.map(|left| left.node.0).collect();
         if !only_brokers.is_empty() {
             map.serialize_entry("onlyBrokers", &only_brokers)?;
