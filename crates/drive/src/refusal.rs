@@ -84,6 +84,9 @@ impl CommandRefusal {
         let exception = match error {
             AppendError::NotLeader { .. } => "org.apache.kafka.raft.errors.NotLeaderException",
             AppendError::FutureEpoch { .. } | AppendError::NoRecords => ILLEGAL_ARGUMENT,
+            AppendError::UnexpectedBaseOffset { .. } => {
+                "org.apache.kafka.raft.errors.UnexpectedBaseOffsetException"
+            }
             AppendError::TooManyBatches { .. } => "java.lang.IllegalStateException",
             AppendError::BatchTooLarge { .. } => BATCH_TOO_LARGE,
             AppendError::TooLong { .. } => RUNTIME,

@@ -23,6 +23,17 @@ pub trait RaftClient {
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError>;
 
+    /// The same, but refused unless the first record gets `base_offset`. This default cannot check that.
+    fn prepare_append_at(
+        &mut self,
+        now: Time,
+        epoch: i32,
+        _base_offset: i64,
+        records: &[VersionedRecord],
+    ) -> Result<i64, AppendError> {
+        self.prepare_append(now, epoch, records)
+    }
+
     /// Allows the prepared records to be written. This happens when the linger time has passed or the batch is full.
     fn schedule_prepared_append(&mut self, now: Time) -> Result<(), AppendError>;
 
@@ -83,6 +94,9 @@ pub enum AppendError {
         /// The epoch that this replica leads.
         current: i32,
     },
+    /// `UnexpectedBaseOffsetException`, before 3.9.
+    #[error("the append must begin at offset {wanted}, but the next offset is {next}")]
+    UnexpectedBaseOffset { wanted: i64, next: i64 },
     /// The append contains no records.
     #[error("append without records")]
     NoRecords,

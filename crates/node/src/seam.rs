@@ -79,6 +79,24 @@ impl<W: SeamWatcher> RaftClient for Watched<'_, W> {
         outcome
     }
 
+    fn prepare_append_at(
+        &mut self,
+        now: Time,
+        epoch: i32,
+        base_offset: i64,
+        records: &[VersionedRecord],
+    ) -> Result<i64, AppendError> {
+        let outcome = self
+            .replica
+            .prepare_append_at(now, epoch, base_offset, records);
+        self.watcher.asked(RaftCall::PrepareAppend {
+            epoch,
+            records,
+            outcome: &outcome,
+        });
+        outcome
+    }
+
     fn schedule_prepared_append(&mut self, now: Time) -> Result<(), AppendError> {
         self.watcher.asked(RaftCall::SchedulePreparedAppend);
         self.replica.schedule_prepared_append(now)

@@ -109,6 +109,10 @@ impl Accumulator {
         Accumulator { rule, ..self }
     }
 
+    pub(crate) fn next_offset(&self) -> i64 {
+        self.next_offset
+    }
+
     /// Adds the records of one append to the open batch. They cannot be drained before [`Accumulator::allow_drain`].
     /// Returns the offset of the last record.
     pub(crate) fn append(

@@ -134,14 +134,10 @@ fn finished_files(disk: &mut MemDisk) -> Vec<(String, u64)> {
 fn a_crash_at_any_operation_leaves_directories_formatted_or_not() {
     for release in Release::ALL {
         let rules = release.rules();
-        let has_voter_records = rules.raft.voter_records != VoterRecords::Unsupported;
-        let request = |already_formatted| {
-            let mut request = request(already_formatted);
-            if !has_voter_records {
-                request.quorum = FormatRequest::new("cluster").quorum;
-            }
-            request
-        };
+        // These have no --standalone.
+        if rules.raft.voter_records == VoterRecords::Unsupported {
+            continue;
+        }
         let mut whole = MemDisk::new();
         format(&rules, &mut whole, &request(AlreadyFormatted::Refused)).unwrap();
         let expected = finished_files(&mut whole);

@@ -150,7 +150,7 @@ fn compare_schedules(request: &Request, model: Release, folder: &Path) -> Outcom
     fs::create_dir_all(folder)?;
     let version = &request.version;
     let mut kafka = None;
-    let (mut agreed, mut differed, mut cut, mut commands) = (0, 0, 0, 0);
+    let (mut agreed, mut differed, mut refused, mut cut, mut commands) = (0, 0, 0, 0, 0);
     for seed in request.seeds.from..request.seeds.to {
         let (mut schedule, mut ours) =
             Generator::schedule(model, profile(seed, model), seed, request.steps);
@@ -186,6 +186,14 @@ fn compare_schedules(request: &Request, model: Release, folder: &Path) -> Outcom
             agreed += 1;
             continue;
         };
+        // After a failed format, Kafka's driver keeps some of its nodes, and kraftsim none.
+        if [&answers, &ours]
+            .iter()
+            .all(|all| all.first().is_some_and(|init| init["ok"] == false))
+        {
+            refused += 1;
+            continue;
+        }
         differed += 1;
         let command = schedule.get(difference.index).map(ToString::to_string);
         println!(
@@ -194,7 +202,7 @@ fn compare_schedules(request: &Request, model: Release, folder: &Path) -> Outcom
         );
     }
     println!(
-        "{version} against the model of {model}: {agreed} schedules agree, {differed} differ; {commands} commands; \
+        "{version} against the model of {model}: {agreed} schedules agree, {differed} differ, {refused} only agree that the format fails; {commands} commands; \
          {cut} schedules end before an endless loop"
     );
     Ok(differed == 0)

@@ -349,17 +349,14 @@ impl Controller {
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteEnd> {
         // A controller that predicts its offsets replays before it appends, so even a failed append counts (KAFKA-20839).
-        self.has_ever_replayed |= !self.rules.safeguards.offsets_come_from_raft.is_present();
-        let last_offset = raft
-            .prepare_append(now, epoch, records)
-            .map_err(append_failure)?;
+        let predicts = !self.rules.safeguards.offsets_come_from_raft.is_present();
+        self.has_ever_replayed |= predicts;
+        let appended = match self.offsets.next_write_offset().filter(|_| predicts) {
+            Some(base_offset) => raft.prepare_append_at(now, epoch, base_offset, records),
+            None => raft.prepare_append(now, epoch, records),
+        };
+        let last_offset = appended.map_err(append_failure)?;
         let base_offset = last_offset - records.len() as i64 + 1;
-        if !self.rules.safeguards.offsets_come_from_raft.is_present()
-            && self.offsets.next_write_offset() != Some(base_offset)
-        {
-            let text = format!("the controller did not expect the base offset {base_offset}");
-            return Err(WriteFailure::Unexpected(text).into());
-        }
         tracing::debug!(epoch, base_offset, last_offset, "appends records");
         for (index, record) in records.iter().enumerate() {
             let offset = base_offset + index as i64;
@@ -430,7 +427,9 @@ fn request_id(event: &ControllerEvent) -> Option<RequestId> {
 
 fn append_failure(error: AppendError) -> WriteFailure {
     match error {
-        AppendError::NotLeader { .. } => WriteFailure::NotLeader,
+        AppendError::NotLeader { .. } | AppendError::UnexpectedBaseOffset { .. } => {
+            WriteFailure::NotLeader
+        }
         other => WriteFailure::Unexpected(other.to_string()),
     }
 }

@@ -131,6 +131,22 @@ impl RaftClient for Replica {
         Ok(last_offset)
     }
 
+    fn prepare_append_at(
+        &mut self,
+        now: Time,
+        epoch: i32,
+        wanted: i64,
+        records: &[VersionedRecord],
+    ) -> Result<i64, AppendError> {
+        if let State::Leader(leader) = &self.role {
+            let next = leader.accumulator.next_offset();
+            if epoch == self.role.epoch() && next != wanted {
+                return Err(AppendError::UnexpectedBaseOffset { wanted, next });
+            }
+        }
+        self.prepare_append(now, epoch, records)
+    }
+
     fn schedule_prepared_append(&mut self, now: Time) -> Result<(), AppendError> {
         let now_ms = self.shared.config.clock.millis(now);
         let State::Leader(leader) = &mut self.role else {
