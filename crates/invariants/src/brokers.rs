@@ -34,7 +34,7 @@ impl Checker for BrokerImage {
         match seen.what {
             Observed::Commits { offset, .. } => self.committed = self.committed.max(offset),
             Observed::BrokerImage(known) => {
-                let (offset, committed) = (known.offset, self.committed);
+                let (offset, committed) = (known.offset, self.committed.max(logs.given_end()));
                 if offset >= committed {
                     return Err(Breach::BrokerAhead { offset, committed });
                 }
@@ -52,10 +52,12 @@ impl Checker for BrokerImage {
     }
 }
 
+type Supported = Vec<(&'static str, VersionRange)>;
+
 /// Takes the supported levels from the release of a process, and not from its registration.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerFeatures {
-    processes: BTreeMap<Uuid, (Release, Vec<(&'static str, VersionRange)>)>,
+    processes: BTreeMap<Uuid, (Release, Supported)>,
     checked: u64,
 }
 

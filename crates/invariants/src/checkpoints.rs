@@ -30,7 +30,7 @@ impl Checker for CheckpointOfCommitted {
         let Observed::Checkpoint { id, alignment } = seen.what else {
             return Ok(());
         };
-        if id.offset > logs.committed_end() {
+        if id.offset > logs.committed_end().max(logs.given_end()) {
             return Err(Breach::SnapshotUncommitted {
                 end: id.offset,
                 committed: logs.committed_end(),
@@ -125,6 +125,21 @@ mod tests {
             "within a batch"
         );
         assert_eq!(bench.see(1, checkpoint(1, 1, AnyOffset)), Ok(()));
+    }
+
+    #[test]
+    fn only_a_snapshot_that_was_there_at_a_start_counts_as_committed() {
+        let mut bench = Bench::<CheckpointOfCommitted>::new();
+        for offset in [30, 40] {
+            let latest = Some(OffsetAndEpoch { offset, epoch: 1 });
+            assert_eq!(
+                bench.see(1, Observed::LogBegins(LogBegin { start: 30, latest })),
+                Ok(())
+            );
+        }
+        let mut fetched =
+            |offset| bench.see(2, checkpoint(offset, 1, SnapshotAlignment::AnyOffset));
+        assert!(fetched(30).is_ok() && fetched(40).is_err());
     }
 
     #[test]

@@ -33,6 +33,7 @@ pub struct Logs {
     forgotten: ByOffset<i32>,
     forgotten_before: i64,
     committed_end: i64,
+    given_end: i64,
     ladders: Ladders,
 }
 
@@ -96,6 +97,12 @@ impl Logs {
         self.committed_end
     }
 
+    /// The end of the newest snapshot that a process found at its start. Beyond [`Self::committed_end`], an earlier cluster committed
+    /// it, and a replica can fetch it before this one has a high watermark.
+    pub(super) fn given_end(&self) -> i64 {
+        self.given_end
+    }
+
     /// The replays of the committed log.
     pub(super) fn ladders(&self) -> &Ladders {
         &self.ladders
@@ -112,6 +119,14 @@ impl Logs {
             Observed::HighWatermark(offset) => {
                 log.high_watermark = Some(offset);
                 let known = self.committed.len();
+                if offset <= self.given_end
+                    && log.held.is_empty()
+                    && log.ranges.is_empty()
+                    && self.committed_end == 0
+                {
+                    // It has only a given snapshot, which says nothing about the batches.
+                    return known;
+                }
                 let is_old = |held: &Held| held.batch.base_offset() < self.committed_end;
                 let new = log.held[partition_point_near_end(&log.held, is_old)..].iter();
                 for held in new.take_while(|held| held.batch.last_offset() < offset) {
@@ -129,7 +144,10 @@ impl Logs {
                 return known;
             }
             Observed::LogBegins(begin) => {
-                log.checkpoint_end = Some(begin.latest.map_or(0, |id| id.offset));
+                let end = begin.latest.map_or(0, |id| id.offset);
+                if log.checkpoint_end.replace(end).is_none() {
+                    self.given_end = self.given_end.max(end);
+                }
                 self.forget_no_ops();
             }
             // Without the beginning of the log, a replay cannot be compared with anything.

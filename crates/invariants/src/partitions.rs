@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use image::MetadataImage;
+use records::NodeId;
 use records::metadata::PartitionRecord;
-use releases::replication::LastKnownLeader;
+use releases::replication::{LastKnownLeader, NewIncarnation};
 
 use super::logs::Logs;
 use super::{Breach, Checker, Observation, Observed};
@@ -18,6 +19,10 @@ pub(super) struct Partitions {
     has_brokers: bool,
     /// Whether a release has run that elects the last known leader while it registers, and is still fenced.
     elects_fenced: bool,
+    /// Whether a release has run that leaves the partitions unchanged if a new process replaces an unfenced one.
+    keeps_leaders: bool,
+    /// The brokers that were replaced in this way, until they are unfenced.
+    replaced: BTreeSet<i32>,
     last: Option<(i64, MetadataImage)>,
 }
 
@@ -40,8 +45,9 @@ impl Checker for Partitions {
         if let Observed::Image(known) = seen.what
             && self.has_brokers
         {
-            self.elects_fenced |=
-                known.rules.replication.last_known_leader == LastKnownLeader::EvenIfFenced;
+            let rules = &known.rules.replication;
+            self.elects_fenced |= rules.last_known_leader == LastKnownLeader::EvenIfFenced;
+            self.keeps_leaders |= rules.new_incarnation == NewIncarnation::UncleanWithElrRecords;
         }
         match seen.what {
             Observed::BrokerStarted { .. } => self.has_brokers = true,
@@ -52,7 +58,7 @@ impl Checker for Partitions {
                 let before = self.last.replace((known.offset, known.image.clone()));
                 if let Some((_, before)) = before.filter(|(_, before)| before.hash() != known.hash)
                 {
-                    return compare(&before, known.image, known.offset, self.elects_fenced);
+                    return self.compare(&before, known.image, known.offset);
                 }
             }
             _ => {}
@@ -61,49 +67,63 @@ impl Checker for Partitions {
     }
 }
 
-fn compare(
-    before: &MetadataImage,
-    now: &MetadataImage,
-    offset: i64,
-    elects_fenced: bool,
-) -> Result<(), Breach> {
-    let unfenced = |image: &MetadataImage| -> BTreeSet<i32> {
-        image
-            .cluster()
-            .brokers()
-            .filter(|one| !one.fenced)
-            .map(|one| one.broker_id)
-            .collect()
-    };
-    let (was_unfenced, is_unfenced) = (unfenced(before), unfenced(now));
-    let fenced: Vec<&i32> = was_unfenced.difference(&is_unfenced).collect();
-    for topic in now.topics().iter() {
-        let old_topic = before.topics().with_id(topic.id());
-        // Images share what has not changed.
-        if fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
-            continue;
-        }
-        for new in topic.partitions() {
-            let old = old_topic.and_then(|topic| topic.partition(new.partition_id));
-            if old == Some(new) && !fenced.iter().any(|id| new.isr.contains(id)) {
+impl Partitions {
+    fn compare(
+        &mut self,
+        before: &MetadataImage,
+        now: &MetadataImage,
+        offset: i64,
+    ) -> Result<(), Breach> {
+        let unfenced = |image: &MetadataImage| -> BTreeSet<i32> {
+            image
+                .cluster()
+                .brokers()
+                .filter(|one| !one.fenced)
+                .map(|one| one.broker_id)
+                .collect()
+        };
+        let (was_unfenced, mut is_unfenced) = (unfenced(before), unfenced(now));
+        let epoch = |image: &MetadataImage, id: i32| {
+            image
+                .cluster()
+                .broker(NodeId(id))
+                .map(|one| one.broker_epoch)
+        };
+        let is_replaced = |id: &&i32| self.keeps_leaders && epoch(before, **id) < epoch(now, **id);
+        self.replaced
+            .extend(was_unfenced.iter().filter(is_replaced));
+        self.replaced.retain(|id| !is_unfenced.contains(id));
+        is_unfenced.extend(&self.replaced);
+        let fenced: Vec<&i32> = was_unfenced.difference(&is_unfenced).collect();
+        for topic in now.topics().iter() {
+            let old_topic = before.topics().with_id(topic.id());
+            // Images share what has not changed.
+            if fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
                 continue;
             }
-            let is_excused =
-                elects_fenced && new.leader_recovery_state == RECOVERING && new.isr == [new.leader];
-            if let Some(what) = wrong_state(new, &is_unfenced)
-                .filter(|_| !is_excused)
-                .or_else(|| wrong_change(old?, new))
-            {
-                let partition = format!("{}-{}", topic.name(), new.partition_id);
-                return Err(Breach::PartitionState {
-                    partition,
-                    offset,
-                    what,
-                });
+            for new in topic.partitions() {
+                let old = old_topic.and_then(|topic| topic.partition(new.partition_id));
+                if old == Some(new) && !fenced.iter().any(|id| new.isr.contains(id)) {
+                    continue;
+                }
+                let is_excused = self.elects_fenced
+                    && new.leader_recovery_state == RECOVERING
+                    && new.isr == [new.leader];
+                if let Some(what) = wrong_state(new, &is_unfenced)
+                    .filter(|_| !is_excused)
+                    .or_else(|| wrong_change(old?, new))
+                {
+                    let partition = format!("{}-{}", topic.name(), new.partition_id);
+                    return Err(Breach::PartitionState {
+                        partition,
+                        offset,
+                        what,
+                    });
+                }
             }
         }
+        Ok(())
     }
-    Ok(())
 }
 
 fn wrong_state(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {

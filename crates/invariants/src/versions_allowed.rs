@@ -3,7 +3,7 @@
 use raft::message::ApiKey;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
-use records::feature::{Line, MetadataVersion};
+use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
@@ -91,6 +91,10 @@ impl VersionsAllowed {
             let of_lines = |version| {
                 Line::ALL
                     .into_iter()
+                    // The unstable levels of 3.7 and 3.8 had other meanings under the same numbers.
+                    .filter(|line| {
+                        *line >= Line::V3_9 || version <= FeatureTable::of(*line).latest_production
+                    })
                     .filter_map(move |line| record_version_for(line, kind, version))
                     .max()
             };

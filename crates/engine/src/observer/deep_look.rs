@@ -269,7 +269,8 @@ impl Look<'_> {
 
     /// Reports changes of the metadata that the loader and the controller know.
     pub(super) fn knowledge(&mut self, seen: &mut Seen, node: &Node) {
-        if let Some(loader) = node.loader() {
+        // A broker's loader skips a record that its release cannot apply, and the broker warns of it.
+        if let Some(loader) = node.loader().filter(|loader| loader.faults().is_empty()) {
             let image = loader.provenance().last_contained_offset;
             if image != seen.deep.image {
                 seen.deep.image = image;
@@ -311,6 +312,9 @@ impl Look<'_> {
             self.note(JournalEvent::Warned(warning.clone()));
         }
         if let Some((image, offset)) = broker.metadata()
+            && node
+                .loader()
+                .is_some_and(|loader| loader.faults().is_empty())
             && seen.broker_offset.replace(offset) != Some(offset)
         {
             self.know(Observed::BrokerImage, offset, image, node);

@@ -9,6 +9,7 @@
 mod admin_changes;
 mod agent;
 mod answers;
+mod broker_processes;
 mod facts;
 mod liveness;
 mod partitions;

@@ -52,7 +52,7 @@ impl<'a> PartitionStates<'a> {
     pub fn count(self, wanted: PartitionState) -> i64 {
         let mut count = 0;
         self.visit(&[], |_, _, state| {
-            count += i64::from(state == wanted || wanted == PartitionState::UnderReplicated)
+            count += i64::from(state == wanted || wanted == PartitionState::UnderReplicated);
         });
         count
     }

@@ -17,7 +17,7 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "isolate lider",
-        "s:2:9: `lider` is not one of `active`, `all`, `followers`, `leader`, `old-leader`, a node \
+        "s:2:9: `lider` is not one of `active`, `all`, `brokers`, `controllers`, `followers`, `leader`, `old-leader`, a node \
          number\n  isolate lider\n          ^^^^^ did you mean `leader`?",
     ),
     (
@@ -35,7 +35,7 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "run until active",
-        "s:2:17: something is missing: one of `active`, `all`, `and`, `followers`, `leader`, `old-leader`, \
+        "s:2:17: something is missing: one of `active`, `all`, `and`, `brokers`, `controllers`, `followers`, `leader`, `old-leader`, \
          `within`, a node number\n  run until active\n                  ^",
     ),
     (

@@ -23,7 +23,7 @@ impl Run {
                 "its heartbeats do not reach the controller".to_owned()
             }
             None if broker.registration().is_none() => {
-                "it has not read its own registration".to_owned()
+                "it has not read its own registration: check its voters or bootstrap servers, and its cluster id".to_owned()
             }
             None => format!("it {}", broker.state().words()),
         })

@@ -204,7 +204,14 @@ impl Run {
                 return false;
             }
         }
-        found.say(|| "it is so".to_owned());
+        found.say(|| {
+            if any {
+                "it is so"
+            } else {
+                "there is no such node"
+            }
+            .to_owned()
+        });
         any
     }
 

@@ -1,0 +1,125 @@
+//! Starts, stops and runs the [brokers without a machine](super::registered_brokers).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use invariants::Observed;
+use node::Broker;
+use records::{NodeId, Uuid};
+use releases::Release;
+use scenario::Span;
+
+use super::registered_brokers::{RegisteredBroker, RegisteredBrokers};
+use super::run::Run;
+use crate::observer::JournalEvent;
+
+impl Run {
+    /// The brokers that `start-broker` has started, by id.
+    pub fn registered_brokers(&self) -> &BTreeMap<NodeId, RegisteredBroker> {
+        &self.registered.all
+    }
+
+    /// The brokers of all live processes, with or without a machine.
+    pub fn brokers(&self) -> impl Iterator<Item = &Broker> {
+        let registered = self.registered.all.values().filter(|one| one.is_up());
+        let own = self
+            .world
+            .machines()
+            .filter_map(|machine| machine.node()?.broker());
+        own.chain(registered.map(|one| &one.broker))
+    }
+
+    pub(super) fn start_registered_broker(
+        &mut self,
+        id: NodeId,
+        release: Option<Release>,
+        span: &Span,
+    ) {
+        if self.brokers().any(|broker| broker.id() == id) {
+            return self.warn(span, format!("broker {id} runs already"));
+        }
+        let host = self.active_node();
+        let Some((host, known)) =
+            host.and_then(|host| Some((host, host.image().cluster().broker(id)?)))
+        else {
+            return self.warn(
+                span,
+                format!("no active controller has a registration of broker {id}"),
+            );
+        };
+        let now = self.now();
+        let mut ids = self.world.stream(&format!("broker {id} at {now}"));
+        let ids = [(); 2].map(|()| Uuid::from_bytes(ids.bytes16()));
+        let rules = release.map(|release| Arc::new(self.setting().rules(release)));
+        let settings = (Arc::new(host.config().clone()), host.rules().features);
+        let mut broker = Broker::of_registration(known, rules.clone(), settings, ids, now);
+        let offset = host
+            .loader()
+            .map_or(-1, |loader| loader.provenance().last_contained_offset);
+        broker.image_published(now, host.image(), offset);
+        if let Some(rules) = &rules {
+            let incarnation = broker.incarnation();
+            self.observer_mut()
+                .check(now, id, Observed::BrokerStarted { incarnation, rules });
+        }
+        self.registered.offset = self.registered.offset.min(offset);
+        self.registered.all.insert(
+            id,
+            RegisteredBroker {
+                broker,
+                fault: None,
+                journaled: None,
+            },
+        );
+        self.registered.find_next();
+    }
+
+    pub(super) fn stop_registered_broker(&mut self, id: NodeId, span: &Span) {
+        let now = self.now();
+        match self.registered.all.get_mut(&id).filter(|one| one.is_up()) {
+            Some(one) => one.broker.begin_stop(now),
+            None => self.warn(
+                span,
+                format!("`start-broker` has not started broker {id}, or it is down"),
+            ),
+        }
+        self.registered.find_next();
+    }
+
+    /// Runs the broker that is due first.
+    pub(super) fn poll_registered_broker(&mut self) {
+        let (now, leader) = (self.now(), self.leader());
+        let RegisteredBrokers {
+            all,
+            asked,
+            expansions,
+            next,
+            ..
+        } = &mut self.registered;
+        let Some(one) = next.and_then(|(_, id)| all.get_mut(&id)) else {
+            return;
+        };
+        let (id, process) = (one.broker.id(), one.broker.incarnation());
+        let mut news = None;
+        match one.broker.poll(now, leader, None, expansions) {
+            Ok(requests) => {
+                for (to, number, request) in requests {
+                    asked.insert(self.world.ask_as_broker(to, request), (id, process, number));
+                }
+                let state = one.broker.state();
+                if one.journaled.replace(state) != Some(state) {
+                    news = Some(JournalEvent::Broker(id, state));
+                }
+            }
+            Err(fault) => {
+                news = Some(JournalEvent::BrokerExited(id, fault.to_string()));
+                one.fault = Some(fault);
+            }
+        }
+        if let Some(news) = news {
+            self.observer_mut().note_of_cluster(now, news);
+        }
+        self.registered.find_next();
+        self.note_trace();
+    }
+}
