@@ -20,14 +20,17 @@ MAX_REPORT_BYTES = 10 * MB
 MAX_OPEN_SECONDS = 2
 ONE_SEED = "rehearse --seeds 1"
 REPORT = "rehearse --report"
+BROKERS = f"rehearse --roll-brokers {TARGET}"
 REAL = "real Kafka"
-COMMANDS = {"large": [REAL, "rehearse", "diagnose", ONE_SEED], "huge": [ONE_SEED]}
-DEFAULT_COMMANDS = [REAL, "rehearse", "diagnose", REPORT]
+COMMANDS = {"large": [REAL, "rehearse", "diagnose", ONE_SEED, BROKERS], "huge": [ONE_SEED]}
+DEFAULT_COMMANDS = [REAL, "rehearse", "diagnose", REPORT, BROKERS]
 # The largest ratio to the CPU time of real Kafka, and the largest peak memory.
 GOALS: dict[tuple[str, str], tuple[float | None, int]] = {
     ("usual", "rehearse"): (0.25, GB),
     ("usual", "diagnose"): (0.25, GB),
     ("large", "rehearse"): (1, 3 * GB),
+    ("usual", BROKERS): (0.75, 3 * GB),
+    ("large", BROKERS): (3, 9 * GB),
     ("huge", ONE_SEED): (None, 12 * GB),
 }
 

@@ -96,6 +96,9 @@ impl Metadata {
     /// Runs one event of the loader, and passes its publications to the subscribers.
     pub(crate) fn load(&mut self, now: Time, replica: &mut Replica) -> Result<(), LoadingFault> {
         self.loader.poll_event(now, replica)?;
+        if let (Some(broker), Some(fault)) = (&mut self.broker, self.loader.faults().first()) {
+            broker.loader_failed(fault);
+        }
         while let Some(publication) = self.loader.poll_publication() {
             self.features.image_published(&publication);
             self.snapshots.image_published(now, &publication);

@@ -120,10 +120,8 @@ impl Node {
         let is_controller = server.has_role(ProcessRole::Controller);
         let is_broker = parts == Parts::AllRoles && server.has_role(ProcessRole::Broker);
         if !is_controller && !is_broker {
-            return Err(StartRefusal::Config(
-                "process.roles does not contain controller".to_owned(),
-            )
-            .into());
+            let why = "process.roles does not contain controller";
+            return Err(StartRefusal::Config(why.to_owned()).into());
         }
         let date = config::java_date(wall_clock.millis(now));
         let found = directories::open(server, &date, rng.fork("directory ids"), disk)?;
@@ -146,14 +144,11 @@ impl Node {
                 let listener = replica.register(ReadMode::Later);
                 let mut metadata = metadata(&config, &rules, &rng, listener, now, disk);
                 if is_broker {
-                    let ids = (new_incarnation(rng.fork("broker")), found.log_dirs);
-                    metadata.broker = Some(Box::new(Broker::start(
-                        config.clone(),
-                        rules.clone(),
-                        ids,
-                        now,
-                        disk,
-                    )?));
+                    // The log may come from a run with the same seed, whose processes this one must not impersonate.
+                    let rng = rng.fork(&format!("broker at {}", replica.log_end_offset()));
+                    let ids = (new_incarnation(rng), found.log_dirs);
+                    let broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
+                    metadata.broker = Some(Box::new(broker));
                 }
                 Some(metadata)
             }

@@ -11,8 +11,6 @@ use releases::Release;
 use scenario::condition::PartitionState;
 use world::Machine;
 
-use crate::inventory::OldBroker;
-
 const MAX_NAMED: usize = 5;
 
 /// The brokers and partitions in one phase.
@@ -30,6 +28,15 @@ pub struct BrokerOutcome {
     pub under_replicated: usize,
     /// The release to which the old brokers were rolled before a feature was raised.
     pub implied_roll: Option<Release>,
+}
+
+/// A broker that does not support the feature level that a step asks for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct OldBroker {
+    /// The highest level in its registration.
+    pub max_level: i16,
+    pub id: NodeId,
 }
 
 /// The partitions that clients cannot fully use.
@@ -124,13 +131,12 @@ impl BrokerWatch {
         let fenced = run.brokers().filter_map(|broker| {
             Some((
                 broker.id(),
-                format!("is fenced: {}", run.why_fenced(broker)?),
+                format!("fenced, because {}", run.why_fenced(broker)?),
             ))
         });
-        let exited = run
-            .registered_brokers()
-            .iter()
-            .filter_map(|(id, one)| Some((*id, format!("exits: {}", one.fault.as_ref()?))));
+        let exited = run.registered_brokers().iter().filter_map(|(id, one)| {
+            Some((*id, format!("exited, because {}", one.fault.as_ref()?)))
+        });
         let warnings = run.brokers().flat_map(|broker| {
             broker
                 .warnings()
@@ -139,7 +145,7 @@ impl BrokerWatch {
         });
         let (implied_roll, old) = self.implied_roll.take().unzip();
         let outcome = BrokerOutcome {
-            not_serving: fenced.chain(exited).collect(),
+            not_serving: fenced.chain(exited).chain(rare_heartbeats(run)).collect(),
             warnings: warnings
                 .filter(|warning| self.warnings.insert(warning.clone()))
                 .collect(),
@@ -184,4 +190,22 @@ fn add_affected(run: &Run, affected: &mut Affected) -> usize {
         }
     });
     count
+}
+
+/// Such a broker loses its session between any two heartbeats, although a phase can end before that.
+fn rare_heartbeats(run: &Run) -> impl Iterator<Item = (NodeId, String)> {
+    let session = run
+        .active_node()
+        .map(|node| node.config().server().quorum.broker_session_timeout_ms);
+    let brokers = run
+        .world()
+        .machines()
+        .filter_map(Machine::node)
+        .filter(|node| node.broker().is_some());
+    brokers.filter_map(move |node| {
+        let interval = node.config().server().quorum.broker_heartbeat_interval_ms;
+        let session = session.filter(|session| *session <= interval)?;
+        let text = format!("fenced again and again, because broker.heartbeat.interval.ms={interval} is not below the controller's broker.session.timeout.ms={session}");
+        Some((node.id(), text))
+    })
 }

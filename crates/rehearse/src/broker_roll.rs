@@ -9,8 +9,8 @@ use releases::Release;
 use scenario::action::ClientAction;
 use world::STOP_LIMIT;
 
+use crate::broker_outcome::OldBroker;
 use crate::facts::supported;
-use crate::inventory::OldBroker;
 use crate::journey::Journey;
 use crate::plan::{Exchange, RollOrder, Step};
 

@@ -26,11 +26,11 @@ pub mod upgrade;
 mod words;
 
 pub use apart::differences;
-pub use broker_outcome::{Availability, BrokerOutcome, PartitionList};
+pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
 pub use crash::crash_points;
 pub use facts::{QuorumFacts, level_name};
 pub use inventory::{
-    Audit, DamageKind, Entity, FileDamage, Inventory, OldBroker, Skew, catch_up, entity_list,
+    Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list,
 };
 pub use load::{FoundDirectory, LoadedNode, WantIn, load};
 pub use loss::{Loss, LossCause};

@@ -17,7 +17,7 @@ type Lines = BTreeMap<String, String>;
 /// What the world is made of: the nodes with their configurations, and the clocks.
 pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     let ids = |role| {
-        let later = plan.steps.iter().flat_map(|step| match step {
+        let later = plan.steps.iter().filter_map(|step| match step {
             Step::Restart(exchange, _) | Step::Roll(exchange, _) => Some(exchange.configs.values()),
             _ => None,
         });

@@ -30,8 +30,14 @@ fn assert_of_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
 fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
     let searches = read_searches(RESULTS).unwrap();
     assert_of_every_mutant(|mutant| {
-        let (name, release) = (mutant.name(), planted(mutant).release);
+        let name = mutant.name();
         let hit = searches[name].median.as_ref().expect(name);
+        let releases = planted(mutant).releases(&hit.profile);
+        let release = releases
+            .iter()
+            .map(|one| one.name())
+            .collect::<Vec<_>>()
+            .join(",");
         let line = format!(
             "explore --profile {} --seeds {} --kafka {release} --with {name} --no-failures --jobs 1 --json",
             hit.profile, hit.seed

@@ -53,7 +53,7 @@ fn recorded_procedures_are_still_proposed_and_lose_what_they_claim() {
             "diagnose",
             "--json",
             "--verbose",
-            "--seeds=4",
+            "--seeds=12",
             "--on",
             release,
             "--now",

@@ -15,10 +15,13 @@ use std::path::{Path, PathBuf};
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::repository;
 
-const LANGUAGE_PAGE: &str = "docs/scenarios.md";
+const LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
 /// All commands of the language that this build executes, by their first words.
-const COMMANDS: [&str; 78] = [
+const COMMANDS: [&str; 81] = [
+    "brokers ",
+    "start-broker ",
+    "stop-broker ",
     "version ",
     "connection errors",
     "title ",
@@ -263,7 +266,9 @@ fn the_rust_examples_are_code_that_runs() {
 
 #[test]
 fn every_command_has_an_example() {
-    let page = fs::read_to_string(repository::root().join(LANGUAGE_PAGE)).unwrap();
+    let page = LANGUAGE_PAGES
+        .map(|page| fs::read_to_string(repository::root().join(page)).unwrap())
+        .concat();
     let examples: Vec<String> = blocks(&page).into_iter().map(|block| block.text).collect();
     let lines: Vec<&str> = examples
         .iter()
@@ -274,7 +279,7 @@ fn every_command_has_an_example() {
         let shown = lines
             .iter()
             .any(|line| format!("{line} ").starts_with(command));
-        assert!(shown, "`{command}` has no example on {LANGUAGE_PAGE}");
+        assert!(shown, "`{command}` has no example on {LANGUAGE_PAGES:?}");
     }
 }
 

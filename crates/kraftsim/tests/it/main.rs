@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod an_upgrade_ends_as_asked;
+mod broker_upgrades;
 mod compat;
 mod examples;
 mod inputs;

@@ -2,7 +2,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::{Disk, DiskError};
-use image::MetadataImage;
+use image::{LoadingFault, MetadataImage};
 use protocol::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, BrokerRegistration, Endpoint,
 };
@@ -44,6 +44,7 @@ pub struct Broker {
     /// A change of the state that needs [`Self::poll`].
     woken: Option<Time>,
     is_stopped: bool,
+    has_wrong_metadata: bool,
     warnings: Vec<String>,
 }
 
@@ -182,6 +183,7 @@ impl Broker {
             replica_channel: RequestChannel::new(RETRY_TIMEOUT),
             woken: None,
             is_stopped: false,
+            has_wrong_metadata: false,
             warnings: Vec::new(),
         }
     }
@@ -210,6 +212,14 @@ impl Broker {
             .is_some_and(|own| own.log_dirs.is_empty());
         if lacks_directories && !had_directories && self.can(Capability::DirectoryAssignment) {
             self.lifecycle.register_again(now);
+        }
+    }
+
+    /// The loader of a node that is only a broker logs a fault and continues. The first one is enough as a warning.
+    pub(crate) fn loader_failed(&mut self, fault: &LoadingFault) {
+        if !std::mem::replace(&mut self.has_wrong_metadata, true) {
+            self.warnings
+                .push(format!("it continues with wrong metadata: {fault}"));
         }
     }
 
@@ -423,9 +433,9 @@ impl Broker {
             && !self.replica_channel.is_busy()
     }
 
-    /// The error of the last response to a registration or a heartbeat.
-    pub fn refusal(&self) -> Option<&RequestError> {
-        self.lifecycle.refusal.as_ref()
+    /// Why the controller has refused its last registration or heartbeat.
+    pub fn refusal(&self) -> Option<String> {
+        self.lifecycle.why_refused()
     }
 
     /// The metadata on which it acts, and the offset of their last record.

@@ -8,7 +8,9 @@ use crate::ExitReason;
 pub enum BrokerFault {
     #[error("the broker could not register within initial.broker.registration.timeout.ms: {why}")]
     NotRegistered { why: String },
-    #[error("{path} is not the folder of a partition; move it out of log.dirs")]
+    #[error(
+        "{path} is not the folder of a partition, and a broker accepts no other one in log.dirs"
+    )]
     UnknownFolder { path: String },
     #[error("{first} and {second} hold the same partition; move one of them out of log.dirs")]
     DuplicatePartition { first: String, second: String },

@@ -49,6 +49,10 @@ pub(super) struct Status {
 }
 
 #[derive(Clone, Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent, as in Kafka"
+)]
 pub(super) struct Lifecycle {
     pub(super) registration: BrokerRegistration,
     pub(super) state: BrokerState,
@@ -144,10 +148,9 @@ impl Lifecycle {
         status: impl FnOnce() -> Status,
     ) -> Result<(), BrokerFault> {
         if self.epoch.is_none() && now >= self.registration_deadline {
-            let why = self.refusal.as_ref().map_or(
-                "no active controller responded".to_owned(),
-                ToString::to_string,
-            );
+            let why = self
+                .why_refused()
+                .unwrap_or_else(|| "no active controller responded".to_owned());
             return Err(BrokerFault::NotRegistered { why });
         }
         if self.next_request.take_if(|at| *at <= now).is_none() {
@@ -177,6 +180,15 @@ impl Lifecycle {
         };
         self.channel.enqueue(now, request);
         Ok(())
+    }
+
+    pub(super) fn why_refused(&self) -> Option<String> {
+        self.refusal.as_ref().map(|error| match error {
+            RequestError::UnsupportedVersion { version, .. } => format!(
+                "its release does not support a feature that is finalized at level {version}"
+            ),
+            other => other.to_string(),
+        })
     }
 
     /// After a failure, the next request always waits for a whole interval.
@@ -217,7 +229,7 @@ impl Lifecycle {
             }
             BrokerState::Recovery if !reply.is_fenced => self.state = BrokerState::Running,
             BrokerState::PendingControlledShutdown if reply.should_shut_down => {
-                self.state = BrokerState::ShuttingDown
+                self.state = BrokerState::ShuttingDown;
             }
             BrokerState::PendingControlledShutdown if !self.has_shutdown_response => {
                 self.has_shutdown_response = true;

@@ -117,7 +117,7 @@ impl LogDirs {
                     None => return Err(BrokerFault::UnknownFolder { path }),
                     Some((METADATA_TOPIC, ..) | (.., Some(_))) => {}
                     Some((_, number, None)) => {
-                        dirs.load_folder(disk, image, (at, path), number, unique)?
+                        dirs.load_folder(disk, image, (at, path), number, unique)?;
                     }
                 }
             }

@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use node::Node;
+use node::{ExitReason, Node};
 use raft_log::batch::Batch;
 use records::NodeId;
 
 use super::contents::Lookup;
 use super::history::History;
 use super::{Entity, Inventory, Source};
-use crate::broker_outcome::BrokerOutcome;
+use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::loss::{Loss, LossCause, matters};
 use crate::plan::{Plan, Step};
 use engine::run::Run;
 use invariants::logs::{ReplicaLog, identity};
+use world::Machine;
 
 /// What a phase costs an operator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,15 +29,6 @@ pub struct Audit {
     /// Brokers whose registrations would make the controller refuse the step. The rehearsal rolls them first.
     pub old_brokers: BTreeSet<OldBroker>,
     pub brokers: BrokerOutcome,
-}
-
-/// A broker that does not support the feature level that a step asks for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub struct OldBroker {
-    /// The highest level in its registration.
-    pub max_level: i16,
-    pub id: NodeId,
 }
 
 /// The comparisons of one run.
@@ -74,7 +66,23 @@ impl<'a> Auditor<'a> {
 
     /// Finds the missing entities, and adds the given records that the leader lacks to `losses`.
     pub(crate) fn compare(&mut self, run: &Run, losses: &mut Vec<Loss>) -> Audit {
-        let leader = run.active().and_then(|id| run.world().machine(id)?.node());
+        // The broker of a combined node can end the process after its controller has replaced the metadata.
+        let ended_by_broker = |machine: &&Machine| {
+            matches!(
+                machine.exit_reason(),
+                Some(ExitReason::PartitionFolders | ExitReason::TopicConfig)
+            )
+        };
+        let ended = run
+            .world()
+            .machines()
+            .filter(ended_by_broker)
+            .filter_map(Machine::last_node);
+        let leader = run.active_node().or_else(|| {
+            ended
+                .filter(|node| node.is_active())
+                .max_by_key(|node| node.epoch())
+        });
         let Some(leader) = leader.filter(|leader| has_loaded(leader)) else {
             return Audit::default();
         };
@@ -95,7 +103,7 @@ impl<'a> Auditor<'a> {
         });
         let missing = entities.chain(folders.map(super::Folder::entity));
         Audit {
-            is_compared: true,
+            is_compared: run.active().is_some(),
             missing: missing
                 .filter(|entity| self.settled.insert(entity.clone()))
                 .collect(),

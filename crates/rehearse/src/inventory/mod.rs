@@ -23,8 +23,8 @@ use config::meta_properties;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
+pub use self::audit::Audit;
 pub(super) use self::audit::Auditor;
-pub use self::audit::{Audit, OldBroker};
 use self::contents::Expected;
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
@@ -129,6 +129,13 @@ impl Inventory {
         });
         let brokers: BTreeSet<NodeId> = brokers.collect();
         brokers.into_iter().collect()
+    }
+
+    /// Whether the metadata has partitions, and this node has no folder of any.
+    pub fn lacks_partitions(&self, node: NodeId) -> bool {
+        let has_topic =
+            |entry: &(Entity, Expected)| matches!(entry, (Entity::Topic { .. }, Expected::Present));
+        self.partition_dirs(node).is_empty() && self.expected.iter().any(has_topic)
     }
 
     /// The directories in which a node has partition folders.

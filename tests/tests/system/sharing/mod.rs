@@ -256,8 +256,8 @@ fn a_second_run_allocates_nothing_for_the_length_of_the_log() {
 }
 
 #[test]
-fn a_feature_upgrade_of_a_large_cluster_changes_no_partitions() {
-    for (partitions, changes_them) in [(500, true), (5_001, false)] {
+fn a_feature_upgrade_restarts_the_brokers_of_any_cluster() {
+    for partitions in [500, 5_001] {
         let mut history = History::new(0);
         let mut plan = upgrade(whole_logs(
             history.register_broker().create_topic_with(9, partitions),
@@ -272,9 +272,8 @@ fn a_feature_upgrade_of_a_large_cluster_changes_no_partitions() {
         let last = &rehearsal.phases[2];
         assert_eq!(last.facts.as_ref().unwrap().metadata_version, Some(25));
         let log = LogBatches::read(&last.nodes[&NodeId(1)].disk, PARTITION_DIR);
-        assert_eq!(
-            log.last().unwrap().next_offset() - history.end_offset() > 500,
-            changes_them
-        );
+        assert!(log.last().unwrap().next_offset() - history.end_offset() > i64::from(partitions));
+        let brokers = &last.audit.brokers;
+        assert!(brokers.not_serving.is_empty() && brokers.implied_roll.is_some());
     }
 }

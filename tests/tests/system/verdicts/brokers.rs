@@ -1,13 +1,15 @@
 //! Rehearsals with brokers, on the files of real clusters (`tests/broker-paths`).
 
+use std::collections::BTreeSet;
 use std::fs;
 
+use kraftsim_tests::cli::ask;
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
-use super::site::{Site, assert_says, files, list, set};
+use super::site::{Site, assert_says, files, get, list, set};
 
 fn recorded(name: &str) -> Vec<Value> {
     let path = root()
@@ -192,6 +194,109 @@ fn a_fenced_broker_is_not_healthy() {
         &answer,
         1,
         &["12", "below min.insync.replicas at the end of this step"],
+    );
+}
+
+#[test]
+fn a_broker_cannot_go_back_behind_a_finalized_level() {
+    let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2";
+    let site = Site::with_brokers("path-002");
+    assert_says(
+        &site.run(line),
+        0,
+        &["3a. roll brokers 11, 12 to 4.4.0", "3b. upgrade"],
+    );
+    let line =
+        line.replace("--upgrade", "--roll-brokers 4.4.0 --upgrade") + " --roll-brokers 4.0.2";
+    let told = [
+        "stops halfway",
+        "broker 11: fenced",
+        "finalized at level 33",
+        "wrong metadata",
+    ];
+    assert_says(&site.run(&line), 0, &told);
+}
+
+#[test]
+fn doubtful_settings_and_directories_of_a_broker_are_named() {
+    let line = "rehearse --on 3.9.2 --require healthy";
+    let site = Site::with_brokers("path-002");
+    let answer = site.run(line);
+    assert!(
+        answer.code == 0 && answer.out.matches("not checked").count() == 1,
+        "{answer:?}"
+    );
+    site.shell("rm -r data-11/orders-* data-11/single-0 || true");
+    set(&site.configs[1], "broker.heartbeat.interval.ms", "9000");
+    let voters = get(&site.configs[2], "controller.quorum.voters").unwrap();
+    set(
+        &site.configs[2],
+        "controller.quorum.voters",
+        &voters.replace("127.0.0.1", "localhost"),
+    );
+    let told = [
+        "their messages are gone (node 11)",
+        "no controller lists (node 12)",
+        "broker 11: fenced again and again",
+    ];
+    assert_says(&site.run(line), 1, &told);
+}
+
+#[test]
+fn a_new_configuration_of_a_broker_comes_with_its_roll() {
+    let site = Site::with_brokers("path-002");
+    let config = format!("--then-config=11={}", site.configs[1]);
+    let answer = site.run_with(
+        "rehearse --on 3.9.2",
+        &site.configs,
+        &[&config, "--roll-brokers=4.4.0"],
+    );
+    assert_says(&answer, 0, &["2. roll", "3. roll brokers to 4.4.0"]);
+    assert!(!answer.out.contains("all nodes are down"), "{answer:?}");
+}
+
+#[test]
+fn a_rehearsal_continues_from_its_own_directories() {
+    let mut site = Site::with_brokers("path-002");
+    let line = "rehearse --on 3.9.2 --seeds 1 --require available";
+    let kept = site.path("kept");
+    site.run_with(line, &site.configs, &["--keep", kept.to_str().unwrap()]);
+    site.configs = [1, 11, 12]
+        .map(|id| format!("{}/ending-1/node-{id}/server.properties", kept.display()))
+        .into();
+    let answer = site.run(&format!("{line} --keep {}", site.path("again").display()));
+    assert_says(&answer, 0, &[]);
+    let log = ask(&[
+        "inspect",
+        site.path("again/ending-1/node-1").to_str().unwrap(),
+    ])
+    .out;
+    let incarnations = log
+        .lines()
+        .filter(|line| line.contains("REGISTER_BROKER_RECORD {brokerId: 11,"));
+    let incarnations = incarnations.map(|line| {
+        line.split("incarnationId")
+            .nth(1)
+            .unwrap()
+            .split(',')
+            .next()
+    });
+    assert_eq!(incarnations.collect::<BTreeSet<_>>().len(), 3);
+}
+
+#[test]
+fn a_bad_release_in_a_path_file_is_located() {
+    let site = Site::with_brokers("path-002");
+    fs::write(
+        site.path("p"),
+        "config 1.properties\non 3.9.2\nroll-brokers 7.9.0\n",
+    )
+    .unwrap();
+    let answer = ask(&["rehearse", "--path", site.path("p").to_str().unwrap()]);
+    assert_eq!(answer.code, 2);
+    assert!(
+        answer.err.contains("p:3") && answer.err.contains("Confluent Platform 7.9"),
+        "{answer:?}"
     );
 }
 

@@ -24,7 +24,7 @@ fn all_forms_and_the_exit_status_agree() {
             "{steps}"
         );
         let mut parts = each(&verdict["not_checked"], "text");
-        assert!(parts.len() > 1, "{parts:?}");
+        assert!(!parts.is_empty());
         parts.insert(0, verdict["headline"].as_str().unwrap());
         let [text, markdown, junit] =
             ["", " --markdown", " --junit"].map(|form| site.run(&format!("{line}{form}")));

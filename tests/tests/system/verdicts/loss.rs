@@ -112,14 +112,18 @@ fn partition_folders_need_their_topic_and_their_broker() {
     let renumbered = Site::case("changed-node-id");
     set(renumbered.path("data-1/meta.properties"), "node.id", "2");
     fs::remove_file(renumbered.log(0).join("quorum-state")).unwrap();
-    for site in [wiped, renumbered] {
+    // The renumbered broker has the directory id that its old id has registered.
+    for (site, at_last) in [
+        (wiped, "nothing is lost"),
+        (renumbered, "broker 1 has such a directory"),
+    ] {
         assert_says(
             &site.run("rehearse --on 3.9.2"),
             1,
             &["LOSS", "partition folder orders-0"],
         );
         site.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
-        assert_says(&site.run("rehearse --on 3.9.2"), 0, &["nothing is lost"]);
+        assert_says(&site.run("rehearse --on 3.9.2"), 0, &[at_last]);
     }
 }
 

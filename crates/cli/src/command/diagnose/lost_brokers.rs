@@ -1,12 +1,12 @@
 //! Combined nodes that lost their partitions with their disks.
 //!
 //! The metadata can still list such a broker as the last in-sync replica. If it registers, it is elected with an empty log, and
-//! the surviving replicas truncate theirs. The simulation has no brokers; real Kafka 4.4.0 shows this.
+//! the surviving replicas truncate theirs. The simulation has no topic data; real Kafka 4.4.0 shows this.
 
 use config::ProcessRole;
 use records::NodeId;
-use rehearse::Edit;
 use rehearse::diagnose::{ProcedureKind, RecoveryProcedure};
+use rehearse::{Edit, Step};
 
 use crate::command::rehearse::verdict::Given;
 
@@ -35,9 +35,11 @@ pub(super) fn without_disks(given: &Given, way: &RecoveryProcedure) -> Vec<NodeI
                 Edit::Format(_) | Edit::CopyLog { .. } | Edit::StartLast(_)
             ) && edit.nodes().contains(id)
         };
+        let is_restored =
+            way.edits.iter().any(is_restored) || way.steps.contains(&Step::AddVoter(*id));
         server.has_role(ProcessRole::Broker)
             && (way.edits.contains(&Edit::KeepStopped(*id))
-                || (way.edits.iter().any(is_restored) && server.log_dirs.iter().all(is_empty)))
+                || (is_restored && server.log_dirs.iter().all(is_empty)))
     };
     given
         .inventory

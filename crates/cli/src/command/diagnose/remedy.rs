@@ -74,10 +74,15 @@ impl Search<'_> {
         let is_mild =
             |one: &Remedy| one.trial.is_well() && one.way.kind() < ProcedureKind::ShrinkQuorum;
         if !remedies.iter().any(is_mild) {
-            let new = self
-                .step_by_step(findings)
-                .filter(|way| remedies.iter().all(|one| one.way != *way));
-            remedies.extend(new.and_then(|way| self.tried(&way)));
+            // A rare fault can escape the few seeds, and then fail the whole procedure.
+            let all_seeds = (self.seeds > FEW_SEEDS).then_some(self.seeds);
+            let mut ways = [FEW_SEEDS]
+                .into_iter()
+                .chain(all_seeds)
+                .map_while(|seeds| self.step_by_step(findings, seeds));
+            let new = ways.find_map(|way| self.tried(&way));
+            let new = new.filter(|new| remedies.iter().all(|one| one.way != new.way));
+            remedies.extend(new);
         }
         prefer(&mut remedies, |one| !one.trial.has_losses());
         prefer(&mut remedies, |one| {
@@ -150,10 +155,10 @@ impl Search<'_> {
     }
 
     /// Repairs one fault after the other, because a node shows only the first of its faults. Then drops the parts that are not needed.
-    fn step_by_step(&self, findings: &[Finding]) -> Option<RecoveryProcedure> {
+    fn step_by_step(&self, findings: &[Finding], seeds: u64) -> Option<RecoveryProcedure> {
         let (mut parts, mut open) = (Vec::new(), findings.to_vec());
         let is_enough = |parts: &[RecoveryProcedure]| {
-            let trial = joined(parts).and_then(|way| self.works(&way, FEW_SEEDS));
+            let trial = joined(parts).and_then(|way| self.works(&way, seeds));
             trial.is_some_and(|trial| trial.is_well())
         };
         while !is_enough(&parts) {

@@ -26,7 +26,8 @@ use terminal::Diagnosis;
 const AFTER_HELP: &str = "\
 A seed draws a cluster, its faults and their times; the same seed is always the same run. The profiles: bootstrap, the \
 first start of one to five controllers with faults at every stage; quorum, one of ten situations after Kafka's simulation of \
-raft, then random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults; brokers and combined, clusters with brokers and topics that are upgraded under faults. \
+raft, then random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults; \
+brokers, clusters with brokers and topics that are upgraded under faults; combined, the same with combined nodes. \
 After these faults comes a phase without any, in which a controller must become active. Profile upgrade, upgrade paths through all releases, \
 with a crash or a cut at most steps, must end as asked, or with a cause that is known; with --beyond, each has one \
 unsupported step.\n\n\

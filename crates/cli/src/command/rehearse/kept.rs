@@ -234,7 +234,7 @@ fn replays(
                 reports.push(report);
                 continue;
             }
-            Ok(_) => "it depends on input that scenarios leave out, such as a password".to_owned(),
+            Ok(_) => "it depends on input that scenarios leave out, such as a password or an empty directory".to_owned(),
             Err(problem) => problem.rendered(terminal::Style::Plain),
         };
         let note = format!("ending {number} cannot be shown as a scenario: {why}");

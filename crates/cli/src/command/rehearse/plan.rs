@@ -147,6 +147,9 @@ struct Steps<'a> {
 
 impl Steps<'_> {
     fn take(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
+        if let TypedStep::RollBrokers(release) = step {
+            self.roll_configured_brokers(*release);
+        }
         let starts = matches!(
             step,
             TypedStep::Then(_)
@@ -217,6 +220,19 @@ impl Steps<'_> {
             releases: runs,
             configs: std::mem::take(&mut self.waiting),
         })
+    }
+
+    /// A broker gets its new configuration together with its new release.
+    fn roll_configured_brokers(&mut self, release: Release) {
+        let waiting = std::mem::take(&mut self.waiting).into_iter();
+        let configs: BTreeMap<_, _>;
+        (self.waiting, configs) = waiting.partition(|(id, _)| self.controllers.contains(id));
+        if !configs.is_empty() {
+            let order = RollOrder::Given(configs.keys().copied().collect());
+            let releases = configs.keys().map(|id| (*id, release)).collect();
+            self.done
+                .push(Step::Roll(Exchange { releases, configs }, order));
+        }
     }
 
     /// Configurations that no later start brings are worth one of their own.

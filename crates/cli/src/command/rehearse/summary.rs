@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use engine::describe::visible;
 use records::NodeId;
 
+use config::ProcessRole;
 use rehearse::diagnose::gathered;
 use rehearse::{Ending, PhaseOutcome, PhaseVerdict, Rehearsal, Timings};
 
@@ -386,7 +387,20 @@ fn advice(verdict: &Verdict) -> Vec<String> {
         matches!(one.kind, Kind::Loss { .. } | Kind::Damage(_))
             && one.kind.status() == Status::Failed
     };
-    let is_sick = |one: &Problem| one.step == Some(0) && one.kind.status() == Status::Unhealthy;
+    // `diagnose` leaves out the nodes that are only brokers.
+    let is_controller = |id: &NodeId| {
+        verdict.plan.nodes.iter().any(|node| {
+            node.config.node_id() == *id && node.config.server().has_role(ProcessRole::Controller)
+        })
+    };
+    let is_of_quorum = |kind: &Kind| match kind {
+        Kind::BrokersDown(_) => false,
+        Kind::NodesDown(ids) => ids.iter().any(is_controller),
+        _ => true,
+    };
+    let is_sick = |one: &Problem| {
+        one.step == Some(0) && one.kind.status() == Status::Unhealthy && is_of_quorum(&one.kind)
+    };
     match verdict.problems.iter().filter(is_harm).map(|one| one.step.unwrap_or(0)).min() {
         Some(0) => advice.push("copy every node's directories before any start; `kraftsim diagnose` looks for a recovery procedure".to_owned()),
         Some(at) => advice.push(format!("do not take step {} unless you can do without what it loses; copy every node's directories before it", at + 1)),

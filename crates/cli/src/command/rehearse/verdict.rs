@@ -71,7 +71,9 @@ impl<'a> Verdict<'a> {
                 one.kind,
                 Kind::Partitions(_) | Kind::NoController | Kind::NotCompared | Kind::RollStopped
             ),
-            Requirement::Healthy => one.kind.status() >= Status::Unhealthy,
+            Requirement::Healthy => {
+                one.kind.status() >= Status::Unhealthy && !matches!(one.kind, Kind::Unmet(..))
+            }
         });
         let unmet = broken.map(|one| Problem {
             kind: Kind::Unmet(requirement, one.headline(self.timings)),

@@ -86,7 +86,7 @@ fn all_controllers_are_read_and_the_rest_is_named() {
     case.rehearse(
         "-c project/compose.yml#broker",
         2,
-        &["no KRaft controller named broker"],
+        &["a broker does not listen as a controller"],
     );
 }
 

@@ -85,15 +85,7 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
             Some(id),
         );
     }
-    let brokers: Vec<NodeId> = given
-        .inventory
-        .brokers()
-        .into_iter()
-        .filter(is_absent)
-        .collect();
-    if let Some(what) = of_brokers(&brokers) {
-        add("brokers", what, None);
-    }
+    add_brokers(given, &mut add);
     for id in given.inventory.nodes_with_strays() {
         let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
         add("stray-partitions", what.to_owned(), Some(id));
@@ -124,5 +116,41 @@ fn of_brokers(brokers: &[NodeId]) -> Option<String> {
         count => Some(format!(
             "the releases, configurations and disks of {count} brokers"
         )),
+    }
+}
+
+/// The simulation matches an address by its port if a listener has no host.
+fn with_other_voters(given: &Given) -> impl Iterator<Item = NodeId> {
+    let servers = || given.subjects.iter().map(files::given::Subject::server);
+    let is_listed = move |voter| {
+        servers().any(|server| {
+            server.has_role(config::ProcessRole::Controller) && server.quorum_voters.contains(voter)
+        })
+    };
+    servers()
+        .filter(move |server| !server.quorum_voters.iter().all(is_listed))
+        .map(|server| server.node_id)
+}
+
+fn add_brokers(given: &Given, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
+    let is_absent = |id: &NodeId| given.subjects.iter().all(|subject| subject.node() != *id);
+    let brokers: Vec<NodeId> = given
+        .inventory
+        .brokers()
+        .into_iter()
+        .filter(is_absent)
+        .collect();
+    if let Some(what) = of_brokers(&brokers) {
+        add("brokers", what, None);
+    }
+    let mut given_brokers = given.inventory.brokers();
+    given_brokers.retain(|id| !is_absent(id) && given.inventory.lacks_partitions(*id));
+    for id in given_brokers {
+        let what = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
+        add("no-partitions", what.to_owned(), Some(id));
+    }
+    for id in with_other_voters(given) {
+        let what = "whether brokers reach the voters at addresses that no controller lists";
+        add("voter-addresses", what.to_owned(), Some(id));
     }
 }

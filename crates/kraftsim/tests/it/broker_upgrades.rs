@@ -1,0 +1,46 @@
+//! Upgrade properties of clusters with brokers.
+
+use std::collections::BTreeSet;
+
+use kraftsim::Release;
+use kraftsim::upgrade::{BrokerPath, Path, Quirks, Topology, broker_paths};
+use proptest::strategy::{Strategy, ValueTree};
+use proptest::test_runner::TestRunner;
+
+#[test]
+fn generated_paths_end_as_asked_in_every_topology() {
+    let mut runner = TestRunner::deterministic();
+    let mut kinds = BTreeSet::new();
+    for seed in 0..24 {
+        let path = broker_paths().new_tree(&mut runner).unwrap().current();
+        kinds.insert((path.topology.is_combined, path.topology.brokers_first));
+        let outcome = path.run(seed, &Quirks::default());
+        assert!(
+            outcome.is_as_asked() || !outcome.causes().is_empty(),
+            "{outcome}"
+        );
+    }
+    assert_eq!(kinds.len(), 4);
+}
+
+#[test]
+fn a_broker_that_stays_fenced_is_not_as_asked() {
+    let path = Path::builder(Release::V3_9_2)
+        .roll(Release::V4_4_0)
+        .build()
+        .unwrap();
+    let path = BrokerPath::new(path, Topology::of_brokers(2));
+    assert!(path.run(1, &Quirks::default()).is_as_asked());
+    let with = vec!["MUTANT-HEARTBEAT-NOT-REPEATED".to_owned()];
+    let outcome = path.run(
+        1,
+        &Quirks {
+            with,
+            ..Quirks::default()
+        },
+    );
+    assert!(
+        !outcome.is_as_asked() && outcome.causes().is_empty(),
+        "{outcome}"
+    );
+}
