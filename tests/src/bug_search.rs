@@ -89,10 +89,14 @@ impl Bug {
         self.exploration(profile, with).seed(seed)
     }
 
-    fn exploration(self, profile: &str, with: Option<&str>) -> Exploration {
-        // Only a broker of an older release can lack a feature.
+    /// The releases of its runs in a profile. Only a broker of an older release can lack a feature.
+    pub fn releases(self, profile: &str) -> Vec<Release> {
         let older = (profile == WITH_BROKERS).then_some(Release::V4_3_1);
-        let releases: Vec<Release> = older.into_iter().chain([self.release]).collect();
+        older.into_iter().chain([self.release]).collect()
+    }
+
+    fn exploration(self, profile: &str, with: Option<&str>) -> Exploration {
+        let releases = self.releases(profile);
         let others = QUIRKS
             .iter()
             .filter(|bug| !bug.is_outside_the_contract())

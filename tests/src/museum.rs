@@ -19,12 +19,12 @@ const HEADING: &str = "## Injectable bugs\n";
 const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `explore` finds it |\n\
                           |---|---|---|---|---|\n";
 
-/// The bug in the newest published release that has it, or else added to 4.4.0.
+/// The bug in the newest release from 3.9.1 on that has it, or else added to 4.4.0. Older ones lack what most profiles do.
 pub fn in_a_release(bug: &Quirk) -> Bug {
     let newest = bug
         .affects
         .iter()
-        .rfind(|release| **release <= Release::V4_4_0);
+        .rfind(|release| (Release::V3_9_1..=Release::V4_4_0).contains(*release));
     Bug {
         id: bug.id,
         release: newest.copied().unwrap_or(Release::V4_4_0),

@@ -334,7 +334,7 @@ impl Replay<'_, '_, '_> {
             }
             Deed::Wait(action) => match action.wait {
                 Wait::Seconds(seconds) => {
-                    self.say(&format!("run {}ms", (seconds * 1000.0) as u64))?
+                    self.say(&format!("run {}ms", (seconds * 1000.0) as u64))?;
                 }
                 _ => self.say("run 3s")?,
             },

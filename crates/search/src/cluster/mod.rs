@@ -27,4 +27,5 @@ pub use director::Supervision;
 pub use fault_kind::UnknownFault;
 pub use faults::FaultContract;
 pub use faults::{FaultPlan, Faults, Strikes};
+pub(crate) use shape::has_segment_key;
 pub use shape::{ClusterShape, FIRST_BROKER};

@@ -73,6 +73,12 @@ pub const FIRST_BROKER: i32 = 11;
 /// An idle leader writes a record after this time.
 const SILENCE: (&str, &str) = ("metadata.max.idle.interval.ms", "8000");
 
+/// Whether a release has the key of [`SMALL_SEGMENTS`].
+pub(crate) fn has_segment_key(rules: &Rules) -> bool {
+    let definitions = Definitions::of(rules.release);
+    definitions.get(SMALL_SEGMENTS.0).is_some()
+}
+
 /// Whether one of the releases lacks KIP-853, and thus dynamic quorums and controllers that are not voters.
 fn has_only_static_voters(rules: &[Rules]) -> bool {
     let mut kinds = rules.iter().map(|one| one.raft.voter_records);
@@ -249,11 +255,7 @@ impl ClusterShape {
     /// Enables small checkpoints and small segments, so that logs begin at a later offset.
     pub(crate) fn with_short_logs(mut self, rules: &[Rules]) -> Self {
         self = self.with_small_checkpoints();
-        let knows = |rules: &Rules| {
-            let definitions = Definitions::of(rules.release);
-            definitions.get(SMALL_SEGMENTS.0).is_some()
-        };
-        if rules.iter().any(knows) {
+        if rules.iter().any(has_segment_key) {
             self.settings.push(SMALL_SEGMENTS);
         } else {
             self.settings.extend(SMALL_SEGMENTS_OF_OLD);

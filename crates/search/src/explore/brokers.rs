@@ -12,7 +12,7 @@ use scenario::{Condition, Spanned};
 
 use super::liveness::{self, LIVENESS_BOUND, LIVES};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, Faults, Strikes, Supervision};
+use crate::cluster::{Cluster, ClusterShape, Faults, Strikes, Supervision, has_segment_key};
 
 const BROKERS_SERVE: &str = "LIVE-2";
 
@@ -47,8 +47,14 @@ pub(super) fn seed(
     let brokers: Vec<Release> = (0..count)
         .filter_map(|_| rng.pick(&releases).copied())
         .collect();
+    // A replica exits if it fetches more than its own segments hold, so all nodes need the same size.
+    let is_uniform = rules.iter().all(has_segment_key) || !rules.iter().any(has_segment_key);
+    let shape = if is_uniform {
+        shape.with_drawn_checkpoints(rules)
+    } else {
+        shape
+    };
     let shape = shape
-        .with_drawn_checkpoints(rules)
         .with_brokers(&brokers, is_combined)
         .with_settings(&SETTINGS);
     let mut cluster = shape.cluster(Supervision::OfAll);
