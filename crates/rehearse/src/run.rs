@@ -39,11 +39,14 @@ pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
 fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
     let mut auditor = Auditor::new(given, plan);
     let mut went = Went::default();
-    let given_end = journey
-        .logs()
-        .values()
-        .filter_map(|log| Some(log.last()?.next_offset()))
-        .max();
+    let log_end = |journey: &Journey<'_>| {
+        let logs = journey.logs();
+        let ends = logs
+            .values()
+            .filter_map(|log| Some(log.last()?.next_offset()));
+        ends.max().unwrap_or(0)
+    };
+    let given_end = log_end(&journey);
     let phases = (0..=plan.steps.len()).map(|at| phase(&mut journey, &mut went, &mut auditor, at));
     let phases = phases.collect();
     let run = journey.run();
@@ -57,9 +60,7 @@ fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
         phases,
         violations,
         hash,
-        written_records: (run.high_watermark() - given_end.unwrap_or(0))
-            .max(0)
-            .unsigned_abs(),
+        written_records: (log_end(&journey) - given_end).max(0).unsigned_abs(),
         script: journey.cluster.into_script().0,
     }
 }

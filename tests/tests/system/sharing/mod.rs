@@ -273,6 +273,7 @@ fn a_feature_upgrade_restarts_the_brokers_of_any_cluster() {
         assert_eq!(last.facts.as_ref().unwrap().metadata_version, Some(25));
         let log = LogBatches::read(&last.nodes[&NodeId(1)].disk, PARTITION_DIR);
         assert!(log.last().unwrap().next_offset() - history.end_offset() > i64::from(partitions));
+        assert!(rehearsal.written_records > u64::from(partitions.unsigned_abs()));
         let brokers = &last.audit.brokers;
         assert!(brokers.not_serving.is_empty() && brokers.implied_roll.is_some());
     }

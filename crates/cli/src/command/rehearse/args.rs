@@ -43,12 +43,13 @@ pub struct CopiesArgs {
     /// The first seed: it decides delays, elections and pauses between starts
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
+    // It precedes `seeds`, because the derived parser removes each value that it reads.
+    #[command(flatten)]
+    pub(in crate::command) seeds_source: SeedsSource,
     /// How many seeds are tried, beginning with --seed; or a range: A..B without B, A..=B with it. Without it, fewer are
     /// tried if brokers with very many partitions restart
     #[arg(long, value_name = "N|A..B", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
     pub seeds: u64,
-    #[command(flatten)]
-    pub(in crate::command) seeds_source: SeedsSource,
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
     pub live_copies: bool,
@@ -187,4 +188,23 @@ pub enum Requirement {
     Healthy,
     /// No partition is ever offline or below min.insync.replicas
     Available,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_typed_number_of_seeds_is_given() {
+        for (more, is_given) in [(None, false), (Some("--seeds=32"), true)] {
+            let words = ["rehearse", "-c", "file", "--on", "4.4.0"]
+                .into_iter()
+                .chain(more);
+            let matches =
+                CopiesArgs::augment_args(Command::new("rehearse")).try_get_matches_from(words);
+            let args = CopiesArgs::from_arg_matches(&matches.expect("the words are valid"))
+                .expect("they are complete");
+            assert_eq!(args.seeds_source.is_given, is_given);
+        }
+    }
 }

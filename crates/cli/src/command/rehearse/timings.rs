@@ -19,7 +19,7 @@ use terminal::{progress_bar, until_interrupted};
 const ELECTIONS_TRIED: u64 = 64;
 
 /// Without `--seeds`, the runs of a plan together write about so many records at most. Only restarts of large brokers reach it.
-const MAX_RECORDS: u64 = 1_000_000;
+const MAX_RECORDS: u64 = 600_000;
 
 /// What came of all runs.
 pub(in crate::command) struct Runs {
