@@ -1,6 +1,7 @@
 //! `meta.properties`: the cluster and the node to which a log directory belongs.
 
 use bytes::Bytes;
+use determinism::RecentResults;
 use records::{NodeId, Uuid};
 
 use crate::properties::{Properties, store};
@@ -54,7 +55,9 @@ impl MetaProperties {
 
     /// Reads the file like 4.4:server-common/…/MetaProperties.java, and ignores other keys.
     pub fn parse(file: &str, bytes: &Bytes) -> Result<MetaProperties, Corrupt> {
-        MetaProperties::from_properties(file, &Properties::parse(file, bytes)?)
+        thread_local!(static PARSED: RecentResults<MetaProperties> = const { RecentResults::new() });
+        let parse = || MetaProperties::from_properties(file, &Properties::parse(file, bytes)?);
+        PARSED.with(|recent| recent.get_or(bytes, parse))
     }
 
     /// Like `parse`, for properties that were already read.

@@ -161,7 +161,7 @@ fn is_space(byte: u8) -> bool {
 /// Reads the logical line at `start`. Returns the position of the next line, and the characters without leading
 /// spaces and continuations; `None` for a comment or a blank line.
 fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<Character>>) {
-    let mut characters: Vec<Character> = Vec::new();
+    let mut characters: Vec<Character> = Vec::with_capacity(64);
     let mut at = start;
     let mut leading = true;
     let mut comment = false;

@@ -37,15 +37,43 @@ impl Digest {
         for word in words {
             self.write_u64(u64::from_le_bytes(*word));
         }
-        let mut last = [0; 8];
-        last[..rest.len()].copy_from_slice(rest);
-        self.write_u64(u64::from_le_bytes(last));
+        self.write_u64(
+            rest.iter()
+                .rfold(0, |word, byte| word << 8 | u64::from(*byte)),
+        );
         self.write_u64(bytes.len() as u64);
     }
 
     /// The current hash.
     pub const fn value(self) -> u64 {
         self.0
+    }
+}
+
+/// For values that derive `Hash`. Such a result depends on the build, so it must not reach the hash of a run.
+impl std::hash::Hasher for Digest {
+    fn write(&mut self, bytes: &[u8]) {
+        self.write_bytes(bytes);
+    }
+
+    fn write_u64(&mut self, word: u64) {
+        Digest::write_u64(self, word);
+    }
+
+    fn write_usize(&mut self, word: usize) {
+        Digest::write_u64(self, word as u64);
+    }
+
+    fn write_u32(&mut self, word: u32) {
+        Digest::write_u64(self, word.into());
+    }
+
+    fn write_u8(&mut self, word: u8) {
+        Digest::write_u64(self, word.into());
+    }
+
+    fn finish(&self) -> u64 {
+        self.value()
     }
 }
 

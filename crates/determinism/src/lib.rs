@@ -18,11 +18,15 @@
 
 mod digest;
 mod draws;
+mod fingerprint;
 pub mod java;
+mod recent;
 mod rng;
 mod time;
 
 pub use digest::Digest;
 pub use draws::{Draw, Draws};
+pub use fingerprint::Fingerprint;
+pub use recent::RecentResults;
 pub use rng::Rng;
 pub use time::Time;

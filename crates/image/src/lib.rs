@@ -49,7 +49,7 @@ pub use loader::{
 pub use metadata_image::MetadataImage;
 pub use parts::features::{FeaturesImage, feature_record, known_version};
 pub use provenance::{Alignment, Provenance};
-pub use read::{SnapshotRecords, metadata_records};
+pub use read::{SnapshotRecords, metadata_records, shared_metadata_records};
 pub use replay_cache::ReplayCache;
 pub use snapshot_generator::{
     SnapshotDecision, SnapshotGenerator, SnapshotReason, SnapshotTriggers,

@@ -1,5 +1,7 @@
 //! Reads the metadata records that a listener receives.
 
+use std::sync::Arc;
+
 use listener::SnapshotReader;
 use raft_log::Corrupt;
 use raft_log::batch::{Batch, RecordError};
@@ -13,6 +15,15 @@ pub fn metadata_records(batch: &Batch) -> Result<Vec<VersionedRecord>, RecordErr
         Ok(Vec::new())
     } else {
         batch.data_records()
+    }
+}
+
+/// The same, decoded once for all listeners.
+pub fn shared_metadata_records(batch: &Batch) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
+    if batch.is_control() {
+        Ok(Arc::default())
+    } else {
+        batch.shared_data_records()
     }
 }
 

@@ -28,7 +28,7 @@ impl MetadataImage {
             .metadata_version(version)
             .ok_or(UnknownMetadataVersion)?;
         let options = WriteOptions::of(version, dialect, self.features.is_elr_enabled());
-        let mut out = Vec::new();
+        let mut out = Vec::with_capacity(self.topics.record_count() + 64);
         // 3.9:metadata/…/image/FeaturesImage.java writes no feature levels below 3.3-IV0.
         if version >= dialect.features.minimum_bootstrap {
             self.features.write(version, &mut out);

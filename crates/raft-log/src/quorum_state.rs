@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::str::FromStr;
 
 use bytes::Bytes;
+use determinism::RecentResults;
 use disk::Disk;
 use records::{NodeId, ReplicaKey, Uuid};
 use serde::Deserialize as _;
@@ -108,6 +109,11 @@ impl QuorumStateFile {
 
     /// Reads the first line of the file. Kafka ignores all other lines (4.4:raft/…/FileQuorumStateStore.java).
     pub fn parse(file: &str, bytes: &Bytes) -> Result<QuorumStateFile, Corrupt> {
+        thread_local!(static PARSED: RecentResults<QuorumStateFile> = const { RecentResults::new() });
+        PARSED.with(|recent| recent.get_or(bytes, || Self::parse_json(file, bytes)))
+    }
+
+    fn parse_json(file: &str, bytes: &Bytes) -> Result<QuorumStateFile, Corrupt> {
         let Some(line) = lines(file, bytes)?.first().copied() else {
             return Err(Corrupt::torn(file, 0, "a line of JSON", "an empty file"));
         };

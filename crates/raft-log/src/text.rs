@@ -66,6 +66,14 @@ pub(crate) fn number<N: std::str::FromStr>(
     })
 }
 
+/// `format!("{number:0width$}")` for widths up to 20. That macro writes the zeros one by one, for every file name.
+pub(crate) fn padded(number: i64, width: usize) -> String {
+    let digits = number.unsigned_abs().to_string();
+    let sign = if number < 0 { "-" } else { "" };
+    let zeros = width.saturating_sub(sign.len() + digits.len());
+    [sign, &"00000000000000000000"[..zeros], &digits].concat()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -169,11 +169,11 @@ impl PartitionState {
         if !batch.is_control() {
             // Kafka's raft thread also decodes data records, and ends the process if it cannot read one.
             if data == Data::Decoded {
-                batch.data_records()?;
+                batch.shared_data_records()?;
             }
             return Ok(());
         }
-        for (delta, record) in (0..).zip(batch.control_records()?) {
+        for (delta, record) in (0..).zip(batch.shared_control_records()?.iter()) {
             let offset = all_at.unwrap_or(batch.base_offset() + delta);
             let added = match record {
                 ControlRecord::KRaftVoters(_) | ControlRecord::KRaftVersion(_)
@@ -184,7 +184,7 @@ impl PartitionState {
                     )));
                 }
                 ControlRecord::KRaftVoters(voters) => {
-                    let voters = voter_set_of(&voters);
+                    let voters = voter_set_of(voters);
                     self.check_overlap(&voters)?;
                     self.voters.add_at(offset, voters)
                 }

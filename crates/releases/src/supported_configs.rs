@@ -64,6 +64,12 @@ pub enum SupportedConfigs {
 impl SupportedConfigs {
     /// The filter of a release.
     pub fn of(release: Release) -> Self {
+        static ALL: [std::sync::OnceLock<SupportedConfigs>; Release::ALL.len()] =
+            [const { std::sync::OnceLock::new() }; Release::ALL.len()];
+        *ALL[release as usize].get_or_init(|| Self::derived_for(release))
+    }
+
+    fn derived_for(release: Release) -> Self {
         let line = release.rule_set().line();
         if release < Release::V4_2_1 {
             SupportedConfigs::All

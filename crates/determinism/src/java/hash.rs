@@ -1,6 +1,9 @@
 /// Returns the same value as `String.hashCode()`, computed from UTF-16 units.
 pub fn hash_string(text: &str) -> i32 {
     let add = |hash: i32, unit| hash.wrapping_mul(31).wrapping_add(i32::from(unit));
+    if text.is_ascii() {
+        return text.bytes().map(u16::from).fold(0, add);
+    }
     text.encode_utf16().fold(0, add)
 }
 

@@ -15,7 +15,7 @@ use super::publication::{Manifest, Publication};
 use super::replay::{LoadedBatches, LoadedSnapshot};
 use crate::parts::topics::TopicImage;
 use crate::{Alignment, Dialect, MetadataImage, Provenance};
-use crate::{ReplayCache, metadata_records};
+use crate::{ReplayCache, shared_metadata_records};
 
 /// How long the loader waits before it checks again whether it has caught up, if there are new subscribers.
 const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
@@ -268,7 +268,7 @@ impl Loader {
         let dialect = self.dialect;
         let mut outcome = Ok(());
         for batch in unshared {
-            outcome = match metadata_records(batch) {
+            outcome = match shared_metadata_records(batch) {
                 Ok(records) => batches.load_batch(
                     batch,
                     &records,

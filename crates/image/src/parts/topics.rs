@@ -246,13 +246,20 @@ impl TopicsImage {
         Ok(())
     }
 
+    pub(crate) fn record_count(&self) -> usize {
+        self.by_id
+            .values()
+            .map(|topic| 1 + topic.partitions.len())
+            .sum()
+    }
+
     pub(crate) fn write(&self, options: &WriteOptions, out: &mut Vec<VersionedRecord>) {
         // Kafka stores topics in a persistent map that is sorted by hash (`org.pcollections.HashTreePMap`).
         let mut topics: Vec<_> = self.by_id.values().collect();
         topics.sort_by_key(|topic| topic.id.hash_code());
         for topic in topics {
             let record = TopicRecord {
-                name: topic.name.to_string(),
+                name: String::from(&*topic.name),
                 topic_id: topic.id,
                 ..Default::default()
             };

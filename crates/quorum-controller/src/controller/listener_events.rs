@@ -1,7 +1,7 @@
 //! Handles the events of raft on the controller's thread (`QuorumMetaLogListener` in `4.4:…/QuorumController.java`).
 
 use determinism::Time;
-use image::{SnapshotRecords, metadata_records};
+use image::{SnapshotRecords, shared_metadata_records};
 use listener::{CommittedBatches, LeaderAndEpoch, RaftClient, SnapshotReader};
 use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
@@ -55,7 +55,7 @@ impl Controller {
     }
 
     fn commit_batch(&mut self, now: Time, batch: &Batch, active: bool) -> CommitOutcome {
-        let records = match metadata_records(batch) {
+        let records = match shared_metadata_records(batch) {
             Ok(records) => records,
             Err(error) => return Ok(Err(error.to_string())),
         };

@@ -12,7 +12,10 @@ mod range;
 mod reader;
 mod record;
 
+use std::sync::Arc;
+
 use bytes::Bytes;
+use determinism::RecentResults;
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
@@ -199,6 +202,31 @@ impl Batch {
         Ok(records)
     }
 
+    /// The result of [`Batch::data_records`], shared between all batches that recently had the same records.
+    pub fn shared_data_records(&self) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
+        thread_local!(static DECODED: RecentResults<Arc<Vec<VersionedRecord>>> = const { RecentResults::new() });
+        DECODED.with(|recent| self.shared(recent, Batch::data_records))
+    }
+
+    /// The same for [`Batch::control_records`].
+    pub fn shared_control_records(&self) -> Result<Arc<Vec<ControlRecord>>, RecordError> {
+        thread_local!(static DECODED: RecentResults<Arc<Vec<ControlRecord>>> = const { RecentResults::new() });
+        DECODED.with(|recent| self.shared(recent, Batch::control_records))
+    }
+
+    fn shared<T>(
+        &self,
+        recent: &RecentResults<Arc<T>>,
+        decode: fn(&Batch) -> Result<T, RecordError>,
+    ) -> Result<Arc<T>, RecordError> {
+        let decode = || decode(self).map(Arc::new);
+        // Of the header, only the codec and the count decide what the records are.
+        match self.compression() {
+            0 => recent.get_or(&self.bytes[COUNT_AT..], decode),
+            _ => decode(),
+        }
+    }
+
     /// Whether this is a data batch for which [`Batch::data_records`] succeeds.
     pub fn is_valid_data(&self) -> bool {
         !self.is_control()
@@ -234,6 +262,7 @@ impl std::fmt::Debug for Batch {
             .field("control", &self.is_control())
             .field("count", &self.count())
             .field("size", &self.size())
+            .field("checksum", &self.stored_checksum())
             .finish_non_exhaustive()
     }
 }

@@ -1,5 +1,6 @@
 //! Names of checkpoint files (4.4:raft/…/snapshot/Snapshots.java).
 
+use crate::text::padded;
 use records::OffsetAndEpoch;
 
 const SUFFIX: &str = ".checkpoint";
@@ -43,7 +44,7 @@ pub struct NameError {
 
 /// `<offset>-<epoch>.checkpoint`. Both numbers are padded with zeros. Longer numbers keep all their digits.
 pub fn snapshot_file_name(id: OffsetAndEpoch) -> String {
-    format!("{}{SUFFIX}", stem(id))
+    stem(id) + SUFFIX
 }
 
 /// `<offset>-<epoch>-<random>.checkpoint.part`
@@ -61,7 +62,7 @@ fn stem(id: OffsetAndEpoch) -> String {
     // [`parse_name`] reads it as 0.
     let sign = if id.epoch < 0 { "-" } else { "" };
     let epoch = id.epoch.unsigned_abs();
-    format!("{:020}-{sign}{epoch:010}", id.offset)
+    [&padded(id.offset, 20), "-", sign, &padded(epoch.into(), 10)].concat()
 }
 
 /// The letters from number `from` up to number `to`; `None` if there are fewer.

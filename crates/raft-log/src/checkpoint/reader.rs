@@ -121,8 +121,10 @@ impl Checkpoint {
         for batch in self.batches() {
             let (position, batch) = batch?;
             if batch.is_control() {
-                let found = batch.control_records();
-                records.extend(found.map_err(|error| error.in_file(&self.name, position))?);
+                let found = batch.shared_control_records();
+                records.extend_from_slice(
+                    &found.map_err(|error| error.in_file(&self.name, position))?,
+                );
             }
         }
         Ok(records)
@@ -171,12 +173,12 @@ impl CheckpointBatches {
             ));
         }
         let records = batch
-            .control_records()
+            .shared_control_records()
             .map_err(|error| error.in_file(&self.name, position))?;
-        match records.into_iter().next() {
-            Some(ControlRecord::SnapshotHeader(header)) => Ok(header),
+        match records.first() {
+            Some(ControlRecord::SnapshotHeader(header)) => Ok(header.clone()),
             other => {
-                let found = other.map_or("no record", |record| record.type_name());
+                let found = other.map_or("no record", ControlRecord::type_name);
                 Err(Corrupt::invalid(&self.name, position, EXPECTED, found))
             }
         }

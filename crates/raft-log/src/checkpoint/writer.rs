@@ -166,11 +166,12 @@ impl CheckpointWriter {
         if self.current.is_none() {
             self.begin_batch(now_ms);
         }
+        let mut encoded = Vec::with_capacity(records.len() * USUAL_SIZE);
         let mut values = Vec::with_capacity(records.len());
         for record in records {
-            let mut value = Vec::with_capacity(USUAL_SIZE);
-            record.encode(&mut value)?;
-            values.push(value);
+            let start = encoded.len();
+            record.encode(&mut encoded)?;
+            values.push(start..encoded.len());
         }
         let needed = |first: i32| -> usize {
             let indexed = (first..).zip(&values);
@@ -194,8 +195,8 @@ impl CheckpointWriter {
             self.begin_batch(now_ms);
         }
         if let Some(OpenBatch { builder, .. }) = &mut self.current {
-            for value in &values {
-                builder.append_value(value);
+            for value in values {
+                builder.append_value(&encoded[value]);
             }
             self.next_offset = builder.next_offset();
         }

@@ -7,7 +7,7 @@ const LOG_SUFFIX: &str = ".log";
 
 /// Name of the segment with this base offset.
 pub fn segment_file_name(base_offset: i64) -> String {
-    format!("{base_offset:020}{LOG_SUFFIX}")
+    crate::text::padded(base_offset, 20) + LOG_SUFFIX
 }
 
 /// Whether the name is that of a segment file.

@@ -1,0 +1,63 @@
+use std::cell::RefCell;
+
+use crate::Digest;
+
+const SLOTS: usize = 1024;
+/// Longer inputs are rarely repeated, and their results would stay in memory.
+const MAX_INPUT: usize = 4096;
+
+type Slot<V> = Option<(Box<[u8]>, V)>;
+
+/// The recent results of one pure function of bytes.
+///
+/// All nodes and seeds decode the same records and parse the same files. A result is found only for equal bytes, so a caller cannot
+/// tell whether it was computed, and a table can be shared by all runs of a thread.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct RecentResults<V>(RefCell<Vec<Slot<V>>>);
+
+impl<V: Clone> RecentResults<V> {
+    pub const fn new() -> Self {
+        RecentResults(RefCell::new(Vec::new()))
+    }
+
+    /// The result for `input`. Errors are not kept, so they may depend on more than the input.
+    pub fn get_or<E>(&self, input: &[u8], compute: impl FnOnce() -> Result<V, E>) -> Result<V, E> {
+        if input.len() > MAX_INPUT {
+            return compute();
+        }
+        let mut digest = Digest::new();
+        digest.write_bytes(input);
+        let place = digest.value() as usize % SLOTS;
+        if let Some(Some((known, result))) = self.0.borrow().get(place)
+            && **known == *input
+        {
+            return Ok(result.clone());
+        }
+        let result = compute()?;
+        let mut slots = self.0.borrow_mut();
+        slots.resize_with(SLOTS, || None);
+        slots[place] = Some((input.into(), result.clone()));
+        Ok(result)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_result_is_reused_only_for_equal_bytes() {
+        let recent = RecentResults::new();
+        assert_eq!(recent.get_or(b"a", || Err::<u32, _>(())), Err(()));
+        assert_eq!(recent.get_or(b"a", || Ok::<_, ()>(1)), Ok(1));
+        assert_eq!(recent.get_or(b"a", || Ok::<_, ()>(2)), Ok(1));
+        // More inputs than slots, so that some share one.
+        for number in (0..3 * SLOTS as u32).chain(0..3 * SLOTS as u32) {
+            assert_eq!(
+                recent.get_or(&number.to_be_bytes(), || Ok::<_, ()>(number)),
+                Ok(number)
+            );
+        }
+    }
+}
