@@ -14,6 +14,7 @@ mod clock;
 mod deprecated;
 mod disk;
 mod event;
+mod fingerprint;
 mod in_flight;
 mod lost_request;
 mod machine;

@@ -84,11 +84,11 @@ pub struct Machine {
     pub(super) id: NodeId,
     pub(super) config: Arc<NodeConfig>,
     /// The same configuration as another release has read it.
-    read_again: Option<Arc<NodeConfig>>,
+    pub(super) read_again: Option<Arc<NodeConfig>>,
     /// What the last process was started with. A scenario can change `config` and `rules` while it runs.
     pub(super) started: (Arc<NodeConfig>, Arc<Rules>),
     /// The directory of the metadata partition.
-    partition_dir: Arc<str>,
+    pub(super) partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
     pub(super) disk: SimDisk,
     pub(super) process: ProcessState,
@@ -114,7 +114,7 @@ pub struct Machine {
     /// Until then, a thread waits for the disk.
     pub(super) busy_until: Time,
     /// When each replica last fetched from this machine.
-    fetches: Vec<(NodeId, Time)>,
+    pub(super) fetches: Vec<(NodeId, Time)>,
 }
 
 impl Machine {

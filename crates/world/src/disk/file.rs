@@ -33,6 +33,13 @@ impl Default for Durable {
 }
 
 impl File {
+    pub(super) fn fingerprint_durable(&self, into: &mut determinism::Fingerprint) {
+        match &self.durable {
+            Durable::Prefix(synced) => into.add(synced),
+            Durable::Other { cut, .. } => into.add(&(cut, self.durable())),
+        }
+    }
+
     /// A file whose content is completely durable.
     pub(super) fn at_rest(bytes: Bytes) -> Self {
         let durable = Durable::Prefix(bytes.len() as u64);

@@ -9,6 +9,8 @@ mod appends;
 mod content;
 mod fault;
 mod file;
+mod fingerprint;
+mod injection;
 mod names;
 mod operations;
 mod sharing;

@@ -64,6 +64,7 @@ impl Disk for SimDisk {
         if self.disk_state() == DiskState::Full {
             let fits = bytes.slice(..bytes.len() / 2);
             self.file_mut(id).written.append(fits);
+            self.errors += 1;
             return Err(failed(Operation::Append, path, NO_SPACE));
         }
         let (content, shared) = self.content_mut(id);
@@ -116,19 +117,6 @@ impl Disk for SimDisk {
         self.directory(Operation::SyncDirectory, dir)?;
         if !works {
             return Ok(());
-        }
-        let prefix = prefix_of(dir);
-        let gone: Vec<Arc<str>> = direct(&self.durable_names, &prefix)
-            .filter(|(path, _)| !self.names.contains_key(*path))
-            .map(|(path, _)| path.clone())
-            .collect();
-        for path in gone {
-            self.durable_names.remove(&path);
-        }
-        for (path, name) in direct(&self.names, &prefix) {
-            if self.durable_names.get(path) != Some(name) {
-                self.durable_names.insert(path.clone(), *name);
-            }
         }
         self.names_synced(dir);
         self.sync_sizes();

@@ -7,7 +7,7 @@ use imbl::OrdMap;
 
 use super::appends::Appends;
 use super::content::FileContent;
-use super::fault::{DiskFault, FaultEffect};
+use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
 use super::names::{Name, below, is_root, is_shareable, key, prefix_of};
 use super::state::DiskState;
@@ -28,39 +28,42 @@ pub struct SimDisk {
     pub(super) durable_names: OrdMap<Arc<str>, Name>,
     pub(super) files: OrdMap<FileId, File>,
     /// The files that have lost their name, but that a power loss may bring back.
-    unlinked: Vec<FileId>,
+    pub(super) unlinked: Vec<FileId>,
     pub(super) shared: SharedFiles,
     /// The changes of names since the last `sync_dir` of their directory, in order.
-    unsynced_names: Vec<NameChange>,
-    next_file: FileId,
-    faults: Vec<DiskFault>,
-    happened: Vec<(&'static str, Operation)>,
-    operations: u64,
+    pub(super) unsynced_names: Vec<NameChange>,
+    /// The paths that may have another durable meaning.
+    pub(super) changed_paths: Vec<Arc<str>>,
+    pub(super) next_file: FileId,
+    pub(super) faults: Vec<DiskFault>,
+    pub(super) happened: Vec<(&'static str, Operation)>,
+    pub(super) errors: u64,
+    pub(super) operations: u64,
     pub(super) appends: Appends,
     /// The files that were truncated since the last sync of any file.
-    truncated: Vec<FileId>,
+    pub(super) truncated: Vec<FileId>,
     /// The recorded operations since the last call of `take_kept`, if recording is enabled.
-    kept: Option<Vec<(Operation, Arc<str>)>>,
-    crash_at_operation: Option<u64>,
-    state: Power,
+    pub(super) kept: Option<Vec<(Operation, Arc<str>)>>,
+    pub(super) crash_at_operation: Option<u64>,
+    pub(super) state: Power,
     /// Whether the current sync does nothing.
-    ignores_sync: bool,
+    pub(super) ignores_sync: bool,
     /// The bit that the current read returns wrong.
     pub(super) flips: Option<u64>,
-    disk_state: DiskState,
+    pub(super) disk_state: DiskState,
     /// How long the operations since the last call of `take_lag` took.
-    lag: Time,
+    pub(super) lag: Time,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Power {
+pub(super) enum Power {
     #[default]
     Up,
     Crashed,
 }
 
 /// One change of the directories: the new meaning of some names, or their end.
-type NameChange = Vec<(Arc<str>, Option<Name>)>;
+pub(super) type NameChange = Vec<(Arc<str>, Option<Name>)>;
 
 impl SimDisk {
     pub fn new() -> Self {
@@ -85,7 +88,12 @@ impl SimDisk {
         &self.happened
     }
 
-    fn note_fault(&mut self, kind: &'static str, operation: Operation) {
+    /// How many operations have failed or given a wrong result. Crashes do not count.
+    pub fn errors(&self) -> u64 {
+        self.errors
+    }
+
+    pub(super) fn note_fault(&mut self, kind: &'static str, operation: Operation) {
         if !self.happened.contains(&(kind, operation)) {
             self.happened.push((kind, operation));
         }
@@ -152,7 +160,7 @@ impl SimDisk {
         self.lose_unsynced(Some(Rng::from_seed(draw)));
     }
 
-    fn lose_unsynced(&mut self, mut draws: Option<Rng>) {
+    pub(super) fn lose_unsynced(&mut self, mut draws: Option<Rng>) {
         self.appends.interrupt(self.operations);
         let changes = std::mem::take(&mut self.unsynced_names);
         let mut has_all_names = changes.is_empty();
@@ -162,6 +170,7 @@ impl SimDisk {
             self.keep_names(changes.into_iter().take(written));
         }
         self.names = self.durable_names.clone();
+        self.changed_paths.clear();
         self.unlinked = self.file_ids();
         self.drop_unnamed_files();
         for id in self.file_ids() {
@@ -172,11 +181,22 @@ impl SimDisk {
 
     /// Records a change of names, which is not durable yet.
     pub(super) fn names_changed(&mut self, change: NameChange) {
+        self.changed_paths
+            .extend(change.iter().map(|(path, _)| path.clone()));
         self.unsynced_names.push(change);
     }
 
     /// The names in a directory are durable now.
     pub(super) fn names_synced(&mut self, dir: &str) {
+        for path in self
+            .changed_paths
+            .extract_if(.., |path| paths::parent(path) == dir)
+        {
+            match self.names.get(&path) {
+                Some(name) => self.durable_names.insert(path, *name),
+                None => self.durable_names.remove(&path),
+            };
+        }
         for change in &mut self.unsynced_names {
             change.retain(|(path, _)| paths::parent(path) != dir);
         }
@@ -212,6 +232,7 @@ impl SimDisk {
         self.appends.interrupt(self.operations);
         self.durable_names = self.names.clone();
         self.unsynced_names.clear();
+        self.changed_paths.clear();
         self.drop_unnamed_files();
         let unsynced = self
             .files
@@ -328,108 +349,6 @@ impl SimDisk {
             self.names.insert(at.into(), Name::Directory);
             self.durable_names.insert(at.into(), Name::Directory);
             at = paths::parent(at);
-        }
-    }
-
-    /// Counts the operation, and returns an error if a fault is due.
-    pub(super) fn check(&mut self, operation: Operation, path: &str) -> Result<()> {
-        self.check_names(operation, path, None)
-    }
-
-    /// The same for a file that can have two names: a fault at a rename can mean the old name or the new one.
-    pub(super) fn check_names(
-        &mut self,
-        operation: Operation,
-        path: &str,
-        old: Option<&str>,
-    ) -> Result<()> {
-        if self.state == Power::Crashed {
-            return Err(DiskError::Crash);
-        }
-        if let Some(kept) = &mut self.kept {
-            kept.push((operation, path.into()));
-        }
-        if operation.changes_disk() {
-            let number = self.operations;
-            self.operations += 1;
-            if self.crash_at_operation == Some(number) {
-                self.crash_at_operation = None;
-                self.state = Power::Crashed;
-                return Err(DiskError::Crash);
-            }
-        }
-        if self.disk_state != DiskState::Works {
-            if let DiskState::Slow(by) = self.disk_state {
-                self.lag += by;
-            }
-            if let Some(reason) = self.disk_state.refuses(operation) {
-                self.note_fault(reason, operation);
-                return Err(failed(operation, path, reason));
-            }
-        }
-        if self.faults.is_empty() {
-            return Ok(());
-        }
-        self.bite(operation, path, old)
-    }
-
-    /// The same for a sync. Returns whether it must do its work.
-    pub(super) fn check_sync(&mut self, operation: Operation, path: &str) -> Result<bool> {
-        self.check(operation, path)?;
-        Ok(!std::mem::take(&mut self.ignores_sync))
-    }
-
-    /// What a read returns instead of these bytes.
-    pub(super) fn as_read(&mut self, bytes: Bytes) -> Bytes {
-        let Some(bit) = self.flips.take() else {
-            return bytes;
-        };
-        let mut bytes = bytes.to_vec();
-        let bits = bytes.len() as u64 * 8;
-        if let Some(bit) = bit.checked_rem(bits) {
-            bytes[(bit / 8) as usize] ^= 1 << (bit % 8);
-        }
-        bytes.into()
-    }
-
-    fn bite(&mut self, operation: Operation, path: &str, old: Option<&str>) -> Result<()> {
-        let mut bitten = None;
-        for (at, fault) in self.faults.iter_mut().enumerate() {
-            let concerns = |path| fault.concerns(operation, path);
-            if concerns(path) || old.is_some_and(concerns) {
-                if fault.after == 0 {
-                    bitten = bitten.or(Some(at));
-                } else {
-                    fault.after -= 1;
-                }
-            }
-        }
-        let Some(at) = bitten else { return Ok(()) };
-        let effect = self.faults.remove(at).effect;
-        self.note_fault(effect.name(), operation);
-        match effect {
-            FaultEffect::Crash => {
-                self.state = Power::Crashed;
-                Err(DiskError::Crash)
-            }
-            FaultEffect::PowerLoss(draw) => {
-                self.lose_unsynced(draw.map(Rng::from_seed));
-                self.state = Power::Crashed;
-                Err(DiskError::Crash)
-            }
-            FaultEffect::IgnoreSync => {
-                self.ignores_sync = true;
-                Ok(())
-            }
-            FaultEffect::FlipBit(bit) => {
-                self.flips = Some(bit);
-                Ok(())
-            }
-            FaultEffect::Fail(reason) => Err(DiskError::Failed {
-                operation,
-                path: path.to_owned(),
-                reason,
-            }),
         }
     }
 

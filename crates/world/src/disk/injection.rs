@@ -1,0 +1,118 @@
+//! Lets the armed faults of a disk happen.
+
+use bytes::Bytes;
+use determinism::Rng;
+use disk::{DiskError, Operation, Result};
+
+use super::fault::FaultEffect;
+use super::sim_disk::{Power, SimDisk, failed};
+use super::state::DiskState;
+
+impl SimDisk {
+    /// Counts the operation, and returns an error if a fault is due.
+    pub(super) fn check(&mut self, operation: Operation, path: &str) -> Result<()> {
+        self.check_names(operation, path, None)
+    }
+
+    /// The same for a file that can have two names: a fault at a rename can mean the old name or the new one.
+    pub(super) fn check_names(
+        &mut self,
+        operation: Operation,
+        path: &str,
+        old: Option<&str>,
+    ) -> Result<()> {
+        if self.state == Power::Crashed {
+            return Err(DiskError::Crash);
+        }
+        if let Some(kept) = &mut self.kept {
+            kept.push((operation, path.into()));
+        }
+        if operation.changes_disk() {
+            let number = self.operations;
+            self.operations += 1;
+            if self.crash_at_operation == Some(number) {
+                self.crash_at_operation = None;
+                self.state = Power::Crashed;
+                return Err(DiskError::Crash);
+            }
+        }
+        if self.disk_state != DiskState::Works {
+            if let DiskState::Slow(by) = self.disk_state {
+                self.lag += by;
+            }
+            if let Some(reason) = self.disk_state.refuses(operation) {
+                self.errors += 1;
+                self.note_fault(reason, operation);
+                return Err(failed(operation, path, reason));
+            }
+        }
+        if self.faults.is_empty() {
+            return Ok(());
+        }
+        self.bite(operation, path, old)
+    }
+
+    /// The same for a sync. Returns whether it must do its work.
+    pub(super) fn check_sync(&mut self, operation: Operation, path: &str) -> Result<bool> {
+        self.check(operation, path)?;
+        Ok(!std::mem::take(&mut self.ignores_sync))
+    }
+
+    /// What a read returns instead of these bytes.
+    pub(super) fn as_read(&mut self, bytes: Bytes) -> Bytes {
+        let Some(bit) = self.flips.take() else {
+            return bytes;
+        };
+        let mut bytes = bytes.to_vec();
+        let bits = bytes.len() as u64 * 8;
+        if let Some(bit) = bit.checked_rem(bits) {
+            bytes[(bit / 8) as usize] ^= 1 << (bit % 8);
+        }
+        bytes.into()
+    }
+
+    fn bite(&mut self, operation: Operation, path: &str, old: Option<&str>) -> Result<()> {
+        let mut bitten = None;
+        for (at, fault) in self.faults.iter_mut().enumerate() {
+            let concerns = |path| fault.concerns(operation, path);
+            if concerns(path) || old.is_some_and(concerns) {
+                if fault.after == 0 {
+                    bitten = bitten.or(Some(at));
+                } else {
+                    fault.after -= 1;
+                }
+            }
+        }
+        let Some(at) = bitten else { return Ok(()) };
+        let effect = self.faults.remove(at).effect;
+        self.errors += u64::from(!matches!(
+            effect,
+            FaultEffect::Crash | FaultEffect::PowerLoss(_)
+        ));
+        self.note_fault(effect.name(), operation);
+        match effect {
+            FaultEffect::Crash => {
+                self.state = Power::Crashed;
+                Err(DiskError::Crash)
+            }
+            FaultEffect::PowerLoss(draw) => {
+                self.lose_unsynced(draw.map(Rng::from_seed));
+                self.state = Power::Crashed;
+                Err(DiskError::Crash)
+            }
+            FaultEffect::IgnoreSync => {
+                self.ignores_sync = true;
+                Ok(())
+            }
+            FaultEffect::FlipBit(bit) => {
+                self.flips = Some(bit);
+                Ok(())
+            }
+            FaultEffect::Fail(reason) => Err(DiskError::Failed {
+                operation,
+                path: path.to_owned(),
+                reason,
+            }),
+        }
+    }
+}

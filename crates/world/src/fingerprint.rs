@@ -1,0 +1,94 @@
+//! Identifies the state of a world. The patterns name every field, so a new field does not compile until it has its place here.
+
+use determinism::Fingerprint;
+
+use crate::{Machine, World};
+
+impl World {
+    /// Adds all that decides what happens from now on. Worlds with equal fingerprints have the same future, whatever their past.
+    pub fn fingerprint(&self, into: &mut Fingerprint) {
+        let World {
+            now,
+            machines,
+            by_id,
+            network,
+            scheduler,
+            alarms,
+            messages,
+            in_flight,
+            clients,
+            root,
+            administrator,
+            wire,
+            wire_faults,
+            may_reject,
+            parts,
+            // They describe the past, or are set by the next event before it reads them.
+            handled: _,
+            sent: _,
+            digest: _,
+            sights: _,
+            touched: _,
+            lag: _,
+        } = self;
+        into.add(&(
+            now, by_id, network, scheduler, alarms, messages, in_flight, clients,
+        ));
+        into.add(&(root, administrator, wire, wire_faults, may_reject, parts));
+        for machine in machines {
+            machine.fingerprint(into);
+        }
+    }
+}
+
+impl Machine {
+    fn fingerprint(&self, into: &mut Fingerprint) {
+        let Machine {
+            id,
+            config,
+            rules,
+            disk,
+            process,
+            halting,
+            stopped_threads,
+            ticket,
+            starts,
+            found_unsynced_log,
+            lost_unsynced_log,
+            parked,
+            wall_clock,
+            right_at_start_ms,
+            clock_behind_until,
+            busy_until,
+            fetches,
+            // Derived from the configuration, or held by the process too.
+            read_again: _,
+            partition_dir: _,
+            started: _,
+            // Of an ended process, only the reason of its exit has an effect.
+            last: _,
+        } = self;
+        disk.fingerprint(into);
+        into.add(&(
+            id,
+            config,
+            rules,
+            process,
+            self.exit_reason(),
+            halting,
+            stopped_threads,
+            ticket,
+            starts,
+        ));
+        into.add(&(
+            found_unsynced_log,
+            lost_unsynced_log,
+            parked,
+            wall_clock,
+            right_at_start_ms,
+            clock_behind_until,
+            busy_until,
+            fetches,
+        ));
+    }
+}
