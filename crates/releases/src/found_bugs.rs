@@ -113,6 +113,28 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         },
     },
     Quirk {
+        id: "LEADER-WITHOUT-ADDRESS",
+        affects: SINCE_KIP_853,
+        field: "safeguards.responding_leader_is_followed",
+        summary: "A replica that starts with a leader whose address is not in its voter set exits when this leader answers its \
+                  fetch.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeHandleCommonResponse); \
+                 docs/findings/new-controller-killed-early.md",
+        scenario: Some("simulations/findings/new-controller-killed-early.scenario"),
+        apply: |rules| rules.safeguards.responding_leader_is_followed = Safeguard::Missing,
+    },
+    Quirk {
+        id: "TIMED-OUT-REMOVAL",
+        affects: SINCE_KIP_853,
+        field: "safeguards.late_removal_resigns",
+        summary: "If the request to remove the leader times out and the removal is committed later, the leader never resigns. \
+                  Brokers and controllers then do not find its address.",
+        source: "raft/src/main/java/org/apache/kafka/raft/internals/RemoveVoterHandler.java (highWatermarkUpdated); \
+                 docs/findings/removed-leader-stays.md",
+        scenario: Some("simulations/findings/removed-leader-stays.scenario"),
+        apply: |rules| rules.safeguards.late_removal_resigns = Safeguard::Missing,
+    },
+    Quirk {
         id: "CLOCK-GOES-BACK",
         affects: &Release::ALL,
         field: "safeguards.raft_time_is_monotonic",

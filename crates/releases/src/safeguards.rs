@@ -39,6 +39,12 @@ rules! {
         /// Does a voter without a reachable leader ask the bootstrap servers for one?
         unattached_voter_fetches: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does a replica that knows its leader, but not the address, follow it when the leader responds?
+        responding_leader_is_followed: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does a leader resign if its own removal is committed after the request has timed out?
+        late_removal_resigns: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/internals/RemoveVoterHandler.java";
         /// Does a replica that voted check that it is a voter before it stands for election?
         only_voters_stand: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";

@@ -100,7 +100,15 @@ impl Replica {
             self.maybe_transition(cx, news.leader, news.epoch, endpoints)?;
             return Ok(Some(ResponseOutcome::Handled));
         }
-        if let Some(leader) = news.leader.filter(|_| self.role.leader().is_none()) {
+        let lacks_address = self.shared.rules.safeguards.responding_leader_is_followed
+            == releases::Safeguard::Present
+            && matches!(self.role, State::Unattached(_))
+            && error == Errors::NONE
+            && !endpoints.is_empty();
+        if let Some(leader) = news
+            .leader
+            .filter(|_| self.role.leader().is_none() || lacks_address)
+        {
             // A response that also contains batches is used immediately after the transition.
             self.transition_to_follower(cx, news.epoch, leader, endpoints)?;
             return Ok((error != Errors::NONE).then_some(ResponseOutcome::Handled));

@@ -309,6 +309,15 @@ impl Leader {
             if !shared.is_voter() && !mutant!(shared.rules, RemovedLeaderStays) {
                 self.request_resign();
             }
+        } else if shared.rules.safeguards.late_removal_resigns == releases::Safeguard::Present
+            && !shared.is_voter()
+            && shared
+                .partition
+                .last_voter_set_entry()
+                .is_some_and(|entry| high_watermark > entry.0)
+            && !mutant!(shared.rules, RemovedLeaderStays)
+        {
+            self.request_resign();
         }
     }
 }
