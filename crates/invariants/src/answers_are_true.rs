@@ -130,7 +130,7 @@ impl AnswersAreTrue {
 
     fn committed(&mut self, batch: &CommittedBatch) -> Result<(), Breach> {
         if batch.is_control() {
-            let records = batch.control_records().unwrap_or_default();
+            let records = batch.shared_control_records().unwrap_or_default();
             return records.iter().try_for_each(|record| match record {
                 ControlRecord::KRaftVoters(record) => self.voters_committed(record),
                 _ => Ok(()),

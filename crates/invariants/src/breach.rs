@@ -5,7 +5,7 @@ use std::fmt;
 
 use listener::BrokenContract;
 use node::ExitReason;
-use raft::message::ApiKey;
+use raft::message::{ApiKey, Errors};
 use records::NodeId;
 use releases::Release;
 
@@ -160,6 +160,28 @@ breaches! {
     PartitionState "partition-state" { partition: String, offset: i64, what: &'static str } => (
         "partition {partition} at offset {offset}: {what}");
 
+    UnexpectedError "unexpected-error" { epoch: i32, error: String } => ("the controller renounced epoch {epoch}: {error}");
+    VotersNotStored "voters-not-stored" { known: Vec<i32>, stored: Vec<i32> } => (
+        "the replica knows the voters {known:?}, and its files say {stored:?}");
+    EpochsIncomplete "epochs-incomplete" { offset: i64, epoch: i32 } => (
+        "the batch at offset {offset} is of epoch {epoch}, and the replica's leader epochs do not say so");
+    ListenerSkipsSnapshot "listener-skips-snapshot" { end: i64 } => (
+        "a listener reads the log from its beginning, although a snapshot ends at {end}");
+    ReplicaSkipsSnapshot "replica-skips-snapshot" { leader: NodeId } => (
+        "it fetched the log from its beginning, although leader {leader} has a snapshot");
+    SnapshotOverdue "snapshot-overdue" { bytes: u64, millis: u64 } => (
+        "it has loaded {bytes} bytes in {millis} ms without writing a snapshot");
+    CleaningOverdue "cleaning-overdue" { end: i64 } => (
+        "the log is larger than the retention, and the old snapshot that ends at {end} is not deleted");
+    WrongResponse "wrong-response" { request: String, found: Errors, expected: Vec<Errors> } => (
+        "{request}: the response is {found}, and the model gives {}",
+        expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or "));
+    WrongResult "wrong-result" { request: String } => ("{request}: confirmed, but the committed state is not as the model says");
+    UnrequestedChange "unrequested-change" { change: String } => ("{change}: committed, but never requested");
+    FormatAccepted "format-accepted" { reason: &'static str } => ("the storage tool formats although {reason}");
+    FormatRefused "format-refused" { error: String } => ("the storage tool refuses valid options: {error}");
+    FormattedCredential "formatted-credential" { user: String } => ("the credential of {user} is not written");
+
     // Liveness properties. The variant is the state of the cluster; `unmet` describes the condition that did not hold.
     ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}");
     ClockBehind "clock-behind" { unmet: String } => ("{unmet}");
@@ -167,6 +189,7 @@ breaches! {
     NoVersionCommitted "no-version-committed" { unmet: String } => ("{unmet}");
     VoterChangePending "voter-change-pending" { unmet: String } => ("{unmet}");
     FeatureChangePending "feature-change-pending" { unmet: String } => ("{unmet}");
+    NodeBehind "node-behind" { unmet: String } => ("{unmet}");
     NoProgress "no-progress" { unmet: String } => ("{unmet}");
     LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}");
 

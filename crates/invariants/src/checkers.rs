@@ -10,7 +10,9 @@ use super::invariant::{Invariant, OwnInvariant};
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
+use super::responses_match::ResponsesMatch;
 use super::shared_batches::SharedBatches;
+use super::strict_property::StrictProperty;
 use super::violation::Violation;
 use super::{
     acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, brokers, callback_contract,
@@ -25,6 +27,8 @@ pub struct Invariants {
     logs: Logs,
     checkers: Checkers,
     own: Vec<Own>,
+    /// LIN-2, in strict runs.
+    responses: Option<Box<ResponsesMatch>>,
     violations: Vec<Violation>,
     /// Nodes that have run with their current disks, and nodes whose disks were replaced since then.
     nodes: BTreeSet<NodeId>,
@@ -97,6 +101,33 @@ impl Invariants {
         Invariants::default()
     }
 
+    /// The invariants of a run that declares `strict`.
+    pub fn strict() -> Self {
+        Invariants {
+            responses: Some(Box::default()),
+            ..Invariants::default()
+        }
+    }
+
+    /// Records the violation of a strict property that the observer checks. Returns whether it is its first.
+    pub fn report(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        property: StrictProperty,
+        breach: Breach,
+    ) -> bool {
+        let before = self.violations.len();
+        record_as(
+            &mut self.violations,
+            now,
+            Some(node),
+            property.definition(),
+            breach,
+        );
+        self.violations.len() > before
+    }
+
     /// From now on this must hold, too.
     pub fn add(&mut self, invariant: impl OwnInvariant + 'static) {
         self.own.push(Own {
@@ -116,6 +147,11 @@ impl Invariants {
         };
         let mut tell = |seen: &Observation<'_>| {
             self.checkers.observe(&self.logs, seen, &mut broken);
+            if let Some(responses) = &mut self.responses
+                && let Err(what) = super::Checker::check(&mut **responses, &self.logs, seen)
+            {
+                broken(&**responses, what);
+            }
             for own in &mut self.own {
                 if let Err(what) = own.now.observe(&self.logs, seen) {
                     broken(&*own.now, Breach::Own { what });
@@ -171,6 +207,16 @@ impl Invariants {
         !self.own.is_empty() || self.logs.begins_at_zero()
     }
 
+    /// The same for the checkpoint with this end offset and these encoded records. Those that are right need no decoding.
+    pub fn needs_records_of_checkpoint(
+        &mut self,
+        end: i64,
+        values: impl Iterator<Item = impl AsRef<[u8]>>,
+    ) -> bool {
+        !self.own.is_empty()
+            || (self.logs.begins_at_zero() && !self.logs.verify_checkpoint(end, values))
+    }
+
     /// If the content of every disk was replaced from outside, all earlier promises are void. A new cluster begins,
     /// and its observations begin again too.
     fn follow_disks(&mut self, seen: &Observation<'_>) {
@@ -184,6 +230,7 @@ impl Invariants {
                 if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced) {
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
+                    self.responses = self.responses.take().map(|_| Box::default());
                     for own in &mut self.own {
                         own.now = own.fresh.clone();
                     }
@@ -202,19 +249,15 @@ impl Invariants {
     pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
         let judged = LIVENESS_PROPERTIES.iter().find(|judged| judged.id == id);
         let judged = judged.expect("only invariants that waiting judges are named so");
-        let is_new = self.violations.iter().all(|known| known.id != judged.id);
-        if is_new {
-            self.violations.push(Violation {
-                id: judged.id,
-                at: now,
-                node: None,
-                what: breach.to_string(),
-                breach,
-                sentence: judged.sentence,
-                source: judged.source,
-            });
-        }
-        is_new
+        let before = self.violations.len();
+        record_as(
+            &mut self.violations,
+            now,
+            None,
+            (judged.id, judged.sentence, judged.source),
+            breach,
+        );
+        self.violations.len() > before
     }
 
     /// The violations so far, in order, with at most one for each invariant.
@@ -246,7 +289,10 @@ impl Invariants {
         let watching = checkers.all().into_iter();
         let watching = watching.map(|one| (one.id(), one.sentence(), one.source()));
         let judged = LIVENESS_PROPERTIES.map(|one| (one.id, one.sentence, one.source));
-        let mut all: Vec<_> = watching.chain(judged).collect();
+        let mut all: Vec<_> = watching
+            .chain(judged)
+            .chain(StrictProperty::ALL.map(StrictProperty::definition))
+            .collect();
         all.sort_unstable();
         all
     }
@@ -260,16 +306,31 @@ fn record(
     invariant: &dyn Invariant,
     breach: Breach,
 ) {
-    let id = invariant.id();
+    record_as(
+        violations,
+        at,
+        Some(node),
+        (invariant.id(), invariant.sentence(), invariant.source()),
+        breach,
+    );
+}
+
+fn record_as(
+    violations: &mut Vec<Violation>,
+    at: Time,
+    node: Option<NodeId>,
+    (id, sentence, source): (&'static str, &'static str, &'static str),
+    breach: Breach,
+) {
     if violations.iter().all(|known| known.id != id) {
         violations.push(Violation {
             id,
             at,
-            node: Some(node),
+            node,
             what: breach.to_string(),
             breach,
-            sentence: invariant.sentence(),
-            source: invariant.source(),
+            sentence,
+            source,
         });
     }
 }

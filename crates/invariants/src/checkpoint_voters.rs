@@ -81,8 +81,8 @@ fn members(record: &VotersRecord) -> Members {
 
 /// The voter sets in a control batch, with their offsets.
 fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
-    let records = batch.control_records().unwrap_or_default();
-    let sets = (batch.base_offset()..).zip(&records);
+    let records = batch.shared_control_records().unwrap_or_default();
+    let sets = (batch.base_offset()..).zip(records.iter());
     sets.filter_map(|(offset, record)| match record {
         ControlRecord::KRaftVoters(record) => Some((offset, members(record))),
         _ => None,

@@ -12,19 +12,21 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 #[derive(Clone, Debug)]
 pub struct CommittedBatch {
     batch: Batch,
-    metadata: Arc<[VersionedRecord]>,
+    metadata: Arc<Vec<VersionedRecord>>,
 }
 
 impl CommittedBatch {
     /// A batch shares its records with the one `before` it if they are equal, as in a row of no-op records.
     pub(super) fn new(batch: Batch, before: Option<&CommittedBatch>) -> Self {
         let records = if batch.is_control() {
-            Vec::new()
+            Arc::default()
         } else {
-            records(&batch)
+            batch
+                .shared_data_records()
+                .unwrap_or_else(|_| Arc::new(records(&batch)))
         };
-        let same = before.filter(|before| *before.metadata == *records);
-        let metadata = same.map_or_else(|| records.into(), |same| same.metadata.clone());
+        let same = before.filter(|before| before.metadata == records);
+        let metadata = same.map_or(records, |same| same.metadata.clone());
         CommittedBatch { batch, metadata }
     }
 

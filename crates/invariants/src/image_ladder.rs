@@ -101,7 +101,9 @@ fn checkpoint(logs: &Logs, end_offset: i64, records: &[VersionedRecord]) -> Resu
     let Some(plain) = logs.ladders().plain() else {
         return Ok(());
     };
-    if !is_known(logs, end_offset - 1) {
+    if !is_known(logs, end_offset - 1)
+        || (records.is_empty() && logs.ladders().verified_checkpoint == Some(end_offset))
+    {
         return Ok(());
     }
     let expected = plain.state(logs.committed(), plain.number_at(end_offset - 1));

@@ -36,6 +36,8 @@ pub(super) struct Ladders {
     /// checkpoint of a newer tool. A comparison is then impossible. So it is once the log has a config that some releases
     /// drop: an image then depends on which release wrote the snapshot below it.
     off: bool,
+    /// The end offset of the checkpoint that is being observed, if its records are known to be right.
+    pub(super) verified_checkpoint: Option<i64>,
 }
 
 /// The replay of the committed log by one release. It has a hash for each offset outside transactions.
@@ -79,6 +81,22 @@ impl Ladders {
     /// The plain states; `None` if a comparison is impossible.
     pub(super) fn plain(&self) -> Option<&PlainHistory> {
         (!self.off).then_some(&self.plain)
+    }
+
+    /// Compares the encoded records of a checkpoint with the plain state at its end.
+    pub(super) fn verify_checkpoint(
+        &mut self,
+        committed: &[CommittedBatch],
+        end: i64,
+        values: impl Iterator<Item = impl AsRef<[u8]>>,
+    ) -> bool {
+        self.plain.follow(committed, 0);
+        let is_right = self
+            .plain
+            .state(committed, self.plain.number_at(end - 1))
+            .is_set_by(values);
+        self.verified_checkpoint = is_right.then_some(end);
+        is_right
     }
 
     /// Handles an observation, with all committed batches so far.

@@ -30,7 +30,9 @@
 //! | TOOL-1 | [`formatted_as_asked`] | |
 //! | TXN-1 | [`image_ladder`] | |
 //!
-//! No single event can violate LDR-3, LIVE-1 and LIVE-2. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
+//! No single event can violate LDR-3 and LIVE-1 to LIVE-4. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
+//! Each [`StrictProperty`] is checked only on request: LIN-2 against [`admin_model`], TOOL-2 against [`format_model`], and the others
+//! by the observer, which knows the injected faults.
 //!
 //! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous
 //! process may have died between the write and the sync of a batch. The recovery reads the batch without syncing it
@@ -41,6 +43,7 @@
 //! batches), `shared_batches` (a long given log as one observation), and then one file for each invariant.
 
 pub mod acknowledged_is_durable;
+pub mod admin_model;
 pub mod answers_are_true;
 pub mod bootstrap_as_formatted;
 mod breach;
@@ -52,6 +55,7 @@ pub mod checkpoint_voters;
 pub mod checkpoints;
 pub mod committed_is_kept;
 mod content;
+pub mod format_model;
 pub mod formatted_as_asked;
 pub mod image_ladder;
 mod invariant;
@@ -67,11 +71,14 @@ pub mod monotonic_epoch;
 pub mod observation;
 pub mod one_voter_change;
 mod partitions;
+mod plain_entries;
 mod plain_state;
 mod replica_log;
+mod responses_match;
 mod shared_batches;
 pub mod single_leader;
 mod source_kind;
+mod strict_property;
 #[cfg(test)]
 mod testing;
 pub mod told_features;
@@ -88,4 +95,5 @@ pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use shared_batches::SharedBatches;
 pub use source_kind::SourceKind;
+pub use strict_property::StrictProperty;
 pub use violation::Violation;

@@ -10,7 +10,7 @@ pub struct LivenessProperty {
 }
 
 /// The invariants that are checked by waiting, such as `run until … within … else LIVE-1`.
-pub const LIVENESS_PROPERTIES: [LivenessProperty; 3] = [
+pub const LIVENESS_PROPERTIES: [LivenessProperty; 5] = [
     LivenessProperty {
         id: "LDR-3",
         sentence: "If the release has pre-vote, a leader that can reach a majority of the voters stays leader \
@@ -28,5 +28,17 @@ pub const LIVENESS_PROPERTIES: [LivenessProperty; 3] = [
         id: "LIVE-2",
         sentence: "Within 60 simulated seconds after the quorum has recovered, every broker is unfenced, and every partition has a leader and a full ISR.",
         source: "KIP-631; 4.4:server/src/main/java/org/apache/kafka/server/BrokerLifecycleManager.java",
+    },
+    LivenessProperty {
+        id: "LIVE-3",
+        sentence: "After the faults, within a bound derived from its timeouts, every node runs, knows the leader, loads the \
+                committed records and registers, and every request gets a response.",
+        source: "KIP-595; KIP-919; 4.4:core/src/main/scala/kafka/server/ControllerRegistrationManager.scala",
+    },
+    LivenessProperty {
+        id: "LIVE-4",
+        sentence: "Without faults, nothing waits for a timeout: followers learn of a commit before their fetch expires, and a \
+                leader that shuts down is replaced before a fetch timeout.",
+        source: "KIP-595, EndQuorumEpoch; KIP-1166",
     },
 ];

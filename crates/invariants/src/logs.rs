@@ -75,6 +75,11 @@ impl Logs {
             .append_shared(batches);
     }
 
+    /// Whether every committed record was written in this run and is known, so that the committed batches give the whole state.
+    pub(super) fn is_complete(&self) -> bool {
+        self.begins_at_zero() && self.committed_ranges.is_empty() && self.ladders.plain().is_some()
+    }
+
     /// Whether the committed log is known from its beginning.
     pub(super) fn begins_at_zero(&self) -> bool {
         self.committed
@@ -101,6 +106,17 @@ impl Logs {
     /// it, and a replica can fetch it before this one has a high watermark.
     pub(super) fn given_end(&self) -> i64 {
         self.given_end
+    }
+
+    /// Whether a checkpoint is known to be right, without decoding the records that earlier ones had too.
+    pub(super) fn verify_checkpoint(
+        &mut self,
+        end: i64,
+        values: impl Iterator<Item = impl AsRef<[u8]>>,
+    ) -> bool {
+        self.ladders.verified_checkpoint = None;
+        self.committed_ranges.is_empty()
+            && self.ladders.verify_checkpoint(&self.committed, end, values)
     }
 
     /// The replays of the committed log.

@@ -14,6 +14,7 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::Rules;
 use releases::raft::SnapshotAlignment;
 
+use super::admin_model::{Request, Response, Server};
 use super::content::CommittedBatch;
 use super::source_kind::SourceKind;
 
@@ -93,6 +94,15 @@ pub enum Observed<'a> {
         number: u32,
         answer: Answer,
     },
+    /// In a strict run, an administrator sent a request to this node.
+    Requested {
+        number: u32,
+        request: &'a Request,
+        /// The process that will receive it.
+        server: &'a Server,
+    },
+    /// In a strict run, the response to that request arrived.
+    Responded { number: u32, response: &'a Response },
     /// A client received the finalized features from a node.
     ToldFeatures {
         /// The offset up to which the node knew the metadata; `None` if it did not know them.

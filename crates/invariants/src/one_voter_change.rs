@@ -93,7 +93,7 @@ fn judge(logs: &Logs, before: (i64, &Members), after: (i64, &Members)) -> Result
 
 /// The members of the voter set in a batch, if there is one.
 fn members(batch: &Batch) -> Option<Members> {
-    let records = batch.control_records().unwrap_or_default();
+    let records = batch.shared_control_records().unwrap_or_default();
     let mut sets = records.iter().filter_map(|record| match record {
         ControlRecord::KRaftVoters(set) => Some(&set.voters),
         _ => None,

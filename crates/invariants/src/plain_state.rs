@@ -3,143 +3,34 @@
 //! Nodes keep their metadata in a `MetadataImage`. A mistake in it would also be in a replay that uses the same type.
 //! This second replay shares no code with it.
 
-use std::fmt;
 use std::sync::Arc;
 
+use determinism::RecentResults;
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use imbl::OrdMap;
 use records::Uuid;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use records::metadata::{
-    MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UserScramCredentialRecord,
-    VersionedRecord,
-};
+use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::content::{CommittedBatch, from_offset};
+use super::plain_entries::{Key, entries_of_image, entries_of_record};
 
 /// Finalized features, controllers, brokers, topics, configs, SCRAM credentials and producer ids. Of partitions, the map has
 /// only the numbers. It does not contain quotas, access control entries and tokens.
 ///
 /// A copy shares its entries with the original, because there is one state for each record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct PlainState(OrdMap<Key, Value>);
-
-/// What an entry describes.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Key {
-    Feature(Arc<str>),
-    Controller(i32),
-    Broker(i32),
-    /// Whether the broker is fenced.
-    Fencing(i32),
-    Topic(Uuid),
-    Partition(Uuid, i32),
-    /// The kind of resource, its name, and the name of the config.
-    Config(i8, Arc<str>, Arc<str>),
-    /// The mechanism and the user.
-    Credential(i8, Arc<str>),
-    NextProducerId,
+pub(crate) struct PlainState {
+    entries: OrdMap<Key, Entry>,
+    /// The sum of the hashes of the entries. Equal sums spare a comparison of all entries.
+    sum: u64,
 }
 
-/// What an entry says.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Value {
-    Exists,
-    Fenced(bool),
-    Number(i64),
-    Text(Arc<str>),
-    /// The run of a broker's process, and its epoch.
-    Process(Uuid, i64),
-    Controller(Arc<RegisterControllerRecord>),
-    Credential(Arc<UserScramCredentialRecord>),
-}
-
-impl fmt::Display for Key {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Key::Feature(name) => write!(f, "feature {name}"),
-            Key::Controller(id) => write!(f, "the registration of controller {id}"),
-            Key::Broker(id) => write!(f, "the registration of broker {id}"),
-            Key::Fencing(id) => write!(f, "the fencing of broker {id}"),
-            Key::Topic(id) => write!(f, "topic {id}"),
-            Key::Partition(topic, number) => write!(f, "a partition of topic {topic}: {number}"),
-            Key::Config(kind, owner, name) => write!(f, "config of {kind} `{owner}`: {name}"),
-            Key::Credential(mechanism, user) => {
-                write!(f, "credential {mechanism} of user {user}")
-            }
-            Key::NextProducerId => f.write_str("the next producer id"),
-        }
-    }
-}
-
-type Entry = (Key, Value);
-
-fn feature(name: &str, level: i16) -> Entry {
-    (Key::Feature(name.into()), Value::Number(level.into()))
-}
-
-/// The order of listeners and features does not count.
-fn controller(record: &RegisterControllerRecord) -> Entry {
-    let mut record = record.clone();
-    record.end_points.sort_by(|a, b| a.name.cmp(&b.name));
-    record.features.sort_by(|a, b| a.name.cmp(&b.name));
-    (
-        Key::Controller(record.controller_id),
-        Value::Controller(Arc::new(record)),
-    )
-}
-
-fn broker(record: &RegisterBrokerRecord) -> [Entry; 2] {
-    let (id, process) = (
-        record.broker_id,
-        Value::Process(record.incarnation_id, record.broker_epoch),
-    );
-    [(Key::Broker(id), process), fencing(id, record.fenced)]
-}
-
-fn fencing(id: i32, fenced: bool) -> Entry {
-    (Key::Fencing(id), Value::Fenced(fenced))
-}
-
-fn credential(record: &UserScramCredentialRecord) -> Entry {
-    let key = Key::Credential(record.mechanism, record.name.as_str().into());
-    (key, Value::Credential(Arc::new(record.clone())))
-}
-
-/// The content of an image.
-fn entries(image: &MetadataImage) -> Vec<Entry> {
-    let mut all = Vec::new();
-    let version = image.features().metadata_version();
-    all.extend(version.map(|version| feature(METADATA_VERSION, version.0)));
-    let levels = image
-        .features()
-        .levels()
-        .filter(|(name, _)| *name != KRAFT_VERSION);
-    all.extend(levels.map(|(name, level)| feature(name, level)));
-    all.extend(image.cluster().controllers().map(controller));
-    all.extend(image.cluster().brokers().flat_map(broker));
-    for topic in image.topics().iter() {
-        all.push((Key::Topic(topic.id()), Value::Text(topic.name().into())));
-    }
-    for topic in image.topics().iter() {
-        for record in topic.partitions() {
-            all.push((
-                Key::Partition(topic.id(), record.partition_id),
-                Value::Exists,
-            ));
-        }
-    }
-    for (kind, owner, name, value) in image.configs().iter() {
-        all.push((
-            Key::Config(kind, owner.into(), name.into()),
-            Value::Text(value.into()),
-        ));
-    }
-    all.extend(image.scram().iter().map(credential));
-    let next = image.producer_ids().next_producer_id();
-    all.extend(next.map(|next| (Key::NextProducerId, Value::Number(next))));
-    all
+struct Entry {
+    hash: u64,
+    /// The name, if this is a topic.
+    topic: Option<Arc<str>>,
 }
 
 impl PlainState {
@@ -152,26 +43,58 @@ impl PlainState {
         state
     }
 
-    /// The first entry in which an image differs from this state.
-    pub(crate) fn difference_of_image(&self, image: &MetadataImage) -> Option<String> {
-        let mut found = entries(image);
-        found.sort_by(|(one, _), (other, _)| one.cmp(other));
-        if self
-            .0
-            .iter()
-            .eq(found.iter().map(|(key, value)| (key, value)))
-        {
-            return None;
-        }
-        self.difference(&PlainState(found.into_iter().collect()))
+    /// Whether these encoded records only set entries, and exactly those of this state.
+    pub(crate) fn is_set_by(&self, values: impl Iterator<Item = impl AsRef<[u8]>>) -> bool {
+        // Most records of a checkpoint were in the previous one too.
+        thread_local!(static SUMS: RecentResults<u64> = const { RecentResults::new() });
+        let sum_of = |value: &[u8]| {
+            let record = VersionedRecord::decode(value).map_err(drop)?.record;
+            let mut sum = 0_u64;
+            let only_sets = entries_of_record(&record, &mut |_, hash| sum = sum.wrapping_add(hash));
+            only_sets.then_some(sum).ok_or(())
+        };
+        let sum = SUMS.with(|recent| {
+            let mut sums =
+                values.map(|value| recent.get_or(value.as_ref(), || sum_of(value.as_ref())));
+            sums.try_fold(0_u64, |all, sum| Some(all.wrapping_add(sum.ok()?)))
+        });
+        sum == Some(self.sum)
     }
 
-    fn set(&mut self, (key, value): Entry) {
-        self.0.insert(key, value);
+    /// The first entry in which an image differs from this state.
+    pub(crate) fn difference_of_image(&self, image: &MetadataImage) -> Option<String> {
+        let mut sum = 0_u64;
+        entries_of_image(image, &mut |_, hash| sum = sum.wrapping_add(hash));
+        if sum == self.sum {
+            return None;
+        }
+        let mut found = PlainState::default();
+        entries_of_image(image, &mut |key, hash| found.set(key, hash, None));
+        self.difference(&found)
+    }
+
+    fn set(&mut self, key: Key<&str>, hash: u64, topic: Option<&str>) {
+        let before = self.entries.insert(
+            key.owned(),
+            Entry {
+                hash,
+                topic: topic.map(Arc::from),
+            },
+        );
+        self.sum = self
+            .sum
+            .wrapping_add(hash)
+            .wrapping_sub(before.map_or(0, |entry| entry.hash));
+    }
+
+    fn remove(&mut self, key: &Key) -> Option<Entry> {
+        let entry = self.entries.remove(key)?;
+        self.sum = self.sum.wrapping_sub(entry.hash);
+        Some(entry)
     }
 
     fn remove_topic(&mut self, id: Uuid) {
-        let Some(Value::Text(topic)) = self.0.remove(&Key::Topic(id)) else {
+        let Some(topic) = self.remove(&Key::Topic(id)).and_then(|entry| entry.topic) else {
             return;
         };
         let belongs = |key: &Key| match key {
@@ -184,91 +107,66 @@ impl PlainState {
             Key::Config(TOPIC, topic.clone(), "".into()),
         ];
         let row = |first: Key| {
-            self.0
+            self.entries
                 .range(first..)
                 .map(|(key, _)| key.clone())
                 .take_while(belongs)
         };
         let gone: Vec<Key> = firsts.into_iter().flat_map(row).collect();
         for key in gone {
-            self.0.remove(&key);
+            self.remove(&key);
         }
     }
 
     fn apply(&mut self, record: &MetadataRecord) {
-        match record {
-            MetadataRecord::FeatureLevel(record) if record.name == KRAFT_VERSION => {}
-            MetadataRecord::FeatureLevel(record) if record.feature_level == 0 => {
-                self.0.remove(&Key::Feature(record.name.as_str().into()));
-            }
-            MetadataRecord::FeatureLevel(record) => {
-                self.set(feature(&record.name, record.feature_level));
-            }
-            MetadataRecord::RegisterController(record) => self.set(controller(record)),
-            MetadataRecord::UnregisterController(record) => {
-                self.0.remove(&Key::Controller(record.controller_id));
-            }
-            MetadataRecord::RegisterBroker(record) => self.0.extend(broker(record)),
-            MetadataRecord::UnregisterBroker(record) => {
-                self.0.remove(&Key::Broker(record.broker_id));
-                self.0.remove(&Key::Fencing(record.broker_id));
-            }
-            MetadataRecord::FenceBroker(record) => self.set(fencing(record.id, true)),
-            MetadataRecord::UnfenceBroker(record) => self.set(fencing(record.id, false)),
-            MetadataRecord::BrokerRegistrationChange(record) if record.fenced != 0 => {
-                self.set(fencing(record.broker_id, record.fenced > 0));
-            }
-            MetadataRecord::Topic(record) => {
-                let name = Value::Text(record.name.as_str().into());
-                self.set((Key::Topic(record.topic_id), name));
-            }
-            MetadataRecord::Partition(record) => {
-                let key = Key::Partition(record.topic_id, record.partition_id);
-                self.set((key, Value::Exists));
-            }
-            MetadataRecord::RemoveTopic(record) => self.remove_topic(record.topic_id),
-            MetadataRecord::Config(record) => {
-                let (owner, name) = (
-                    record.resource_name.as_str().into(),
-                    record.name.as_str().into(),
-                );
-                let key = Key::Config(record.resource_type, owner, name);
-                match &record.value {
-                    Some(value) => self.set((key, Value::Text(value.as_str().into()))),
-                    None => drop(self.0.remove(&key)),
-                }
-            }
-            MetadataRecord::UserScramCredential(record) => self.set(credential(record)),
-            MetadataRecord::RemoveUserScramCredential(record) => {
-                let key = Key::Credential(record.mechanism, record.name.as_str().into());
-                self.0.remove(&key);
-            }
-            MetadataRecord::ProducerIds(record) => {
-                self.set((Key::NextProducerId, Value::Number(record.next_producer_id)));
-            }
-            _ => {}
+        let topic = match record {
+            MetadataRecord::Topic(record) => Some(record.name.as_str()),
+            _ => None,
+        };
+        if entries_of_record(record, &mut |key, hash| self.set(key, hash, topic)) {
+            return;
         }
+        let gone = match record {
+            MetadataRecord::RemoveTopic(record) => return self.remove_topic(record.topic_id),
+            MetadataRecord::FeatureLevel(record) => Key::Feature(record.name.as_str()),
+            MetadataRecord::UnregisterController(record) => Key::Controller(record.controller_id),
+            MetadataRecord::UnregisterBroker(record) => {
+                self.remove(&Key::Fencing(record.broker_id));
+                Key::Broker(record.broker_id)
+            }
+            MetadataRecord::Config(record) => Key::Config(
+                record.resource_type,
+                record.resource_name.as_str(),
+                &record.name,
+            ),
+            MetadataRecord::RemoveUserScramCredential(record) => {
+                Key::Credential(record.mechanism, record.name.as_str())
+            }
+            _ => return,
+        };
+        self.remove(&gone.owned());
     }
 
     /// The first entry in which `found` differs from this state.
     pub(crate) fn difference(&self, found: &PlainState) -> Option<String> {
-        if self == found {
+        if self.sum == found.sum {
             return None;
         }
-        let missing = self.0.iter().find(|(key, _)| !found.0.contains_key(*key));
-        if let Some((key, _)) = missing {
+        if let Some(key) = self
+            .entries
+            .keys()
+            .find(|key| !found.entries.contains_key(*key))
+        {
             return Some(format!("{key} is missing"));
         }
-        let other = found
-            .0
+        let expected = |key| self.entries.get(key).map(|entry| entry.hash);
+        let (key, _) = found
+            .entries
             .iter()
-            .find(|(key, value)| self.0.get(*key) != Some(*value));
-        other.map(|(key, _)| {
-            if self.0.contains_key(key) {
-                format!("{key} has another value")
-            } else {
-                format!("{key} should not exist")
-            }
+            .find(|(key, entry)| expected(*key) != Some(entry.hash))?;
+        Some(match expected(key) {
+            Some(_) => format!("{key} has another value"),
+            None => format!("{key} should not exist"),
         })
     }
 }

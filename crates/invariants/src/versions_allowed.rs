@@ -67,7 +67,7 @@ fn request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Breach> {
 
 impl VersionsAllowed {
     fn control(&mut self, logs: &Logs, batch: &Batch) -> Result<(), Breach> {
-        for record in batch.control_records().unwrap_or_default() {
+        for record in batch.shared_control_records().unwrap_or_default().iter() {
             match record {
                 ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
                 // If the log begins at a later offset, the level may have been set before.

@@ -211,6 +211,7 @@ impl Checker {
                 | Declaration::SmallAppends(_)
                 | Declaration::Wire(_)
                 | Declaration::ConnectionErrors
+                | Declaration::Strict
                 | Declaration::Version(_)
         );
         let kind = std::mem::discriminant(declaration);
@@ -441,6 +442,7 @@ impl Checker {
             | Fact::MovedOn(nodes, _)
             | Fact::Exited(nodes, _)
             | Fact::Registered(nodes)
+            | Fact::CaughtUp(nodes)
             | Fact::Unfenced(nodes)
             | Fact::Fenced(nodes)
             | Fact::SameLog(nodes)

@@ -125,6 +125,8 @@ pub enum Fact {
     Exited(Nodes, Option<String>),
     /// The committed metadata contains the registrations of these nodes.
     Registered(Nodes),
+    /// These nodes run and know the leader. They have loaded all that they know to be committed, and are registered at their addresses.
+    CaughtUp(Nodes),
     /// These brokers run, and the active controller has committed that their processes are unfenced.
     Unfenced(Nodes),
     /// The active controller has committed that these brokers are fenced.

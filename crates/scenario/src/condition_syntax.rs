@@ -113,6 +113,7 @@ fn metadata(input: &mut Input<'_>) -> Parsed<Fact> {
 fn files(input: &mut Input<'_>) -> Parsed<Fact> {
     alt((
         after("file", file_ref).map(Fact::File),
+        after("caught-up", nodes).map(Fact::CaughtUp),
         after("same-log", nodes).map(Fact::SameLog),
         after("same-image", nodes).map(Fact::SameImage),
     ))
@@ -197,6 +198,7 @@ impl fmt::Display for Fact {
             Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
             Fact::Working => f.write_str("working"),
             Fact::MovedOn(nodes, offset) => write!(f, "moved-on {nodes} beyond {offset}"),
+            Fact::CaughtUp(nodes) => write!(f, "caught-up {nodes}"),
             Fact::InStep => f.write_str("in-step"),
             Fact::Voter(id) => write!(f, "voter {id}"),
             Fact::NonVoter(id) => write!(f, "non-voter {id}"),

@@ -103,16 +103,20 @@ pub(super) fn loaded_content(machine: &Machine, id: OffsetAndEpoch) -> (Snapshot
     })
 }
 
-fn checkpoint_file(machine: &Machine, id: OffsetAndEpoch) -> Bytes {
+pub(super) fn checkpoint_file(machine: &Machine, id: OffsetAndEpoch) -> Bytes {
     let path = path::join(machine.partition_dir(), &checkpoint::snapshot_file_name(id));
     machine.disk().look(&path).unwrap_or_default()
 }
 
 /// The metadata records of a checkpoint file, up to the first error.
 fn data_records(file: &Bytes) -> impl Iterator<Item = VersionedRecord> + use<> {
+    data_values(file).filter_map(|value| VersionedRecord::decode(&value).ok())
+}
+
+/// The same records, encoded.
+pub(super) fn data_values(file: &Bytes) -> impl Iterator<Item = Bytes> + use<> {
     let batches = read_batches("", file, 0).map_while(Result::ok);
     let data = batches.filter(|batch| !batch.is_control());
     data.flat_map(|batch| batch.records().map_while(Result::ok))
         .filter_map(|record| record.value)
-        .filter_map(|value| VersionedRecord::decode(&value).ok())
 }

@@ -14,7 +14,7 @@ use releases::raft::VoteMemory;
 
 use super::activation;
 use super::journal::JournalEvent;
-use super::observer::Look;
+use super::look::Look;
 use super::seen::{Leading, Seen};
 use invariants::Observed;
 use invariants::leader_is_heard::LOOK_MS;
@@ -224,7 +224,12 @@ impl Look<'_> {
     }
 
     fn checkpoint_content(&mut self, id: OffsetAndEpoch) {
-        let (voters, records) = if self.notes.invariants.needs_checkpoint_records() {
+        let values = activation::data_values(&activation::checkpoint_file(self.machine, id));
+        let (voters, records) = if self
+            .notes
+            .invariants
+            .needs_records_of_checkpoint(id.offset, values)
+        {
             activation::checkpoint_content(self.machine, id)
         } else {
             (activation::checkpoint_voters(self.machine, id), Vec::new())

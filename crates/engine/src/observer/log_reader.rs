@@ -254,7 +254,7 @@ fn segments(disk: &SimDisk, folder: &str) -> Vec<(i64, u64)> {
 }
 
 fn segment_path(folder: &str, base: i64) -> String {
-    format!("{folder}/{base:020}.log")
+    [folder, "/", &raft_log::log::segment_file_name(base)].concat()
 }
 
 /// The current content of a machine's metadata log.

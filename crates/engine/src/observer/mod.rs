@@ -16,6 +16,7 @@ mod expected_bootstrap;
 mod journal;
 mod log_batches;
 pub mod log_reader;
+mod look;
 mod notes;
 #[expect(
     clippy::module_inception,
@@ -24,6 +25,7 @@ mod notes;
 mod observer;
 mod seen;
 mod stored_voters;
+mod strict;
 
 pub use activation::ActivationRow;
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};

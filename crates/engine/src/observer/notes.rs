@@ -7,10 +7,23 @@ use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
-use invariants::{Breach, Invariants, Observation, Observed, SharedBatches};
+use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, StrictProperty};
 
 /// The journal has only this many batches of a long given segment, the last ones.
 const MAX_JOURNALED_BATCHES: usize = 50;
+
+/// What a strict run remembers of a node beyond the life of a process.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Causes {
+    /// Whether its files were changed from outside, other than by formatting them for this cluster.
+    pub(crate) is_damaged: bool,
+    /// Whether an unexpected error was injected into the current process.
+    pub(crate) has_met_bug: bool,
+    /// The number of disk errors before the current process.
+    pub(crate) earlier_errors: u64,
+    /// Since when the disk has a snapshot other than the zero checkpoint.
+    pub(crate) snapshot_since: Option<Time>,
+}
 
 /// The results of the observations: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
@@ -24,6 +37,8 @@ pub(super) struct Notes {
     pub(super) callback_orders: CallbackOrders,
     /// The directory ids of the disks, as the last process of each node knew them.
     pub(super) directories: BTreeMap<NodeId, Uuid>,
+    /// Only in strict runs.
+    pub(super) causes: Option<BTreeMap<NodeId, Causes>>,
 }
 
 impl Notes {
@@ -65,6 +80,17 @@ impl Notes {
         }
         let new = self.invariants.observe_shared(now, node, batches);
         self.note_violations(now, new);
+    }
+
+    pub(super) fn report(
+        &mut self,
+        now: Time,
+        node: NodeId,
+        property: StrictProperty,
+        breach: Breach,
+    ) {
+        let is_new = self.invariants.report(now, node, property, breach);
+        self.note_violations(now, usize::from(is_new));
     }
 
     fn note_violations(&mut self, now: Time, new: usize) {

@@ -21,9 +21,9 @@ impl StoredVoters {
         if !batch.is_control() {
             return;
         }
-        for record in batch.control_records().unwrap_or_default() {
+        for record in batch.shared_control_records().unwrap_or_default().iter() {
             if let ControlRecord::KRaftVoters(record) = record {
-                self.in_log.push((batch.last_offset(), keys(&record)));
+                self.in_log.push((batch.last_offset(), keys(record)));
             }
         }
     }

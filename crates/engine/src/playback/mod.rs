@@ -31,6 +31,6 @@ pub use looking::look;
 pub use outcome::{Left, Mismatch, ScenarioOutcome, Verdict};
 pub use recorder::{Changed, MAX_RECORDED_BYTES, StateChange};
 pub use session::Session;
-pub use trial::{Trial, attempt, trial};
+pub use trial::{Trial, attempt, finished, trial};
 
 pub use crate::run::Files;

@@ -88,6 +88,7 @@ impl<'l, 's> Session<'l, 's> {
             | Declaration::SmallAppends(_)
             | Declaration::Wire(_)
             | Declaration::ConnectionErrors
+            | Declaration::Strict
             | Declaration::Seed(_)
             | Declaration::Quorum(_)
             | Declaration::RandomDelays,

@@ -50,7 +50,7 @@ pub(super) struct Stage {
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
     pub(super) expected_violations: Vec<String>,
-    never: Vec<(Condition, Span)>,
+    pub(super) never: Vec<(Condition, Span)>,
     out: Vec<String>,
     /// Number of printed bytes, including output that was already taken.
     printed_bytes: usize,

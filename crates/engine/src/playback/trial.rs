@@ -68,3 +68,46 @@ pub fn attempt(
         .all(|statement| executor.statement(statement).is_ok());
     Some((executor.run, is_complete))
 }
+
+/// The run at the end of a scenario, for a caller that continues it.
+///
+/// # Errors
+///
+/// If the scenario does not hold, or if one of its commands would still have to act or watch.
+pub fn finished(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+) -> Result<Run, Problem> {
+    check(scenario)?;
+    let mut executor = Executor::new(scenario, options, load)?;
+    for statement in scenario.statements() {
+        executor.statement(statement)?;
+    }
+    let Executor { run, stage, .. } = executor;
+    // An invariant reports only its first violation, so even an expected one would hide all later ones.
+    if let Some(violation) = run.observer().invariants().violations().first() {
+        return Err(
+            Problem::new(0..0, format!("the scenario itself fails: {violation}"))
+                .suggesting("`kraftsim run` shows how"),
+        );
+    }
+    let waiting = stage
+        .waiting
+        .first()
+        .map(super::stage::WaitingCommand::in_vain);
+    let watching = stage.never.first().map(|(_, span)| {
+        Problem::new(
+            span.clone(),
+            "`never` is not checked beyond the end of the scenario",
+        )
+        .suggesting("remove this line")
+    });
+    stage
+        .failures
+        .into_iter()
+        .chain(waiting)
+        .chain(watching)
+        .next()
+        .map_or(Ok(run), Err)
+}

@@ -76,12 +76,47 @@ pub(super) fn wish(question: &AdminRequest) -> Option<(AdminChange, Purpose)> {
     }
 }
 
+/// The changes of a request with several features. Its one response does not say which of them happen.
+fn several_levels(question: &AdminRequest) -> Vec<AdminChange> {
+    match question {
+        AdminRequest::UpdateFeatures(UpdateFeatures {
+            updates,
+            execution: Execution::Apply,
+        }) if updates.len() > 1 => updates
+            .iter()
+            .map(|update| AdminChange::SetFeature(update.feature.clone(), update.level))
+            .collect(),
+        _ => Vec::new(),
+    }
+}
+
 impl Run {
     /// Sends a request to a node. The journal will contain the response, together with `command`.
     pub fn ask(&mut self, node: NodeId, question: AdminRequest, command: String) {
         let (wish, kind) = (wish(&question), kind(&question));
+        let modelled = self.modelled(node, &question);
+        let several = several_levels(&question);
         let number = self.world.ask(node, question);
+        if let Some((request, server)) = &modelled {
+            let now = self.now();
+            self.observer_mut().check(
+                now,
+                node,
+                Observed::Requested {
+                    number,
+                    request,
+                    server,
+                },
+            );
+        }
         self.asked.insert(number, (node, command, kind));
+        for wish in &several {
+            let (now, answer) = (self.now(), Answer::SaysNothing);
+            self.observer_mut()
+                .check(now, node, Observed::Asked { number, wish });
+            self.observer_mut()
+                .check(now, node, Observed::Answered { number, answer });
+        }
         self.report_request(number, node, wish.as_ref());
         self.look(node);
     }
@@ -106,6 +141,11 @@ impl Run {
 
     /// Reports an answer to the invariants.
     pub(super) fn report_answer(&mut self, number: u32, node: NodeId, told: &AdminResponse) {
+        if self.setting().is_strict {
+            let (now, response) = (self.now(), &super::admin_model::response(told));
+            self.observer_mut()
+                .check(now, node, Observed::Responded { number, response });
+        }
         if let AdminResponse::Told(features) = told {
             let (epoch, levels) = (features.epoch, &features.levels);
             let told = Observed::ToldFeatures { epoch, levels };

@@ -113,6 +113,8 @@ impl Run {
             Breach::NoActiveController { unmet }
         } else if !self.holds(&Fact::Working.into()) {
             Breach::NoVersionCommitted { unmet }
+        } else if awaits(|fact| matches!(fact, Fact::CaughtUp(_))) {
+            Breach::NodeBehind { unmet }
         } else if awaits(|fact| matches!(fact, Fact::Voter(_) | Fact::NonVoter(_))) {
             Breach::VoterChangePending { unmet }
         } else if awaits(|fact| matches!(fact, Fact::Feature(..) | Fact::MetadataVersion(..))) {

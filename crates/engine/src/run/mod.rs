@@ -7,6 +7,7 @@
 //! action), `facts` and `select` (the meaning of conditions and roles), [`Roles`] (placeholders for ids).
 
 mod admin_changes;
+mod admin_model;
 mod agent;
 mod answers;
 mod broker_processes;

@@ -1,7 +1,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use determinism::{Digest, Time};
+use determinism::{Digest, Fingerprint, Time};
 use records::NodeId;
 use releases::Rules;
 
@@ -88,7 +88,11 @@ impl Run {
         Run {
             shared: super::sharing::pool(&mut world),
             world,
-            observer: Observer::new(),
+            observer: if setting.is_strict {
+                Observer::strict()
+            } else {
+                Observer::new()
+            },
             setting,
             roles,
             copies: BTreeMap::new(),
@@ -321,6 +325,13 @@ impl Run {
             digest.write_bytes(violation.what.as_bytes());
         }
         digest.value()
+    }
+
+    /// Adds all that decides the future of the run and its violations.
+    pub fn fingerprint(&self, into: &mut Fingerprint) {
+        self.world.fingerprint(into);
+        self.observer.fingerprint(into);
+        into.add(&(&self.asked, &self.registered));
     }
 
     /// The output of the actions since the last call.

@@ -1,8 +1,10 @@
 //! [`Setting`]: collects declarations, and makes configurations and rules from them.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 
-use config::{ProcessRole, ServerConfig};
+use config::{ConfigError, ProcessRole, ServerConfig};
+use determinism::RecentResults;
 use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules, Variation};
@@ -42,6 +44,7 @@ pub struct Setting {
     /// Rules that are changed to find out whether they decide something.
     pub variation: Variation,
     pub(super) connection_errors: bool,
+    pub(super) is_strict: bool,
     /// The default release for running and formatting.
     release: Release,
     /// A release for all processes, which overrides the scenario.
@@ -97,6 +100,7 @@ impl Default for Setting {
             wire: Wire::Off,
             variation: Variation::default(),
             connection_errors: false,
+            is_strict: false,
             release: Release::V4_4_0,
             forced: None,
             quirks: Vec::new(),
@@ -140,6 +144,7 @@ impl Setting {
         match declaration {
             Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_) => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
+            Declaration::Strict => self.is_strict = true,
             Declaration::Seed(seed) => self.seed = *seed,
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),
             Declaration::Observers(nodes) => self.observers = ids(nodes),
@@ -203,20 +208,67 @@ impl Setting {
 
     /// The rules of a release with the quirks of the scenario.
     pub fn rules(&self, release: Release) -> Rules {
-        let declared = self.quirks.iter();
-        let rules = declared.fold(release.rules(), |rules, (plant, quirk)| {
-            let planted = match plant {
-                Plant::With => rules.with(quirk),
-                Plant::Without => rules.without(quirk),
-            };
-            planted.unwrap_or(rules)
-        });
-        let mut rules = self.forced_quirks.applied(rules.clone()).unwrap_or(rules);
+        thread_local!(static BUILT: RecentResults<Rules> = const { RecentResults::new() });
+        let build = || {
+            let rules = self
+                .quirks
+                .iter()
+                .fold(release.rules(), |rules, (plant, quirk)| {
+                    let planted = match plant {
+                        Plant::With => rules.with(quirk),
+                        Plant::Without => rules.without(quirk),
+                    };
+                    planted.unwrap_or(rules)
+                });
+            Ok::<_, Infallible>(self.forced_quirks.applied(rules.clone()).unwrap_or(rules))
+        };
+        let Ok(mut rules) = BUILT.with(|recent| recent.get_or(&self.rules_key(release), build));
         rules.vary(&self.variation);
         for change in &self.changes {
             change(&mut rules);
         }
         rules
+    }
+
+    /// Identifies the rules of a release with the quirks, before any variation or change.
+    fn rules_key(&self, release: Release) -> Vec<u8> {
+        let mut key = Vec::with_capacity(512);
+        key.push(release as u8);
+        let declared = self.quirks.iter().map(|(plant, quirk)| (*plant, quirk));
+        let with = self
+            .forced_quirks
+            .with
+            .iter()
+            .map(|quirk| (Plant::With, quirk));
+        let without = self
+            .forced_quirks
+            .without
+            .iter()
+            .map(|quirk| (Plant::Without, quirk));
+        for (plant, quirk) in declared.chain(with).chain(without) {
+            key.push(plant as u8);
+            push_text(&mut key, quirk);
+        }
+        key
+    }
+
+    /// Reads a configuration. All seeds of a profile have the same few.
+    fn parsed(
+        &self,
+        release: Release,
+        lines: BTreeMap<String, String>,
+    ) -> Result<ServerConfig, ConfigError> {
+        thread_local!(static PARSED: RecentResults<ServerConfig> = const { RecentResults::new() });
+        if !self.changes.is_empty() || self.variation != Variation::default() {
+            return ServerConfig::parse(&self.rules(release), lines);
+        }
+        let mut key = self.rules_key(release);
+        key.push(u8::MAX);
+        for text in lines.iter().flat_map(|(key, value)| [key, value]) {
+            push_text(&mut key, text);
+        }
+        PARSED
+            .with(|recent| recent.get_or(&key, || ServerConfig::parse(&self.rules(release), lines)))
     }
 
     /// The `server.properties` of a node.
@@ -281,7 +333,7 @@ impl Setting {
     /// Fails if Kafka would refuse them.
     pub fn config(&self, node: NodeId, release: Release) -> Result<NodeConfig, Problem> {
         let lines = self.properties_of(node);
-        let server = ServerConfig::parse(&self.rules(release), lines).map_err(|error| {
+        let server = self.parsed(release, lines).map_err(|error| {
             let error = error.to_string();
             let what = format!("node {node} cannot be configured: {error}");
             Problem::new(self.blamed(node, &error), what)
@@ -295,6 +347,11 @@ impl Setting {
         }
         Ok(NodeConfig::new(server).with_small_appends(self.small_appends))
     }
+}
+
+fn push_text(key: &mut Vec<u8>, text: &str) {
+    key.extend(text.len().to_le_bytes());
+    key.extend(text.as_bytes());
 }
 
 /// The address of a node's controller listener.

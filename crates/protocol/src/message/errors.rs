@@ -41,10 +41,20 @@ errors! {
     BROKER_NOT_AVAILABLE = 8,
     /// The connection could not be authenticated.
     NETWORK_EXCEPTION = 13,
+    /// The name is not allowed for a topic.
+    INVALID_TOPIC_EXCEPTION = 17,
     /// The sender is not authorized.
     CLUSTER_AUTHORIZATION_FAILED = 31,
     /// The receiver does not support the version.
     UNSUPPORTED_VERSION = 35,
+    /// A topic with this name exists.
+    TOPIC_ALREADY_EXISTS = 36,
+    /// The number of partitions is not allowed.
+    INVALID_PARTITIONS = 37,
+    /// The number of replicas is not allowed.
+    INVALID_REPLICATION_FACTOR = 38,
+    /// The configuration is not valid.
+    INVALID_CONFIG = 40,
     /// The receiver is not the active controller.
     NOT_CONTROLLER = 41,
     /// The request is invalid.
@@ -55,6 +65,8 @@ errors! {
     FENCED_LEADER_EPOCH = 74,
     /// The receiver does not know the sender's epoch yet.
     UNKNOWN_LEADER_EPOCH = 75,
+    /// The broker uses an earlier registration.
+    STALE_BROKER_EPOCH = 77,
     /// Only one of the sender and the receiver is a voter, before KIP-853.
     INCONSISTENT_VOTER_SET = 94,
     /// The requested feature level is not possible.
@@ -63,6 +75,10 @@ errors! {
     SNAPSHOT_NOT_FOUND = 98,
     /// The position is outside the checkpoint.
     POSITION_OUT_OF_RANGE = 99,
+    /// No topic has this id.
+    UNKNOWN_TOPIC_ID = 100,
+    /// Another process is registered with this id.
+    DUPLICATE_BROKER_REGISTRATION = 101,
     /// The broker is not registered.
     BROKER_ID_NOT_REGISTERED = 102,
     /// The request names another cluster id.

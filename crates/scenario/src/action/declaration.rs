@@ -50,6 +50,8 @@ pub enum Declaration {
     Wire(Wire),
     /// `connection errors`: the network client fails every lost request of raft.
     ConnectionErrors,
+    /// `strict`: the invariants for runs within the fault model are checked too.
+    Strict,
     /// `version 1`: the version of the file format.
     Version(u32),
 }

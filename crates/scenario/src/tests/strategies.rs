@@ -147,6 +147,7 @@ fn condition() -> Made<Condition> {
         Just(Fact::Working),
         (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
         Just(Fact::InStep),
+        nodes().prop_map(Fact::CaughtUp),
         id().prop_map(Fact::Voter),
         id().prop_map(Fact::NonVoter),
         nodes().prop_map(Fact::Down),
@@ -177,6 +178,7 @@ fn declaration() -> Made<Declaration> {
         made(word()).prop_map(Declaration::With),
         made(word()).prop_map(Declaration::Without),
         Just(Declaration::RandomDelays),
+        Just(Declaration::Strict),
         any::<u32>().prop_map(Declaration::SmallAppends),
         select(vec![Wire::On, Wire::Off]).prop_map(Declaration::Wire),
     ]

@@ -55,6 +55,7 @@ fn members(input: &mut Input<'_>) -> Parsed<Declaration> {
 fn rules(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
+        keyword("strict").value(Declaration::Strict),
         after("release", release).map(Declaration::Release),
         after(
             "set",
@@ -133,6 +134,7 @@ impl fmt::Display for Declaration {
             Declaration::Without(quirk) => write!(f, "without {}", word_or_quoted(&quirk.value)),
             Declaration::Version(version) => write!(f, "version {version}"),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
+            Declaration::Strict => f.write_str("strict"),
             Declaration::RandomDelays => f.write_str("random delays"),
             Declaration::SmallAppends(records) => write!(f, "small appends {records}"),
             Declaration::Wire(Wire::On) => f.write_str("wire on"),

@@ -1,6 +1,7 @@
 //! Checks conditions, and describes the actual state.
 
 mod brokers;
+mod caught_up;
 mod quorum;
 
 use node::{Node, RegistrationState};
@@ -75,6 +76,9 @@ impl Run {
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found),
             Fact::Working => self.works(found),
             Fact::MovedOn(nodes, offset) => self.moved_on(nodes, *offset, found),
+            Fact::CaughtUp(nodes) => self.each(nodes, found, |machine, found| {
+                self.is_caught_up(machine, found)
+            }),
             Fact::InStep => self.in_step(found),
             Fact::Quiet => self.quiet(found),
             Fact::Voter(id) => self.voter(id.value, found) == Some(true),

@@ -1,25 +1,22 @@
-//! Performs `format`, `load`, `copy`, `put`, `remove`, `truncate`, `corrupt`, `wipe`, `swap` and `clone`.
+//! Performs `load`, `copy`, `put`, `remove`, `truncate`, `corrupt`, `wipe`, `swap` and `clone`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
-use node::NodeConfig;
 use raft_log::batch::{Batch, BatchBuilder, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use records::{NodeId, Uuid};
-use releases::Release;
-use storage_tool::{AlreadyFormatted, FormatRequest, Prescribed, QuorumFlag, SeededDraws};
+use records::NodeId;
 
 use crate::run::Run;
-use crate::run::setting::{CLUSTER_ID, DIRECTORY, address};
-use scenario::action::{DiskAction, FileRef, Format, FormatVoters, Formatted, Keep};
+use crate::run::setting::DIRECTORY;
+use scenario::action::{DiskAction, FileRef, Keep};
 use scenario::nearest;
 use scenario::{Problem, Span, Spanned};
 use world::DiskState;
+use world::Machine;
 use world::SimDisk;
-use world::{EPOCH_MS, Machine};
 
 impl Run {
     pub(in crate::run) fn disk(&mut self, disk: &DiskAction, span: &Span) -> Result<(), Problem> {
@@ -102,7 +99,12 @@ impl Run {
             .unwrap_or_default()
     }
 
-    fn replace_disk(&mut self, id: NodeId, disk: SimDisk, span: &Span) -> Result<(), Problem> {
+    pub(super) fn replace_disk(
+        &mut self,
+        id: NodeId,
+        disk: SimDisk,
+        span: &Span,
+    ) -> Result<(), Problem> {
         self.must_be_down(id, span)?;
         if let Some(own) = self.world_mut().disk_mut(id) {
             *own = disk;
@@ -112,7 +114,7 @@ impl Run {
     }
 
     /// Disks can be changed from outside only while no process uses them.
-    fn must_be_down(&self, id: NodeId, span: &Span) -> Result<(), Problem> {
+    pub(super) fn must_be_down(&self, id: NodeId, span: &Span) -> Result<(), Problem> {
         if self.is_up(id) {
             return Err(
                 Problem::new(span.clone(), format!("node {id} runs, and uses this disk"))
@@ -123,7 +125,7 @@ impl Run {
     }
 
     /// Reports that the disk has changed since the node used it.
-    fn changed(&mut self, id: NodeId) {
+    pub(super) fn changed(&mut self, id: NodeId) {
         let now = self.now();
         self.observer_mut().disk_replaced(now, id);
         self.learn_ids(id);
@@ -221,128 +223,6 @@ impl Run {
         Ok(())
     }
 
-    /// The configuration of a machine, as this release reads it.
-    fn config_read_by(&self, id: NodeId, release: Release) -> Result<NodeConfig, Problem> {
-        let own = self.world().machine(id).map(Machine::config);
-        match own.filter(|config| config.server().release == release) {
-            Some(config) => Ok(config.clone()),
-            None => self.setting().config(id, release),
-        }
-    }
-
-    fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
-        let release = self.setting().tool_release(format.release);
-        for id in self.chosen(&format.nodes, span) {
-            self.must_be_down(id, span)?;
-            let mut request = self.request(format);
-            // So that `format all initial-controllers` formats the brokers too.
-            let is_controller = self.has_role(id, config::ProcessRole::Controller);
-            if !is_controller {
-                request.quorum = QuorumFlag::None;
-            }
-            if format.formatted == Some(Formatted::Again) {
-                self.replace_disk(id, SimDisk::new(), span)?;
-            }
-            self.formats += 1;
-            let config = self.config_read_by(id, release)?;
-            let rng = self.world().stream(&format!("format {}", self.formats));
-            let mut draws = Prescribed::over(SeededDraws::new(rng, EPOCH_MS));
-            if format.voters == Some(FormatVoters::Standalone) {
-                draws.next_directory(self.directory_id(id));
-            }
-            let rules = self.setting().rules(release);
-            let Some(disk) = self.world_mut().disk_mut(id) else {
-                continue;
-            };
-            let mut written = None;
-            let said = match storage_tool::plan(&rules, config.server(), &request, disk, &mut draws)
-            {
-                Ok(plan) if plan.directories.is_empty() => {
-                    "all its directories are formatted already".to_owned()
-                }
-                Ok(plan) => match plan.write(disk, &mut draws) {
-                    Ok(()) => {
-                        written = Some(plan.version.version);
-                        format!("formatted with metadata.version {}", plan.version.name)
-                    }
-                    Err(error) => format!("formatting failed: {error}"),
-                },
-                Err(error) => format!("format refused: {error}"),
-            };
-            disk.recover();
-            disk.settle();
-            self.changed(id);
-            if let Some(version) = written.filter(|_| is_controller) {
-                self.report_format(id, format, version, &rules);
-            }
-            self.say(format!("node {id}: {said}"));
-        }
-        Ok(())
-    }
-
-    fn request(&self, format: &Format) -> FormatRequest {
-        FormatRequest {
-            quorum: match format.voters {
-                None => QuorumFlag::None,
-                Some(FormatVoters::Standalone) => QuorumFlag::Standalone,
-                Some(FormatVoters::NoInitialControllers) => QuorumFlag::NoInitialControllers,
-                Some(FormatVoters::InitialControllers) => {
-                    QuorumFlag::InitialControllers(self.initial_controllers())
-                }
-            },
-            release_version: format.metadata_version.clone(),
-            features: format
-                .features
-                .iter()
-                .map(|(name, level)| format!("{name}={level}"))
-                .collect(),
-            scram: format.scram.iter().map(|user| credential(user)).collect(),
-            already_formatted: match format.formatted {
-                Some(Formatted::IgnoreFormatted) => AlreadyFormatted::Skipped,
-                Some(Formatted::Again) | None => AlreadyFormatted::Refused,
-            },
-            ..FormatRequest::new(
-                format
-                    .cluster_id
-                    .clone()
-                    .unwrap_or_else(|| self.cluster_id()),
-            )
-        }
-    }
-
-    /// The cluster id that most formatted disks have. An administrator would use the id of the existing cluster.
-    fn cluster_id(&self) -> String {
-        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-        let machines = self.world().machines();
-        for id in machines.filter_map(|machine| meta_properties_of(machine)?.cluster_id) {
-            *counts.entry(id).or_default() += 1;
-        }
-        let most = counts.into_iter().max_by_key(|(_, count)| *count);
-        most.map_or_else(|| CLUSTER_ID.to_owned(), |(id, _)| id)
-    }
-
-    /// `ID@HOST:PORT:DIRECTORY,…`. It is the same for all nodes that are formatted with this option.
-    fn initial_controllers(&self) -> String {
-        let each = self.setting().controllers.iter().map(|id| {
-            let configured = self.world().machine(*id).and_then(|machine| {
-                let mut endpoints = machine.config().endpoints().iter();
-                endpoints.next().map(|(_, at)| at.to_string())
-            });
-            let at = configured.unwrap_or_else(|| address(*id));
-            format!("{id}@{at}:{}", self.directory_id(*id))
-        });
-        each.collect::<Vec<_>>().join(",")
-    }
-
-    fn directory_id(&self, id: NodeId) -> Uuid {
-        let mut rng = self.world().stream(&format!("directory {id}"));
-        loop {
-            if let Some(uuid) = Uuid::generate_from(rng.bytes16()) {
-                return uuid;
-            }
-        }
-    }
-
     fn load(
         &mut self,
         id: NodeId,
@@ -376,7 +256,7 @@ impl Run {
 }
 
 /// The content of a machine's `meta.properties`, if it can be read.
-fn meta_properties_of(machine: &Machine) -> Option<MetaProperties> {
+pub(super) fn meta_properties_of(machine: &Machine) -> Option<MetaProperties> {
     let path = path::join(machine.metadata_dir(), meta_properties::FILE_NAME);
     let file = machine.disk().look(&path)?;
     MetaProperties::parse(meta_properties::FILE_NAME, &file).ok()
@@ -419,10 +299,6 @@ fn metadata_directory(files: &[(String, Bytes)]) -> Result<String, Vec<String>> 
         return Err(found.into_iter().collect());
     }
     Ok(found.pop_first().unwrap_or_default())
-}
-
-fn credential(user: &str) -> String {
-    format!("SCRAM-SHA-256=[name={user},password={user}-secret]")
 }
 
 /// The part of a file that stays.

@@ -7,11 +7,58 @@ use releases::Rules;
 
 use crate::observer::{checkpoint_content, legacy_records};
 use crate::run::Run;
-use invariants::Observed;
+use invariants::format_model::{FormatOptions, QuorumOption};
 use invariants::observation::FormattedDisk;
+use invariants::{Observed, StrictProperty};
 use scenario::action::{Format, FormatVoters};
 
 impl Run {
+    /// In a strict run, compares the tool's decision about an empty disk with the model.
+    pub(super) fn check_format(
+        &mut self,
+        id: NodeId,
+        format: &Format,
+        rules: &Rules,
+        outcome: Option<Result<(), String>>,
+    ) {
+        let (Some(causes), Some(outcome)) = (self.observer_mut().causes_mut(id), outcome) else {
+            return;
+        };
+        causes.is_damaged = outcome.is_err() || format.cluster_id.is_some();
+        let has_all_options =
+            rules.storage.format_options == releases::storage::FormatOptions::FeaturesAndQuorum;
+        let Some(machine) = self.world().machine(id).filter(|_| has_all_options) else {
+            return;
+        };
+        let mut options = FormatOptions::default();
+        options.is_static = !machine.config().server().quorum_voters.is_empty();
+        options.quorum = match format.voters {
+            None => QuorumOption::Nothing,
+            Some(FormatVoters::NoInitialControllers) => QuorumOption::NoVoters,
+            Some(FormatVoters::Standalone | FormatVoters::InitialControllers) => {
+                QuorumOption::Voters
+            }
+        };
+        options.release_version = format.metadata_version.as_deref();
+        (options.features, options.users) = (&format.features, &format.scram);
+        let has_content = !format.features.is_empty() || !format.scram.is_empty();
+        let records = has_content.then(|| {
+            [
+                legacy_records(machine),
+                checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1,
+            ]
+            .concat()
+        });
+        if let Err(breach) = options.check(
+            rules.features,
+            outcome.map(|()| records.as_deref().unwrap_or_default()),
+        ) {
+            let now = self.now();
+            self.observer_mut()
+                .report(now, id, StrictProperty::FormatMatches, breach);
+        }
+    }
+
     /// Reports the content of a formatted disk to the invariants.
     pub(super) fn report_format(
         &mut self,

@@ -2,6 +2,7 @@
 
 mod client;
 mod disk;
+mod format;
 mod formatted;
 mod machine;
 mod network;

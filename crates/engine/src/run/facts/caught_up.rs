@@ -1,0 +1,73 @@
+//! `caught-up`: every part of a process has reached the state of the quorum.
+
+use node::{Node, RegistrationState, Thread};
+use records::feature::Capability;
+use world::Machine;
+
+use super::{Found, runs};
+use crate::run::Run;
+
+impl Run {
+    pub(super) fn is_caught_up(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
+        let lack = machine.node().and_then(|node| self.lack_of(node));
+        let is_up = runs(machine, found);
+        if let Some(lack) = lack {
+            found.say(|| lack.to_owned());
+        }
+        is_up && lack.is_none()
+    }
+
+    fn lack_of(&self, node: &Node) -> Option<&'static str> {
+        let Some(current) = self.leading_node().map(Node::leader_and_epoch) else {
+            return Some("nobody leads");
+        };
+        let Some(committed) = node
+            .replica()
+            .high_watermark()
+            .filter(|_| node.leader_and_epoch() == current)
+        else {
+            return Some("it does not follow the leader");
+        };
+        let loader = node.loader()?;
+        if loader.leader_and_epoch() != current {
+            return Some("its listeners do not know the leader");
+        }
+        if loader.provenance().last_contained_offset + 1 < committed || loader.is_catching_up() {
+            return Some("it has not loaded the committed records");
+        }
+        let controller = node.controller()?;
+        if node.next_at(Thread::Controller) <= self.now()
+            || (!controller.is_active() && controller.image().hash() != loader.image().hash())
+        {
+            return Some("its controller has not replayed the committed records");
+        }
+        lack_of_registration(node)
+    }
+}
+
+fn lack_of_registration(node: &Node) -> Option<&'static str> {
+    // The manager finds the address of the leader among the voters, and an observer of a static quorum may know none.
+    node.replica().voters().voter_keys().next()?;
+    let version = node.image().features().metadata_version()?;
+    if !node
+        .rules()
+        .features
+        .supports(version, Capability::ControllerRegistration)
+    {
+        return None;
+    }
+    let registration = node.image().cluster().controller(node.id());
+    let Some(registration) =
+        registration.filter(|_| node.registration_state() == RegistrationState::Settled)
+    else {
+        return Some("it is not registered");
+    };
+    let mut own = node.config().endpoints().iter();
+    let is_named = own.all(|(_, at)| {
+        registration
+            .end_points
+            .iter()
+            .any(|one| one.host == *at.host && one.port == at.port)
+    });
+    (!is_named).then_some("it is registered at another address than the one at which it is reached")
+}

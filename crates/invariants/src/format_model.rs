@@ -1,0 +1,138 @@
+//! A model of the options that `kafka-storage format` accepts for a controller, for TOOL-2. It shares no code with the tool.
+
+use records::feature::{
+    Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataVersion,
+};
+use records::metadata::{MetadataRecord, VersionedRecord};
+
+use super::Breach;
+
+/// The options of a release from 3.9 on.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct FormatOptions<'a> {
+    /// Whether the configuration has `controller.quorum.voters`.
+    pub is_static: bool,
+    pub quorum: QuorumOption,
+    pub release_version: Option<&'a str>,
+    pub features: &'a [(String, i16)],
+    /// The users of `--add-scram`.
+    pub users: &'a [String],
+}
+
+/// What the options say about the voters.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum QuorumOption {
+    #[default]
+    Nothing,
+    /// `--standalone` or `--initial-controllers`
+    Voters,
+    /// `--no-initial-controllers`
+    NoVoters,
+}
+
+impl FormatOptions<'_> {
+    /// Compares the model with the bootstrap records that the tool wrote, or with its refusal.
+    pub fn check(
+        &self,
+        table: &FeatureTable,
+        outcome: Result<&[VersionedRecord], String>,
+    ) -> Result<(), Breach> {
+        match (self.refusal(table), outcome) {
+            (Some(reason), Ok(_)) => Err(Breach::FormatAccepted { reason }),
+            (None, Ok(records)) => self.check_records(records),
+            // Releases differ in the explicit levels of kraft.version that they accept.
+            (None, Err(error)) if self.given(KRAFT_VERSION).is_none() => {
+                Err(Breach::FormatRefused { error })
+            }
+            (_, Err(_)) => Ok(()),
+        }
+    }
+
+    fn given(&self, feature: &str) -> Option<i16> {
+        self.features
+            .iter()
+            .rfind(|(name, _)| name == feature)
+            .map(|(_, level)| *level)
+    }
+
+    fn refusal(&self, table: &FeatureTable) -> Option<&'static str> {
+        let version = match (self.release_version, self.given(METADATA_VERSION)) {
+            (Some(_), Some(_)) => return Some("the metadata.version is given twice"),
+            (Some(name), None) => table.metadata_version_named(name).map(|info| info.version),
+            (None, level) => Some(level.map_or(table.latest_production, MetadataVersion)),
+        };
+        let Some(version) = version.filter(|version| {
+            (table.minimum_bootstrap..=table.latest_production).contains(version)
+        }) else {
+            return Some("the release cannot bootstrap this metadata.version");
+        };
+        let level_of = |name: &str| match table.feature(name) {
+            _ if name == METADATA_VERSION => version.0,
+            Some(feature) => self.given(name).unwrap_or(feature.default_level(version)),
+            None => 0,
+        };
+        let is_possible = |name: &str, level: i16| {
+            let level = table.feature(name).and_then(|feature| feature.level(level));
+            level.is_some_and(|level| {
+                level
+                    .dependencies
+                    .iter()
+                    .all(|(other, min)| level_of(other) >= *min)
+            })
+        };
+        let mut others = self
+            .features
+            .iter()
+            .filter(|(name, _)| name != METADATA_VERSION);
+        match (self.is_static, self.quorum) {
+            (true, QuorumOption::Voters) => Some("the voters are both configured and given"),
+            (false, QuorumOption::Nothing) => {
+                Some("neither the configuration nor an option names the voters")
+            }
+            (false, _) if !is_possible(KRAFT_VERSION, 1) => {
+                Some("a dynamic quorum needs a newer metadata.version")
+            }
+            _ if !others.all(|(name, level)| is_possible(name, *level)) => {
+                Some("a feature level is unknown, or lacks a dependency")
+            }
+            _ if !self.users.is_empty() && !table.supports(version, Capability::Scram) => {
+                Some("this metadata.version has no credentials")
+            }
+            _ => None,
+        }
+    }
+
+    fn check_records(&self, records: &[VersionedRecord]) -> Result<(), Breach> {
+        let written = |feature: &str| {
+            records.iter().find_map(|record| match &record.record {
+                MetadataRecord::FeatureLevel(record) if record.name == feature => {
+                    Some(record.feature_level)
+                }
+                _ => None,
+            })
+        };
+        let mut given = self
+            .features
+            .iter()
+            .filter(|(name, _)| name != KRAFT_VERSION);
+        if let Some((name, level)) =
+            given.find(|(name, _)| written(name).unwrap_or(0) != self.given(name).unwrap_or(0))
+        {
+            return Err(Breach::FormattedLevel {
+                name: name.clone(),
+                level: *level,
+            });
+        }
+        let has = |user: &String| {
+            records.iter().any(|record| matches!(&record.record, MetadataRecord::UserScramCredential(it) if it.name == *user))
+        };
+        self.users
+            .iter()
+            .find(|user| !has(user))
+            .map_or(Ok(()), |user| {
+                Err(Breach::FormattedCredential { user: user.clone() })
+            })
+    }
+}

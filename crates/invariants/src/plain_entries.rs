@@ -1,0 +1,192 @@
+//! The entries of a plain state, in records and in images. An entry is a key, and a hash of the key and the value.
+
+use std::fmt;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use determinism::Digest;
+use image::MetadataImage;
+use records::Uuid;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use records::metadata::{
+    MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UserScramCredentialRecord,
+};
+
+/// What an entry describes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Key<Text = Arc<str>> {
+    Feature(Text),
+    Controller(i32),
+    Broker(i32),
+    /// Whether the broker is fenced.
+    Fencing(i32),
+    Topic(Uuid),
+    Partition(Uuid, i32),
+    /// The kind of resource, its name, and the name of the config.
+    Config(i8, Text, Text),
+    /// The mechanism and the user.
+    Credential(i8, Text),
+    NextProducerId,
+}
+
+impl Key<&str> {
+    pub(crate) fn owned(self) -> Key {
+        match self {
+            Key::Feature(name) => Key::Feature(name.into()),
+            Key::Controller(id) => Key::Controller(id),
+            Key::Broker(id) => Key::Broker(id),
+            Key::Fencing(id) => Key::Fencing(id),
+            Key::Topic(id) => Key::Topic(id),
+            Key::Partition(topic, number) => Key::Partition(topic, number),
+            Key::Config(kind, owner, name) => Key::Config(kind, owner.into(), name.into()),
+            Key::Credential(mechanism, user) => Key::Credential(mechanism, user.into()),
+            Key::NextProducerId => Key::NextProducerId,
+        }
+    }
+}
+
+impl fmt::Display for Key {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Key::Feature(name) => write!(f, "feature {name}"),
+            Key::Controller(id) => write!(f, "the registration of controller {id}"),
+            Key::Broker(id) => write!(f, "the registration of broker {id}"),
+            Key::Fencing(id) => write!(f, "the fencing of broker {id}"),
+            Key::Topic(id) => write!(f, "topic {id}"),
+            Key::Partition(topic, number) => write!(f, "a partition of topic {topic}: {number}"),
+            Key::Config(kind, owner, name) => write!(f, "config of {kind} `{owner}`: {name}"),
+            Key::Credential(mechanism, user) => write!(f, "credential {mechanism} of user {user}"),
+            Key::NextProducerId => f.write_str("the next producer id"),
+        }
+    }
+}
+
+type Each<'a> = dyn FnMut(Key<&str>, u64) + 'a;
+
+fn hash(value: impl Hash) -> u64 {
+    let mut digest = Digest::new();
+    value.hash(&mut digest);
+    digest.value()
+}
+
+fn entry(key: Key<&str>, value: impl Hash, each: &mut Each<'_>) {
+    each(key, hash((key, value)));
+}
+
+/// The order of listeners and features does not count.
+fn controller(record: &RegisterControllerRecord, each: &mut Each<'_>) {
+    let listeners = record
+        .end_points
+        .iter()
+        .map(|it| hash((&it.name, &it.host, it.port, it.security_protocol)));
+    let features = record
+        .features
+        .iter()
+        .map(|it| hash((&it.name, it.min_supported_version, it.max_supported_version)));
+    let sum = listeners.chain(features).fold(0, u64::wrapping_add);
+    entry(
+        Key::Controller(record.controller_id),
+        (record.incarnation_id, record.zk_migration_ready, sum),
+        each,
+    );
+}
+
+fn broker(record: &RegisterBrokerRecord, each: &mut Each<'_>) {
+    entry(
+        Key::Broker(record.broker_id),
+        (record.incarnation_id, record.broker_epoch),
+        each,
+    );
+    entry(Key::Fencing(record.broker_id), record.fenced, each);
+}
+
+fn credential(record: &UserScramCredentialRecord, each: &mut Each<'_>) {
+    let value = (
+        &record.salt,
+        &record.stored_key,
+        &record.server_key,
+        record.iterations,
+    );
+    entry(Key::Credential(record.mechanism, &record.name), value, each);
+}
+
+pub(crate) fn entries_of_image(image: &MetadataImage, each: &mut Each<'_>) {
+    let version = image
+        .features()
+        .metadata_version()
+        .map(|version| (METADATA_VERSION, version.0));
+    for (name, level) in image
+        .features()
+        .levels()
+        .filter(|(name, _)| *name != KRAFT_VERSION)
+        .chain(version)
+    {
+        entry(Key::Feature(name), level, each);
+    }
+    image
+        .cluster()
+        .controllers()
+        .for_each(|record| controller(record, each));
+    image
+        .cluster()
+        .brokers()
+        .for_each(|record| broker(record, each));
+    for topic in image.topics().iter() {
+        entry(Key::Topic(topic.id()), topic.name(), each);
+        for record in topic.partitions() {
+            entry(Key::Partition(topic.id(), record.partition_id), (), each);
+        }
+    }
+    for (kind, owner, name, value) in image.configs().iter() {
+        entry(Key::Config(kind, owner, name), value, each);
+    }
+    image
+        .scram()
+        .iter()
+        .for_each(|record| credential(record, each));
+    if let Some(next) = image.producer_ids().next_producer_id() {
+        entry(Key::NextProducerId, next, each);
+    }
+}
+
+/// Passes the entries that a record sets. Returns false if the record removes entries instead.
+pub(crate) fn entries_of_record(record: &MetadataRecord, each: &mut Each<'_>) -> bool {
+    match record {
+        MetadataRecord::FeatureLevel(record) if record.name == KRAFT_VERSION => {}
+        MetadataRecord::FeatureLevel(record) if record.feature_level != 0 => {
+            entry(Key::Feature(&record.name), record.feature_level, each);
+        }
+        MetadataRecord::RegisterController(record) => controller(record, each),
+        MetadataRecord::RegisterBroker(record) => broker(record, each),
+        MetadataRecord::FenceBroker(record) => entry(Key::Fencing(record.id), true, each),
+        MetadataRecord::UnfenceBroker(record) => entry(Key::Fencing(record.id), false, each),
+        MetadataRecord::BrokerRegistrationChange(record) if record.fenced != 0 => {
+            entry(Key::Fencing(record.broker_id), record.fenced > 0, each);
+        }
+        MetadataRecord::Topic(record) => entry(Key::Topic(record.topic_id), &record.name, each),
+        MetadataRecord::Partition(record) => entry(
+            Key::Partition(record.topic_id, record.partition_id),
+            (),
+            each,
+        ),
+        MetadataRecord::Config(record) => match &record.value {
+            Some(value) => entry(
+                Key::Config(record.resource_type, &record.resource_name, &record.name),
+                value,
+                each,
+            ),
+            None => return false,
+        },
+        MetadataRecord::UserScramCredential(record) => credential(record, each),
+        MetadataRecord::ProducerIds(record) => {
+            entry(Key::NextProducerId, record.next_producer_id, each);
+        }
+        MetadataRecord::FeatureLevel(_)
+        | MetadataRecord::UnregisterController(_)
+        | MetadataRecord::UnregisterBroker(_)
+        | MetadataRecord::RemoveTopic(_)
+        | MetadataRecord::RemoveUserScramCredential(_) => return false,
+        _ => {}
+    }
+    true
+}

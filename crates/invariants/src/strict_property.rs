@@ -1,0 +1,70 @@
+/// An invariant that holds only if the faults stay within the fault model. Scenarios break these on purpose, so only runs that
+/// declare `strict` check them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum StrictProperty {
+    MemoryMatchesLog,
+    NoExit,
+    NoUnexpectedError,
+    ResponsesMatch,
+    SnapshotsAreUsed,
+    SnapshotsContinue,
+    FormatMatches,
+}
+
+impl StrictProperty {
+    pub const ALL: [Self; 7] = [
+        Self::MemoryMatchesLog,
+        Self::NoExit,
+        Self::NoUnexpectedError,
+        Self::ResponsesMatch,
+        Self::SnapshotsAreUsed,
+        Self::SnapshotsContinue,
+        Self::FormatMatches,
+    ];
+
+    /// Its id, the rule in one sentence, and its source.
+    pub fn definition(self) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Self::MemoryMatchesLog => (
+                "DUR-3",
+                "The voter set and the leader epochs that a replica knows are those of its log and its snapshot.",
+                "KIP-101; KIP-853",
+            ),
+            Self::NoExit => (
+                "EXIT-1",
+                "A process exits or refuses to start only after a disk error, a change of its files from outside, or a feature \
+                 level that its release lacks.",
+                "4.4:server-common/src/main/java/org/apache/kafka/server/fault/ProcessTerminatingFaultHandler.java",
+            ),
+            Self::NoUnexpectedError => (
+                "EXIT-2",
+                "An active controller renounces only if raft no longer leads, or after an injected error.",
+                "4.4:metadata/src/main/java/org/apache/kafka/controller/errors/EventHandlerExceptionInfo.java",
+            ),
+            Self::ResponsesMatch => (
+                "LIN-2",
+                "Every response to an administrator is one that a sequential model gives at some moment of the request, and \
+                 every committed change was requested.",
+                "KIP-584; KIP-778; KIP-853; KIP-1022",
+            ),
+            Self::SnapshotsAreUsed => (
+                "SNAP-5",
+                "If there is a snapshot, a new listener and a replica with an empty log begin with it.",
+                "KIP-630",
+            ),
+            Self::SnapshotsContinue => (
+                "SNAP-6",
+                "A process writes a snapshot within twice the configured bytes or time, and deletes old ones if its log is \
+                 larger than the retention.",
+                "KIP-630; KIP-876",
+            ),
+            Self::FormatMatches => (
+                "TOOL-2",
+                "The storage tool accepts exactly the documented combinations of options, and writes the given feature levels \
+                 and credentials.",
+                "KIP-853; KIP-900; KIP-1022; 4.4:docs/operations/kraft.md",
+            ),
+        }
+    }
+}
