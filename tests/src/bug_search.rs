@@ -19,7 +19,11 @@ use simulator::search::Failure;
 use crate::repository::root;
 
 /// The profiles that are searched.
-const PROFILES: [&str; 8] = [
+const PROFILES: [&str; 12] = [
+    "setup",
+    "admin",
+    "storage",
+    "disk",
     "bootstrap",
     "quorum",
     "membership",
@@ -85,7 +89,8 @@ pub struct Search {
 pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
-    fn run(self, profile: &str, seed: u64, with: Option<&str>) -> SeedOutcome {
+    /// A seed without any known bug, except `with`.
+    pub fn run(self, profile: &str, seed: u64, with: Option<&str>) -> SeedOutcome {
         self.exploration(profile, with).seed(seed)
     }
 

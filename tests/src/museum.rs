@@ -24,7 +24,9 @@ pub fn in_a_release(bug: &Quirk) -> Bug {
     let newest = bug
         .affects
         .iter()
-        .rfind(|release| (Release::V3_9_1..=Release::V4_4_0).contains(*release));
+        .rfind(|release| (Release::V3_9_1..=Release::V4_4_0).contains(*release))
+        // The fetches of its releases cannot carry the fix.
+        .filter(|_| bug.id != "KAFKA-14145");
     Bug {
         id: bug.id,
         release: newest.copied().unwrap_or(Release::V4_4_0),

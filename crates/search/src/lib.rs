@@ -26,6 +26,7 @@ mod attribution;
 mod cause;
 #[doc(hidden)]
 pub mod cluster;
+pub mod exhaust;
 pub mod explore;
 mod failure;
 mod fewer_nodes;

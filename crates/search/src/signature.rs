@@ -37,6 +37,7 @@ const UNVERSIONED: &[Symptom] = &[
 ];
 /// A replica works with another voter set than its log has.
 const WRONG_VOTERS: &[Symptom] = &[
+    VotersNotStored,
     SeveralVoterChanges,
     RemovedLeaderStays,
     SnapshotVoters,
@@ -51,17 +52,21 @@ impl Signature {
         use ExitReason as Exit;
         let (symptoms, exits): (&'static [&'static [Symptom]], &'static [ExitReason]) = match bug.id
         {
-            "ABORTED-RECORDS" | "KAFKA-14104" | "KAFKA-14275" | "KAFKA-14618" | "KAFKA-14894" => {
-                (&[DIVERGED], &[Exit::Replay])
-            }
+            "ABORTED-RECORDS" | "KAFKA-14104" | "KAFKA-14275" => (&[DIVERGED], &[Exit::Replay]),
+            "KAFKA-14618" => (&[DIVERGED, &[SnapshotEpoch]], &[Exit::Replay]),
+            "KAFKA-14894" => (&[DIVERGED, &[NodeBehind]], &[Exit::Replay]),
             "CLOCK-GOES-BACK" => (&[&[ClockBehind]], &[]),
             "FORGOTTEN-TRANSACTION" => (&[], &[Exit::Transaction]),
-            "MISSING-EPOCHS" => (&[&[LogsDiffer, CommittedReplaced], DIVERGED], &[]),
+            "LEADER-WITHOUT-ADDRESS" => (&[], &[Exit::Assertion(Assertion::IsFollower)]),
+            "MISSING-EPOCHS" => (
+                &[&[LogsDiffer, CommittedReplaced, EpochsIncomplete], DIVERGED],
+                &[],
+            ),
             "OWN-VOTE-OF-NO-VOTER" | "KAFKA-17067" => (&[], &[Exit::Assertion(Assertion::IsVoter)]),
-            "PARTIAL-BOOTSTRAP" | "KAFKA-13966" | "KAFKA-20839" => {
-                (&[UNVERSIONED], &[Exit::NoMetadataVersion])
-            }
+            "PARTIAL-BOOTSTRAP" => (&[UNVERSIONED], &[Exit::NoMetadataVersion, Exit::Controller]),
+            "KAFKA-13966" | "KAFKA-20839" => (&[UNVERSIONED], &[Exit::NoMetadataVersion]),
             "RECORD-AFTER-CHECKPOINT" => (&[&[ImageDiffers]], &[]),
+            "TIMED-OUT-REMOVAL" => (&[&[NodeBehind]], &[]),
             "UNSYNCED-TAIL" => (&[LOST, DIVERGED], &[]),
             "KAFKA-12619" => (&[LOST, DIVERGED, &[HighWatermarkDecreased]], &[]),
             "VOTERS-AFTER-CHECKPOINT" => (&[WRONG_VOTERS, &[NoActiveController]], &[]),
@@ -81,16 +86,32 @@ impl Signature {
             "KAFKA-16144" => (&[&[LeaderDeposed]], &[]),
             "KAFKA-16530" => (&[&[NoMajority], LOST], &[]),
             "KAFKA-16541" => (&[], &[Exit::DamagedFile]),
-            "KAFKA-16842" => (&[], &[Exit::Configuration]),
-            "KAFKA-17608" => (&[], &[Exit::Controller]),
+            "KAFKA-16842" | "KAFKA-18281" => (&[], &[Exit::Configuration]),
+            "KAFKA-17608" => (&[UNVERSIONED], &[Exit::Controller]),
             "KAFKA-18001" => (&[&[NoActiveController]], &[Exit::Raft]),
             "KAFKA-18345" => (&[&[NoActiveController]], &[]),
             "KAFKA-18979" => (&[&[FeaturesDiffer]], &[]),
             "KAFKA-19192" => (&[], &[Exit::LevelTooOld]),
-            "KAFKA-19354" => (&[&[VoterChangePending]], &[]),
+            "KAFKA-19354" => (&[&[VoterChangePending, NodeBehind]], &[]),
+            "KAFKA-14145" | "KAFKA-16286" | "KAFKA-20247" | "KAFKA-20380" => {
+                (&[&[NodeBehind, NoProgress]], &[])
+            }
+            "KAFKA-14300" => (&[&[SnapshotOverdue]], &[]),
+            "KAFKA-15076" => (&[&[ListenerSkipsSnapshot, OtherBootstrapSource]], &[]),
+            "KAFKA-15078" => (&[&[ReplicaSkipsSnapshot]], &[]),
+            "KAFKA-17304" => (&[&[UnexpectedError]], &[]),
+            "KAFKA-17636" => (&[&[FormattedCredential]], &[]),
+            "KAFKA-17794" | "KAFKA-17868" => (&[&[FormatAccepted]], &[]),
+            "KAFKA-19719" => (&[&[FormatRefused]], &[]),
             "KAFKA-19489" => (
                 &[
-                    &[TwoLeaders, LogsDiffer, TransactionVisible],
+                    &[
+                        TwoLeaders,
+                        LogsDiffer,
+                        TransactionVisible,
+                        FormattedVoters,
+                        FormatAccepted,
+                    ],
                     LOST,
                     DIVERGED,
                 ],

@@ -22,6 +22,8 @@ pub(crate) struct Clients {
     /// Number of topics whose creation was requested. Each of them has another name.
     topics: u64,
     meets_bugs: bool,
+    /// Whether they send any request, valid or not.
+    is_careless: bool,
 }
 
 impl Clients {
@@ -31,13 +33,37 @@ impl Clients {
             pause_ms,
             topics: 0,
             meets_bugs: rng.chance(1, 4),
+            is_careless: false,
             rng,
         }
+    }
+
+    /// Clients that also change voters and features, and send requests that must be refused.
+    pub(crate) fn careless(mut rng: Rng) -> Self {
+        let pause_ms = *rng.pick(&[60, 400, 2_000]).expect("there are three paces");
+        Clients {
+            pause_ms,
+            is_careless: true,
+            ..Clients::drawn(rng)
+        }
+    }
+
+    /// The delay of a fault for the leader, so that a change of the voters stays uncommitted.
+    pub(super) fn strike_after(&mut self, request: Option<&ClientAction>) -> Option<Time> {
+        let changes_voters = matches!(
+            request,
+            Some(ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. })
+        );
+        (changes_voters && self.rng.chance(1, 3))
+            .then(|| Time::from_micros(self.rng.range(3_000, 30_000)))
     }
 
     /// The request to send now, and the time until the next one.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<ClientAction>, Time) {
         let pause = Time::from_millis(self.rng.range(20, self.pause_ms));
+        if self.is_careless {
+            return (super::requests::any_request(&mut self.rng, run), pause);
+        }
         let broker = BROKERS.into_iter().find(|id| !is_in_service(run, *id));
         let request = match self.rng.below(12) {
             0..=3 => self.rng.pick(ids).map(|id| {

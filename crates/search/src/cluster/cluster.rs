@@ -181,6 +181,15 @@ impl Cluster {
         self.director.let_go(self.run.now() + after, id);
     }
 
+    /// The number of commands so far.
+    pub(crate) fn commands(&self) -> usize {
+        self.preamble.len() + self.director.commands()
+    }
+
+    pub(crate) fn violations(&self) -> &[invariants::Violation] {
+        self.run.observer().invariants().violations()
+    }
+
     /// The run as commands, and the number of faults.
     pub fn into_script(self) -> (Vec<Command>, u64) {
         let (script, faults) = self.director.into_script();

@@ -1,6 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use determinism::{Rng, Time};
+use determinism::{Fingerprint, Rng, Time};
 use records::NodeId;
 use releases::Release;
 
@@ -70,6 +70,8 @@ pub struct Director {
     starting: BTreeSet<NodeId>,
     stages: BTreeMap<NodeId, Stage>,
     supervisor: Rng,
+    /// How long a process stays down while no faults are drawn.
+    restart_pause: Time,
     script: Vec<Command>,
     faults_done: u64,
     /// Number of journal entries that were already read.
@@ -94,6 +96,7 @@ impl Director {
             starting: BTreeSet::new(),
             stages: BTreeMap::new(),
             supervisor,
+            restart_pause: Time::from_secs(1),
             script: Vec::new(),
             faults_done: 0,
             journal_read: 0,
@@ -163,6 +166,19 @@ impl Director {
         self.plan(now, Deed::Serve);
     }
 
+    /// Restarts killed processes after this time, instead of a drawn one.
+    pub(crate) fn restart_after(&mut self, pause: Time) {
+        self.restart_pause = pause;
+    }
+
+    /// Adds all that decides its later actions, if it has no faults, administrator or clients.
+    pub(crate) fn fingerprint(&self, into: &mut Fingerprint) {
+        into.add(&(&self.nodes, &self.held, &self.starting));
+        self.deeds
+            .iter()
+            .for_each(|((at, _), deed)| into.add(&(at, deed)));
+    }
+
     /// Ends all faults. All processes run, or will be started.
     pub fn end_faults(&mut self, run: &Run) {
         let now = run.now();
@@ -197,6 +213,10 @@ impl Director {
     /// Records a command that takes time. The actions during this time are already recorded before it.
     pub(crate) fn write_down(&mut self, command: Command) {
         self.script.push(command);
+    }
+
+    pub(crate) fn commands(&self) -> usize {
+        self.script.len()
     }
 
     /// The actions so far.
@@ -270,8 +290,12 @@ impl Director {
         };
         let (request, pause) = clients.next(run, &ids);
         let now = run.now();
+        let strike = clients.strike_after(request.as_ref());
         if let Some(request) = request {
             self.act_at(now, request);
+        }
+        if let (Some(after), Some(leader)) = (strike, run.leader()) {
+            self.plan(now + after, Deed::Strike(leader));
         }
         self.plan(now + pause, Deed::Serve);
     }
@@ -304,7 +328,7 @@ impl Director {
             }
         }
         if has_ended && !self.held.contains(&id) && !self.starting.contains(&id) {
-            let pause = Time::from_millis(self.supervisor_pause());
+            let pause = self.supervisor_pause();
             self.start_at(now + pause, id);
         }
     }
@@ -318,11 +342,11 @@ impl Director {
         }
     }
 
-    fn supervisor_pause(&mut self) -> u64 {
+    fn supervisor_pause(&mut self) -> Time {
         if self.faults.is_some() {
-            self.supervisor.range(50, 3_000)
+            Time::from_millis(self.supervisor.range(50, 3_000))
         } else {
-            1_000
+            self.restart_pause
         }
     }
 }

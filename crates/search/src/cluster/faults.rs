@@ -119,6 +119,25 @@ impl Faults {
         .without_needless_fragile()
     }
 
+    /// Some of the kinds with these weights, at stages and at any time.
+    pub(crate) fn among(
+        rng: Rng,
+        ids: Vec<NodeId>,
+        weights: &[(&str, u32)],
+        pause_ms: u64,
+    ) -> Self {
+        let weights = weights
+            .iter()
+            .map(|(name, weight)| ((*name).to_owned(), *weight))
+            .collect();
+        let plan = FaultPlan::new(&weights, pause_ms, Strikes::AtStages, FaultContract::Kept);
+        Faults::planned(
+            rng,
+            ids,
+            &plan.expect("a built-in profile names known faults"),
+        )
+    }
+
     /// Without power losses, every node can die at any disk operation.
     fn without_needless_fragile(mut self) -> Self {
         if self

@@ -18,6 +18,8 @@ mod director;
 mod fault_kind;
 mod faults;
 mod injected_fault;
+mod preamble;
+mod requests;
 mod shape;
 
 pub(crate) use administration::{Administration, add, led, outsiders, remove};
@@ -27,5 +29,6 @@ pub use director::Supervision;
 pub use fault_kind::UnknownFault;
 pub use faults::FaultContract;
 pub use faults::{FaultPlan, Faults, Strikes};
+pub(crate) use requests::any_request;
 pub(crate) use shape::has_segment_key;
 pub use shape::{ClusterShape, FIRST_BROKER};

@@ -6,37 +6,37 @@ use records::NodeId;
 use releases::raft::VoterRecords;
 use releases::{Definitions, Release, Rules};
 
-use super::{Cluster, Supervision};
 use engine::run::Quirks;
-use engine::run::setting::address;
-use scenario::Command;
-use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind};
-use scenario::{Action, Spanned};
+use scenario::action::QuorumKind;
 
 /// The cluster of a seed: its quorum and the releases of its nodes.
 #[derive(Clone, Debug)]
 pub struct ClusterShape {
-    quorum: QuorumKind,
-    nodes: Vec<(NodeId, Rules)>,
+    pub(super) quorum: QuorumKind,
+    pub(super) nodes: Vec<(NodeId, Rules)>,
     /// Number of initial voters; they are the first nodes.
-    voters: usize,
+    pub(super) voters: usize,
     /// Nodes that are only brokers.
-    brokers: Vec<(NodeId, Release)>,
+    pub(super) brokers: Vec<(NodeId, Release)>,
     /// Whether the voters are brokers too.
-    is_combined: bool,
+    pub(super) is_combined: bool,
     /// Lines for the `server.properties` of every node.
-    settings: Vec<(&'static str, &'static str)>,
+    pub(super) settings: Vec<(&'static str, &'static str)>,
     /// Whether controllers outside the voter set add themselves, in releases that support this.
-    auto_join: AutoJoin,
+    pub(super) auto_join: AutoJoin,
     /// Number of records in a batch of the bootstrap transaction, if it has several batches.
-    small_appends: Option<u32>,
-    quirks: Quirks,
-    seed: u64,
+    pub(super) small_appends: Option<u32>,
+    pub(super) quirks: Quirks,
+    pub(super) seed: u64,
     /// The release whose tool formats the directories. Without it, the oldest release is used, so that all nodes can
     /// read the files.
-    tool: Option<Release>,
+    pub(super) tool: Option<Release>,
     /// The `--release-version` option of the tool.
-    release_version: Option<String>,
+    pub(super) release_version: Option<String>,
+    /// Whether the run declares `strict`.
+    pub(super) is_strict: bool,
+    /// An older release on which the cluster begins. The caller declares the quirks when it leaves this release.
+    pub(super) first_release: Option<Release>,
 }
 
 /// Settings for small and frequent checkpoints with a short retention. They produce within seconds what normally
@@ -112,6 +112,7 @@ impl ClusterShape {
         });
         shape.mix(rules, &mut rng);
         shape.quirks = quirks.clone();
+        shape.is_strict = true;
         shape
     }
 
@@ -159,6 +160,8 @@ impl ClusterShape {
             seed,
             tool: None,
             release_version: None,
+            is_strict: false,
+            first_release: None,
         }
     }
 
@@ -176,6 +179,23 @@ impl ClusterShape {
             release_version,
             ..self
         }
+    }
+
+    /// Writes the configurations and formats the disks for an older release.
+    pub(crate) fn begun_on(self, release: Release) -> Self {
+        ClusterShape {
+            first_release: Some(release),
+            ..self
+        }
+    }
+
+    pub(crate) fn quorum(&self) -> QuorumKind {
+        self.quorum
+    }
+
+    /// The release of each controller.
+    pub(crate) fn releases(&self) -> impl Iterator<Item = (NodeId, Release)> {
+        self.nodes.iter().map(|(id, rules)| (*id, rules.release))
     }
 
     /// Adds a controller that is not a voter.
@@ -222,8 +242,11 @@ impl ClusterShape {
         ])
     }
 
-    fn broker_ids(&self) -> Vec<NodeId> {
-        let combined = self.members().0.into_iter().filter(|_| self.is_combined);
+    pub(super) fn broker_ids(&self) -> Vec<NodeId> {
+        let combined = self
+            .ids()
+            .into_iter()
+            .take(if self.is_combined { self.voters } else { 0 });
         combined
             .chain(self.brokers.iter().map(|(id, _)| *id))
             .collect()
@@ -301,120 +324,8 @@ impl ClusterShape {
         self
     }
 
-    /// Makes the cluster with formatted nodes, and starts none of them.
-    pub fn cluster(&self, supervision: Supervision) -> Cluster {
-        let releases = self.nodes.iter().map(|(id, rules)| (*id, rules.release));
-        Cluster::new(
-            self.preamble(),
-            releases.chain(self.brokers.iter().copied()).collect(),
-            supervision,
-        )
-    }
-
-    fn ids(&self) -> Vec<NodeId> {
+    pub(super) fn ids(&self) -> Vec<NodeId> {
         self.nodes.iter().map(|(id, _)| *id).collect()
-    }
-
-    /// The commands that describe the world and format every node.
-    fn preamble(&self) -> Vec<Command> {
-        let made = |ids: &[NodeId]| ids.iter().copied().map(Spanned::made).collect();
-        let (voters, observers) = self.members();
-        let mut declarations = vec![
-            Declaration::Seed(self.seed),
-            Declaration::Controllers(made(&voters)),
-        ];
-        // The configurations are written for this release: see `SMALL_SEGMENTS_OF_OLD`.
-        declarations.extend(self.oldest_release().map(Declaration::Release));
-        if !observers.is_empty() {
-            declarations.push(Declaration::Observers(made(&observers)));
-        }
-        let brokers = self.broker_ids();
-        if !brokers.is_empty() {
-            declarations.push(Declaration::Brokers(made(&brokers)));
-        }
-        declarations.push(Declaration::Quorum(self.quorum));
-        declarations.push(Declaration::RandomDelays);
-        declarations.extend(self.small_appends.map(Declaration::SmallAppends));
-        declarations.extend(self.quirks.declarations());
-        declarations.extend(self.properties());
-        let declarations = declarations.into_iter().map(Command::Declaration);
-        let flag = match self.quorum {
-            QuorumKind::Static => None,
-            QuorumKind::Dynamic => Some(FormatVoters::InitialControllers),
-        };
-        let mut formats = vec![self.format(voters, flag)];
-        if !observers.is_empty() {
-            formats.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
-        }
-        if !self.brokers.is_empty() {
-            formats.push(self.format(self.brokers.iter().map(|(id, _)| *id).collect(), None));
-        }
-        let formats = formats.into_iter().map(DiskAction::Format);
-        declarations
-            .chain(formats.map(|format| Command::Action(Action::Disk(format))))
-            .collect()
-    }
-
-    /// The initial voters, and the other controllers.
-    fn members(&self) -> (Vec<NodeId>, Vec<NodeId>) {
-        let mut voters = self.ids();
-        let observers = voters.split_off(self.voters);
-        (voters, observers)
-    }
-
-    /// The lines of `server.properties`.
-    fn properties(&self) -> Vec<Declaration> {
-        let set = |node: Option<NodeId>, key: &str, value: String| Declaration::Set {
-            node: node.map(Spanned::made),
-            key: Spanned::made(key.to_owned()),
-            value,
-        };
-        let settings = self.settings.iter();
-        let mut lines: Vec<Declaration> = settings
-            .map(|(key, value)| set(None, key, (*value).to_owned()))
-            .collect();
-        let (_, observers) = self.members();
-        // Up to 4.1, an observer that lost its leader asks only these servers, so they must include the next leader.
-        let servers: Vec<String> = self.ids().into_iter().map(address).collect();
-        let brokers = self
-            .brokers
-            .iter()
-            .map(|(id, _)| id)
-            .filter(|_| self.quorum == QuorumKind::Dynamic && !observers.is_empty());
-        for id in observers.iter().chain(brokers) {
-            let key = "controller.quorum.bootstrap.servers";
-            lines.push(set(Some(*id), key, servers.join(",")));
-        }
-        let joiners = match self.quorum {
-            QuorumKind::Static => observers,
-            QuorumKind::Dynamic => self.ids(),
-        };
-        if self.auto_join == AutoJoin::Enabled {
-            for id in joiners.into_iter().filter(|id| self.may_join(*id)) {
-                let key = "controller.quorum.auto.join.enable";
-                lines.push(set(Some(id), key, "true".to_owned()));
-            }
-        }
-        lines
-    }
-
-    fn may_join(&self, id: NodeId) -> bool {
-        let mut rules = self.nodes.iter().filter(|(one, _)| *one == id);
-        rules.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
-    }
-
-    fn oldest_release(&self) -> Option<Release> {
-        let releases = self.nodes.iter().map(|(_, rules)| rules.release);
-        releases
-            .chain(self.brokers.iter().map(|(_, release)| *release))
-            .min()
-    }
-
-    fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
-        Format {
-            metadata_version: self.release_version.clone(),
-            ..Format::plain(ids, self.tool.or(self.oldest_release()), voters)
-        }
     }
 }
 

@@ -94,7 +94,7 @@ pub(super) fn seed(
         recovered_in =
             liveness::phase(&mut cluster).and_then(|quorum| Some(quorum + serve(&mut cluster)?));
     }
-    SeedOutcome::of(cluster, seed, drawn, recovered_in)
+    liveness::outcome(cluster, seed, drawn, recovered_in)
 }
 
 fn serve(cluster: &mut Cluster) -> Option<Time> {

@@ -174,14 +174,14 @@ impl PlannedMishap {
 /// The name under which a disk is kept.
 const KEPT: &str = "kept";
 
-fn back_up(node: NodeId) -> DiskAction {
+pub(super) fn back_up(node: NodeId) -> DiskAction {
     DiskAction::BackUp {
         node: Spanned::made(node),
         name: Spanned::made(KEPT.to_owned()),
     }
 }
 
-fn restore(node: NodeId) -> DiskAction {
+pub(super) fn restore(node: NodeId) -> DiskAction {
     DiskAction::Restore {
         name: Spanned::made(KEPT.to_owned()),
         node: Spanned::made(node),
@@ -190,7 +190,7 @@ fn restore(node: NodeId) -> DiskAction {
 
 /// Starts processes on disks that are not theirs. Kafka compares `node.id` with `meta.properties`, and refuses to start on the disk of
 /// another node. A process that runs nevertheless ends after this time.
-fn run_for_a_while(cluster: &mut Cluster, ids: &[NodeId], length: Time) {
+pub(super) fn run_for_a_while(cluster: &mut Cluster, ids: &[NodeId], length: Time) {
     for id in ids {
         let release = cluster.machine(*id).rules().release;
         cluster.act(ProcessAction::Start(Nodes::one(*id), Some(release)));

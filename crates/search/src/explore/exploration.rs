@@ -10,7 +10,7 @@ use super::reached::{self, Reached};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
-use super::{brokers, membership};
+use super::{admin, brokers, membership, setup, storage};
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
 };
@@ -140,8 +140,23 @@ impl Exploration {
                 &self.rules,
                 *profile == Profile::Combined,
             ),
+            SeedKind::Profile(Profile::Setup) => {
+                setup::seed(seed, self.shape(seed, &[1, 1, 2, 2, 3]), &self.quirks)
+            }
+            SeedKind::Profile(Profile::Admin) => {
+                admin::seed(seed, self.shape(seed, &[1, 3, 3, 3, 4]), &self.rules)
+            }
+            SeedKind::Profile(Profile::Storage) => {
+                storage::seed(seed, self.shape(seed, &[1, 3, 3]), &self.rules)
+            }
             SeedKind::Recipe(recipe, plan) => {
-                recipe.seed(seed, plan, (&self.rules, &self.quirks), &self.selection)
+                let chosen = (
+                    self.selection.quorum.or(recipe.quorum),
+                    self.selection.voters,
+                );
+                let shape =
+                    ClusterShape::drawn(seed, &recipe.voters, (&self.rules, &self.quirks), chosen);
+                recipe.seed(seed, plan, shape, &self.rules)
             }
         }
     }
@@ -184,7 +199,7 @@ impl Exploration {
         let length = Time::from_millis(draw.range(2_000, 20_000));
         suffer(&mut cluster, faults, length);
         let recovered_in = liveness::phase(&mut cluster);
-        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, drawn, recovered_in)
     }
 
     /// A quorum that works, one situation, random faults, then none.
@@ -206,7 +221,7 @@ impl Exploration {
             suffer(&mut cluster, faults, FAULTS_AFTER);
             recovered_in = liveness::phase(&mut cluster);
         }
-        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, drawn, recovered_in)
     }
 
     /// A quorum that works, whose voters are changed while faults strike; then neither.
@@ -252,7 +267,7 @@ impl Exploration {
                 membership::calm(&mut cluster, moved);
             }
         }
-        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, drawn, recovered_in)
     }
 }
 

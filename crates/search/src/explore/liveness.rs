@@ -1,12 +1,28 @@
-//! LIVE-1: after the faults an active controller comes, and what it wrote is committed.
+//! After the faults: an active controller comes (LIVE-1), every node catches up (LIVE-3), and nothing waits for a timeout (LIVE-4).
 
 use determinism::Time;
+use records::NodeId;
+use releases::raft::HighWatermarkNews;
 
-use crate::cluster::Cluster;
+use super::outcome::SeedOutcome;
+use crate::cluster::{Cluster, led};
+use scenario::action::{NodeSelector, Nodes, ProcessAction};
 use scenario::condition::{Count, Fact};
+use scenario::{Condition, Spanned};
 
 /// The invariant that is violated where what must come does not.
 pub(super) const LIVES: &str = "LIVE-1";
+
+pub(super) const ALL_LIVE: &str = "LIVE-3";
+const PROMPT: &str = "LIVE-4";
+
+/// `ControllerRegistrationManager` doubles its backoff up to 120 s, and each attempt times out after 5 s.
+const MAX_REGISTRATION_BACKOFF: Time = Time::from_secs(123);
+const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
+/// `request.timeout.ms` of Kafka's tools.
+const ADMIN_TIMEOUT: Time = Time::from_secs(30);
+/// A fetch without new records waits so long at the leader.
+const MAX_FETCH_WAIT: Time = Time::from_millis(500);
 
 /// How long it may take. Elections of five nodes that time out together back off up to a second each time, and a
 /// process that ended is started after one: most recoveries take less than ten.
@@ -30,4 +46,162 @@ pub(super) fn recovery(cluster: &mut Cluster, broken: Option<&str>) -> Option<Ti
 /// More than this offset.
 pub(super) fn beyond(offset: i64) -> Count {
     Count::AtLeast(offset + 1)
+}
+
+fn all() -> Spanned<NodeSelector> {
+    Spanned::made(NodeSelector::All)
+}
+
+/// A node may miss the leader in one round of timeouts and again in the next. Its registration backs off at most as long as it has
+/// failed, which is at most the age of the run.
+fn catch_up_bound(cluster: &Cluster) -> Time {
+    let round = |machine: &world::Machine| {
+        let quorum = &machine.config().server().quorum;
+        let timeouts = [
+            quorum.fetch_timeout_ms,
+            quorum.request_timeout_ms,
+            2 * quorum.election_timeout_ms,
+            quorum.election_backoff_max_ms,
+        ];
+        timeouts
+            .iter()
+            .map(|ms| u64::from(ms.unsigned_abs()))
+            .sum::<u64>()
+    };
+    let round = cluster.run.world().machines().map(round).max().unwrap_or(0);
+    Time::from_millis(3 * round)
+        + ADMIN_TIMEOUT
+        + REGISTRATION_TIMEOUT
+        + cluster.run.now().min(MAX_REGISTRATION_BACKOFF)
+}
+
+/// Whether a node that has lost the leader can find it. An administrator may have replaced or moved all its bootstrap servers.
+fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
+    let (Some(node), Some(leader)) = (cluster.machine(id).last_node(), cluster.run.leading_node())
+    else {
+        return true;
+    };
+    let (config, voters) = (node.replica().config(), leader.replica().voters());
+    let statics = config
+        .static_voters
+        .iter()
+        .map(|(_, address)| address)
+        .filter(|_| config.bootstrap_servers.is_empty());
+    let mut servers = config.bootstrap_servers.iter().chain(statics);
+    servers.any(|server| {
+        voters.voter_keys().any(|voter| {
+            voters
+                .listeners(voter.id)
+                .iter()
+                .any(|(_, address)| address == server)
+        })
+    }) || leader.replica().log_kraft_version() == 0
+        || voters.voter_keys().any(|voter| voter.id == id)
+}
+
+/// Waits until every node has all that is committed now.
+pub(super) fn all_catch_up(cluster: &mut Cluster) -> Option<Time> {
+    let (able, lost): (Vec<_>, Vec<_>) = cluster
+        .ids()
+        .into_iter()
+        .partition(|id| knows_a_voter(cluster, *id));
+    let caught_up = if lost.is_empty() {
+        let committed = Fact::Committed(Count::AtLeast(cluster.run.high_watermark()), Some(all()));
+        Condition::all([
+            Fact::CaughtUp(Nodes(vec![all()])),
+            committed,
+            Fact::Answered,
+        ])
+    } else {
+        Condition::all([Fact::CaughtUp(Nodes::some(able)), Fact::Answered])
+    };
+    cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_LIVE))
+}
+
+/// The outcome of a run, after every node had to catch up. If all do, that wait is no part of the run: a seed of a stored profile
+/// must keep its hash.
+pub(super) fn outcome(
+    mut cluster: Cluster,
+    seed: u64,
+    drawn: String,
+    recovered_in: Option<Time>,
+) -> SeedOutcome {
+    let (world, known) = (cluster.run.world(), cluster.violations().len());
+    let before = (
+        cluster.run.hash(),
+        world.events(),
+        world.messages_sent(),
+        world.now(),
+        cluster.commands(),
+    );
+    if recovered_in.is_some() {
+        all_catch_up(&mut cluster);
+    }
+    let mut outcome = SeedOutcome::of(cluster, seed, drawn, recovered_in);
+    if outcome.violations.len() == known {
+        let commands;
+        (
+            outcome.hash,
+            outcome.events,
+            outcome.messages,
+            outcome.simulated,
+            commands,
+        ) = before;
+        outcome.script.truncate(commands);
+    }
+    outcome
+}
+
+/// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers are in step with it.
+fn calm_leader(cluster: &mut Cluster) -> Option<NodeId> {
+    cluster.run_for(Time::from_secs(5));
+    cluster.wait(
+        Condition::all([Fact::Working, Fact::InStep]),
+        LIVENESS_BOUND,
+        Some(ALL_LIVE),
+    )?;
+    cluster.run.leader()
+}
+
+/// In a quorum at rest, the followers learn of a commit sooner than their fetches expire.
+pub(super) fn commit_is_prompt(cluster: &mut Cluster) -> Option<Time> {
+    // Older releases have no high watermark in their fetches, even if a run changes their rules.
+    let is_old = |machine: &world::Machine| {
+        machine.rules().release.rules().raft.high_watermark_news == HighWatermarkNews::WithNextData
+    };
+    if cluster.run.world().machines().any(is_old) {
+        return Some(Time::ZERO);
+    }
+    calm_leader(cluster)?;
+    let committed = Fact::Committed(Count::AtLeast(cluster.run.high_watermark()), Some(all()));
+    cluster.wait(
+        committed,
+        Time::from_micros(MAX_FETCH_WAIT.as_micros() / 2),
+        Some(PROMPT),
+    )
+}
+
+/// A leader that shuts down is replaced before the fetch timeout of any follower can have passed.
+pub(super) fn handover_is_prompt(cluster: &mut Cluster) -> Option<Time> {
+    let leader = calm_leader(cluster)?;
+    let voters = led(&cluster.run)?.0;
+    if voters.len() < 3 || voters.iter().all(|voter| voter.id != leader) {
+        return Some(Time::ZERO);
+    }
+    let fetch_timeout = Time::from_millis(
+        cluster
+            .machine(leader)
+            .config()
+            .server()
+            .quorum
+            .fetch_timeout_ms
+            .unsigned_abs()
+            .into(),
+    );
+    let moved_on = Fact::MovedOn(
+        Nodes::some(cluster.others(leader)),
+        cluster.run.high_watermark(),
+    );
+    cluster.act(ProcessAction::Stop(Nodes::one(leader), None));
+    cluster.wait(moved_on, fetch_timeout.since(MAX_FETCH_WAIT), Some(PROMPT))
 }

@@ -22,6 +22,7 @@
 //! # Ok::<(), releases::UnknownQuirk>(())
 //! ```
 
+mod admin;
 mod brokers;
 mod disk_damage;
 mod exploration;
@@ -34,8 +35,10 @@ mod recipe;
 mod rejoin;
 mod rules_taken;
 mod selection;
+mod setup;
 mod situation;
 mod staging;
+mod storage;
 #[cfg(test)]
 mod tampering;
 #[cfg(test)]

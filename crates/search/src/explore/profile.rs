@@ -14,15 +14,24 @@ pub enum Profile {
     Brokers,
     /// The same with combined nodes.
     Combined,
+    /// Options of the storage tool, configurations, directories of older releases, and requests during the first activation.
+    Setup,
+    /// Any request of an administrator, valid or not, while faults strike; then handovers.
+    Admin,
+    /// Snapshots, retention and clock jumps, with files that are damaged anywhere.
+    Storage,
 }
 
 impl Profile {
-    pub const ALL: [Profile; 5] = [
+    pub const ALL: [Profile; 8] = [
         Profile::Bootstrap,
         Profile::Quorum,
         Profile::Membership,
         Profile::Brokers,
         Profile::Combined,
+        Profile::Setup,
+        Profile::Admin,
+        Profile::Storage,
     ];
 
     /// The name on the command line.
@@ -33,6 +42,9 @@ impl Profile {
             Profile::Membership => "membership",
             Profile::Brokers => "brokers",
             Profile::Combined => "combined",
+            Profile::Setup => "setup",
+            Profile::Admin => "admin",
+            Profile::Storage => "storage",
         }
     }
 }
@@ -45,7 +57,9 @@ impl fmt::Display for Profile {
 
 /// No such profile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown profile `{0}`: there are bootstrap, quorum, membership, brokers and combined")]
+#[error(
+    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin and storage"
+)]
 pub struct UnknownProfile(String);
 
 impl FromStr for Profile {

@@ -7,12 +7,10 @@ use super::disk_damage::PlannedMishap;
 use super::liveness::{self, LIVENESS_BOUND, LIVES};
 use super::outcome::SeedOutcome;
 use super::rejoin;
-use super::selection::Selection;
 use crate::cluster::{
     Administration, Clients, ClusterShape, FaultContract, FaultPlan, Faults, Strikes, Supervision,
     UnknownFault,
 };
-use engine::run::Quirks;
 use scenario::action::QuorumKind;
 use scenario::condition::Fact;
 
@@ -166,12 +164,10 @@ impl Recipe {
         &self,
         seed: u64,
         plan: &FaultPlan,
-        (rules, quirks): (&[Rules], &Quirks),
-        selection: &Selection,
+        mut shape: ClusterShape,
+        rules: &[Rules],
     ) -> SeedOutcome {
         let mut draw = Rng::from_seed(seed).fork("recipe");
-        let chosen = (selection.quorum.or(self.quorum), selection.voters);
-        let mut shape = ClusterShape::drawn(seed, &self.voters, (rules, quirks), chosen);
         let observers = draw.below(self.most_observers + 1);
         if observers > 0 {
             shape = shape.with_observers(observers, rules);
@@ -230,6 +226,6 @@ impl Recipe {
                 rejoin::minority_returns(&mut cluster);
             }
         }
-        SeedOutcome::of(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, drawn, recovered_in)
     }
 }

@@ -4,7 +4,7 @@ use determinism::Time;
 use node::Node;
 use releases::raft::PreVote;
 
-use super::liveness::LIVENESS_BOUND;
+use super::liveness::{ALL_LIVE, LIVENESS_BOUND};
 use crate::cluster::{Cluster, led};
 use scenario::Spanned;
 use scenario::action::{NetworkAction, Nodes};
@@ -28,7 +28,10 @@ pub(super) fn minority_returns(cluster: &mut Cluster) {
         return;
     }
     cluster.run_for(UNTIL_ALL_FETCH);
-    if cluster.wait(Fact::InStep, LIVENESS_BOUND, None).is_none() {
+    if cluster
+        .wait(Fact::InStep, LIVENESS_BOUND, Some(ALL_LIVE))
+        .is_none()
+    {
         return;
     }
     let Some(leader) = cluster.run.leader() else {

@@ -55,9 +55,9 @@ impl Measured {
     }
 }
 
-/// The timing of `4.4:raft/src/test/java/org/apache/kafka/raft/RaftEventSimulationTest.java`. A checkpoint is written after about ten
-/// records.
-const RIG: [(&str, &str); 7] = [
+/// The timing of `4.4:raft/src/test/java/org/apache/kafka/raft/RaftEventSimulationTest.java`. The leader appends 330 records a second, and a
+/// checkpoint is written after about ten records.
+const RIG: [(&str, &str); 8] = [
     ("controller.quorum.election.timeout.ms", "1000"),
     ("controller.quorum.election.backoff.max.ms", "100"),
     ("controller.quorum.fetch.timeout.ms", "3000"),
@@ -65,6 +65,7 @@ const RIG: [(&str, &str); 7] = [
     ("controller.quorum.retry.backoff.ms", "50"),
     ("controller.quorum.append.linger.ms", "0"),
     ("metadata.log.max.record.bytes.between.snapshots", "800"),
+    ("metadata.max.idle.interval.ms", "3"),
 ];
 
 /// The maximum fetch wait of the same simulation. No key of `server.properties` sets it.
@@ -108,7 +109,11 @@ impl Workload {
                 let mut cluster = started();
                 let all = Nodes(vec![Spanned::made(NodeSelector::All)]);
                 let settled = Condition::all([Fact::Working, Fact::Registered(all)]);
-                cluster.wait(settled, Time::from_secs(12), None);
+                cluster.wait(
+                    settled,
+                    Time::from_secs(12),
+                    Some(super::liveness::ALL_LIVE),
+                );
                 measured(cluster, seed)
             }
             Workload::Idle3 => rest(Time::from_secs(120)),

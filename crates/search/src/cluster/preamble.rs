@@ -1,0 +1,135 @@
+//! The first commands of a run: its declarations, and the formatting of its nodes.
+
+use config::AutoJoin;
+use engine::run::setting::address;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind};
+use scenario::{Action, Command, Spanned};
+
+use super::cluster::Cluster;
+use super::director::Supervision;
+use super::shape::ClusterShape;
+
+impl ClusterShape {
+    /// Makes the cluster with formatted nodes, and starts none of them.
+    pub fn cluster(&self, supervision: Supervision) -> Cluster {
+        let releases = self.releases().chain(self.brokers.iter().copied());
+        Cluster::new(self.preamble(), releases.collect(), supervision)
+    }
+
+    /// The commands that describe the world and format every node.
+    pub(super) fn preamble(&self) -> Vec<Command> {
+        let made = |ids: &[NodeId]| ids.iter().copied().map(Spanned::made).collect();
+        let (voters, observers) = self.members();
+        let mut declarations = vec![
+            Declaration::Seed(self.seed),
+            Declaration::Controllers(made(&voters)),
+        ];
+        // The configurations are written for this release: see `SMALL_SEGMENTS_OF_OLD`.
+        declarations.extend(
+            self.first_release
+                .or(self.oldest_release())
+                .map(Declaration::Release),
+        );
+        if !observers.is_empty() {
+            declarations.push(Declaration::Observers(made(&observers)));
+        }
+        let brokers = self.broker_ids();
+        if !brokers.is_empty() {
+            declarations.push(Declaration::Brokers(made(&brokers)));
+        }
+        declarations.push(Declaration::Quorum(self.quorum));
+        declarations.push(Declaration::RandomDelays);
+        declarations.extend(self.is_strict.then_some(Declaration::Strict));
+        declarations.extend(self.small_appends.map(Declaration::SmallAppends));
+        declarations.extend(
+            self.quirks
+                .declarations()
+                .filter(|_| self.first_release.is_none()),
+        );
+        declarations.extend(self.properties());
+        let declarations = declarations.into_iter().map(Command::Declaration);
+        let flag = match self.quorum {
+            QuorumKind::Static => None,
+            QuorumKind::Dynamic => Some(FormatVoters::InitialControllers),
+        };
+        let mut formats = vec![self.format(voters, flag)];
+        if !observers.is_empty() {
+            formats.push(self.format(observers, Some(FormatVoters::NoInitialControllers)));
+        }
+        if !self.brokers.is_empty() {
+            formats.push(self.format(self.brokers.iter().map(|(id, _)| *id).collect(), None));
+        }
+        let formats = formats.into_iter().map(DiskAction::Format);
+        declarations
+            .chain(formats.map(|format| Command::Action(Action::Disk(format))))
+            .collect()
+    }
+
+    /// The initial voters, and the other controllers.
+    pub(super) fn members(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+        let mut voters = self.ids();
+        let observers = voters.split_off(self.voters);
+        (voters, observers)
+    }
+
+    /// The lines of `server.properties`.
+    fn properties(&self) -> Vec<Declaration> {
+        let set = |node: Option<NodeId>, key: &str, value: String| Declaration::Set {
+            node: node.map(Spanned::made),
+            key: Spanned::made(key.to_owned()),
+            value,
+        };
+        let settings = self.settings.iter();
+        let mut lines: Vec<Declaration> = settings
+            .map(|(key, value)| set(None, key, (*value).to_owned()))
+            .collect();
+        let (_, observers) = self.members();
+        // Up to 4.1, an observer that lost its leader asks only these servers, so they must include the next leader.
+        let servers: Vec<String> = self.ids().into_iter().map(address).collect();
+        let brokers = self
+            .brokers
+            .iter()
+            .map(|(id, _)| id)
+            .filter(|_| self.quorum == QuorumKind::Dynamic && !observers.is_empty());
+        for id in observers.iter().chain(brokers) {
+            let key = "controller.quorum.bootstrap.servers";
+            lines.push(set(Some(*id), key, servers.join(",")));
+        }
+        let joiners = match self.quorum {
+            QuorumKind::Static => observers,
+            QuorumKind::Dynamic => self.ids(),
+        };
+        if self.auto_join == AutoJoin::Enabled {
+            for id in joiners.into_iter().filter(|id| self.may_join(*id)) {
+                let key = "controller.quorum.auto.join.enable";
+                lines.push(set(Some(id), key, "true".to_owned()));
+            }
+        }
+        lines
+    }
+
+    fn may_join(&self, id: NodeId) -> bool {
+        let mut rules = self.nodes.iter().filter(|(one, _)| *one == id);
+        rules.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
+    }
+
+    fn oldest_release(&self) -> Option<Release> {
+        let releases = self.nodes.iter().map(|(_, rules)| rules.release);
+        releases
+            .chain(self.brokers.iter().map(|(_, release)| *release))
+            .min()
+    }
+
+    fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
+        Format {
+            metadata_version: self.release_version.clone(),
+            ..Format::plain(
+                ids,
+                self.tool.or(self.first_release).or(self.oldest_release()),
+                voters,
+            )
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! Requests without regard to the state of the cluster. About half of them must be refused.
+
+use determinism::Rng;
+use engine::run::Run;
+use quorum_controller::request::Execution;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use scenario::Spanned;
+use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
+
+use super::administration::{add, remove};
+
+/// Few names, so that requests meet. Two of them collide in metrics, and two are illegal.
+const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
+const CONFIGS: [&str; 5] = [
+    "min.insync.replicas",
+    "max.message.bytes",
+    "retention.ms",
+    "unclean.leader.election.enable",
+    "no.such.config",
+];
+const VALUES: [&str; 8] = ["1", "1", "2", "0", "-1", "-2", "true", "4294967296"];
+/// No disk has this directory id.
+const OTHER_DIRECTORY: &str = "b3RoZXItZGlyZWN0b3J5MQ";
+
+fn one_of(rng: &mut Rng, words: &[&str]) -> Spanned<String> {
+    Spanned::made(
+        rng.pick(words)
+            .map_or_else(String::new, |word| (*word).to_owned()),
+    )
+}
+
+/// `None` while nobody leads.
+pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
+    let id = *rng.pick(&run.setting().nodes())?;
+    let node = Spanned::made(NodeSelector::Number(id));
+    let voters = run.leading_node()?.replica().voters().voter_keys().count();
+    Some(match rng.below(24) {
+        0..4 => add(id),
+        // A sole voter has no elections to lose, so most quorums keep two. Of two, the leader stays:
+        // docs/findings/leader-of-two-removes-itself.md.
+        4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove(id),
+        7 => ClientAction::RemoveVoter {
+            node,
+            directory: Some(one_of(rng, &[OTHER_DIRECTORY])),
+        },
+        8 => ClientAction::UnregisterController(node),
+        9 => ClientAction::DescribeQuorum,
+        10 => ClientAction::DescribeFeatures(node),
+        11 | 12 => ClientAction::BrokerHeartbeat(NodeId(101 + rng.below(2) as i32)),
+        13..16 => ClientAction::CreateTopic {
+            name: one_of(rng, &TOPICS),
+            partitions: *rng.pick(&[0, 1, 1, 2, 3, 3, 10_001])?,
+        },
+        16 => ClientAction::DeleteTopic(one_of(rng, &TOPICS)),
+        17..19 => ClientAction::SetTopicConfig {
+            topic: one_of(rng, &TOPICS),
+            key: one_of(rng, &CONFIGS),
+            value: one_of(rng, &VALUES),
+        },
+        _ => feature_update(rng, run)?,
+    })
+}
+
+/// A level next to the current one or to an end of the supported range, on either side.
+fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
+    let leader = run.leading_node()?;
+    let table = leader.rules().features;
+    let mut names: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
+    names.extend([
+        METADATA_VERSION,
+        METADATA_VERSION,
+        RELEASE_VERSION,
+        KRAFT_VERSION,
+        "no.such.version",
+    ]);
+    let name = *rng.pick(&names)?;
+    let version = leader
+        .image()
+        .features()
+        .metadata_version()
+        .unwrap_or(table.minimum_bootstrap)
+        .0;
+    let level = match name {
+        METADATA_VERSION | RELEASE_VERSION => *rng.pick(&[
+            version - 1,
+            version,
+            version + 1,
+            version + 2,
+            table.latest_production.0,
+            table.latest_production.0 + 1,
+            table.minimum_bootstrap.0 - 1,
+        ])?,
+        _ => *rng.pick(&[0, 0, 1, 1, 1, 2, 3])?,
+    };
+    Some(ClientAction::UpdateFeature {
+        feature: Spanned::made(name.to_owned()),
+        level: Spanned::made(level.to_string()),
+        change: *rng.pick(&[
+            Change::Upgrade,
+            Change::Upgrade,
+            Change::Upgrade,
+            Change::Downgrade,
+            Change::UnsafeDowngrade,
+        ])?,
+        execution: if rng.chance(1, 5) {
+            Execution::ValidateOnly
+        } else {
+            Execution::Apply
+        },
+    })
+}

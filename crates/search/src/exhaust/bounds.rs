@@ -1,0 +1,81 @@
+use determinism::Time;
+
+/// How many deviations of each kind a path may have, and when.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Bounds {
+    /// `kill -9` before any operation that changes a disk, or after any step in which the process wrote or sent something.
+    pub crashes: u32,
+    /// The same with the loss of unsynced data.
+    pub power_losses: u32,
+    /// Lost messages.
+    pub drops: u32,
+    /// How often another message or a timer of the same node overtakes a message.
+    pub reorderings: u32,
+    /// How often the raft timers of a node expire at once.
+    pub timeouts: u32,
+    /// How long a killed process stays down.
+    pub restart_after: Time,
+    /// Deviations are tried until the cluster has settled, and for at least this time.
+    pub window: Time,
+}
+
+impl Default for Bounds {
+    fn default() -> Self {
+        Bounds {
+            crashes: 1,
+            power_losses: 0,
+            drops: 1,
+            reorderings: 0,
+            timeouts: 0,
+            restart_after: Time::from_secs(1),
+            window: Time::ZERO,
+        }
+    }
+}
+
+/// A kind of deviation, in the order of [`Bounds::counts`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Kind {
+    Crash,
+    PowerLoss,
+    Drop,
+    Reordering,
+    Timeout,
+}
+
+impl Bounds {
+    pub(super) fn counts(&self) -> [u32; 5] {
+        [
+            self.crashes,
+            self.power_losses,
+            self.drops,
+            self.reorderings,
+            self.timeouts,
+        ]
+    }
+
+    /// The largest number of deviations in a path.
+    pub fn depth(&self) -> u32 {
+        self.counts().iter().sum()
+    }
+}
+
+/// The deviations that a path may still have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Budget {
+    pub(super) counts: [u32; 5],
+    pub(super) total: u32,
+}
+
+impl Budget {
+    pub(super) fn of(self, kind: Kind) -> u32 {
+        self.counts[kind as usize].min(self.total)
+    }
+
+    pub(super) fn less(mut self, kind: Kind, cost: u32) -> Self {
+        self.counts[kind as usize] -= cost;
+        self.total -= cost;
+        self
+    }
+}

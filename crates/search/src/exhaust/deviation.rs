@@ -1,0 +1,254 @@
+//! The deviations that are possible between two instants. A copy of the world shows what the next instant does without them.
+
+use std::collections::BTreeMap;
+
+use determinism::Time;
+use engine::observer::JournalEvent;
+use engine::run::{Agent as _, Run};
+use records::NodeId;
+use scenario::action::{
+    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, NetworkAction,
+    NodeSelector, Nodes, PowerLoss, ProcessAction, Which,
+};
+use scenario::verbs::network::MESSAGE_KINDS;
+use scenario::{Action, Spanned};
+use world::{Detail, Machine, TraceEvent};
+
+use super::bounds::{Budget, Kind};
+use crate::cluster::Cluster;
+
+/// No message is held for longer: its request has then timed out, as if it were lost.
+const MAX_DELAY: Time = Time::from_secs(2);
+/// The threads of a process hand work to each other in less time, so a later event has a timer as its cause.
+const HANDOFF: Time = Time::from_millis(1);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Deviation {
+    /// The only node whose next instant it changes.
+    pub(super) node: NodeId,
+    pub(super) kind: Kind,
+    pub(super) cost: u32,
+    pub(super) action: Action,
+}
+
+/// A message of the next instant.
+#[derive(Clone, Copy)]
+struct Sent {
+    from: NodeId,
+    to: NodeId,
+    kind: MessageKind,
+    /// How many messages of this kind precede it on its link.
+    after: u32,
+    arrives: Time,
+}
+
+impl Sent {
+    fn action(self, fate: MessageFate) -> Action {
+        let [from, to] = [self.from, self.to].map(|id| Spanned::made(NodeSelector::Number(id)));
+        let which = Which::Next {
+            count: 1,
+            after: self.after,
+        };
+        NetworkAction::Single {
+            fate,
+            kind: self.kind,
+            link: Some(LinkEnds { from, to }),
+            which,
+        }
+        .into()
+    }
+}
+
+/// The time of the next event or restart.
+pub(super) fn next_instant(cluster: &Cluster) -> Option<Time> {
+    cluster
+        .run
+        .world()
+        .next_at()
+        .into_iter()
+        .chain(cluster.director.next_at())
+        .min()
+}
+
+pub(super) fn advance(cluster: &mut Cluster, to: Time, until: impl FnMut(&Run) -> bool) {
+    // Only a signal or a limit is an error here, and the caller asks for these.
+    let _ = cluster.run.advance(to, &mut cluster.director, until);
+}
+
+fn traced(cluster: &Cluster) -> Cluster {
+    let mut probe = cluster.clone();
+    probe.run.record_trace(Detail {
+        messages: true,
+        ..Detail::default()
+    });
+    probe
+}
+
+/// What the next instant does, and so what can be changed in it.
+pub(super) struct Lookahead {
+    pub(super) deviations: Vec<Deviation>,
+    /// The nodes that write or send in it.
+    pub(super) acting: Vec<NodeId>,
+}
+
+/// `acted` are the nodes that wrote or sent in the last instant. A crash or a timeout after any other step of a node would leave
+/// the other nodes and the disk with the same view of it.
+pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) -> Lookahead {
+    let mut probe = traced(cluster);
+    let read = probe.run.observer().journal().len();
+    advance(
+        &mut probe,
+        next_instant(cluster).unwrap_or(cluster.run.now()),
+        |_| false,
+    );
+    let sent = sent_since(&probe.run, read);
+    let (mut deviations, mut acting) = (Vec::new(), Vec::new());
+    for (before, after) in cluster
+        .run
+        .world()
+        .machines()
+        .zip(probe.run.world().machines())
+    {
+        let node = before.id();
+        let operations = after
+            .disk()
+            .operations()
+            .saturating_sub(before.disk().operations()) as u32;
+        let own = || sent.iter().filter(|message| message.from == node);
+        if operations > 0 || own().next().is_some() {
+            acting.push(node);
+        }
+        let mut add = |kind, cost, action| {
+            deviations.extend((budget.of(kind) >= cost).then_some(Deviation {
+                node,
+                kind,
+                cost,
+                action,
+            }));
+        };
+        let has_acted = acted.contains(&node) && before.node().is_some();
+        let points = (1..=operations).map(|nth| Some(DiskPoint { what: None, nth }));
+        for at in has_acted.then_some(None).into_iter().chain(points) {
+            let crash = at
+                .clone()
+                .map_or(ProcessAction::Crash(Nodes::one(node)), |point| {
+                    ProcessAction::CrashAt(Nodes::one(node), point)
+                });
+            add(Kind::Crash, 1, crash.into());
+            add(
+                Kind::PowerLoss,
+                1,
+                ProcessAction::LoseUnsynced(Nodes::one(node), PowerLoss { at, torn: None }).into(),
+            );
+        }
+        if has_acted {
+            add(
+                Kind::Timeout,
+                1,
+                MachineAction::Clock(
+                    Nodes::one(node),
+                    ClockChange::Forward(longest_timeout(before)),
+                )
+                .into(),
+            );
+        }
+        for message in own() {
+            add(Kind::Drop, 1, message.action(MessageFate::Dropped));
+            for (cost, delay) in (1..).zip(delays(cluster, *message, budget.of(Kind::Reordering))) {
+                add(
+                    Kind::Reordering,
+                    cost,
+                    message.action(MessageFate::Delayed(delay)),
+                );
+            }
+        }
+    }
+    Lookahead { deviations, acting }
+}
+
+/// A leader resigns after one and a half fetch timeouts, and an election timeout is drawn up to twice its setting.
+fn longest_timeout(machine: &Machine) -> Time {
+    let quorum = &machine.started_config().server().quorum;
+    let [fetch, election] = [quorum.fetch_timeout_ms, quorum.election_timeout_ms]
+        .map(|ms| u64::from(ms.unsigned_abs()));
+    Time::from_millis((3 * fetch / 2).max(2 * election) + 1)
+}
+
+fn sent_since(run: &Run, read: usize) -> Vec<Sent> {
+    let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u32> = BTreeMap::new();
+    let mut all = Vec::new();
+    for entry in &run.observer().journal()[read..] {
+        let (
+            Some(from),
+            JournalEvent::Saw(TraceEvent::Sent { to, kind, .. } | TraceEvent::Lost { to, kind }),
+        ) = (entry.node, &entry.what)
+        else {
+            continue;
+        };
+        let kind = MESSAGE_KINDS
+            .iter()
+            .find(|(name, _)| name == kind)
+            .map_or(MessageKind::Any, |(_, kind)| *kind);
+        let after = counts.get(&(from, *to, kind)).copied().unwrap_or(0);
+        for counted in [kind, MessageKind::Any]
+            .into_iter()
+            .skip(usize::from(kind == MessageKind::Any))
+        {
+            *counts.entry((from, *to, counted)).or_default() += 1;
+        }
+        // The administrator has no link that a command could name.
+        if let JournalEvent::Saw(TraceEvent::Sent { arrives, .. }) = entry.what
+            && [from, *to]
+                .iter()
+                .all(|id| run.world().machine(*id).is_some())
+        {
+            all.push(Sent {
+                from,
+                to: *to,
+                kind,
+                after,
+                arrives,
+            });
+        }
+    }
+    all
+}
+
+/// The delays with which a message arrives just after the next input of its receiver, after the next two, and so on. Its order
+/// among the events of other nodes is not varied: they share no state, so both orders lead to the same one.
+fn delays(cluster: &Cluster, message: Sent, count: u32) -> Vec<Time> {
+    let mut delays = Vec::new();
+    if count == 0 {
+        return delays;
+    }
+    let mut probe = traced(cluster);
+    probe.act(message.action(MessageFate::Delayed(MAX_DELAY + HANDOFF)));
+    let (mut read, mut events, mut last) = (
+        probe.run.observer().journal().len(),
+        probe.run.world().events(),
+        Time::ZERO,
+    );
+    advance(&mut probe, message.arrives + MAX_DELAY, |run| {
+        let journal = run.observer().journal();
+        let has_arrived = journal[std::mem::replace(&mut read, journal.len())..]
+            .iter()
+            .any(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })));
+        let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();
+        if is_event
+            && run
+                .world()
+                .touched()
+                .is_some_and(|machine| machine.id() == message.to)
+        {
+            let is_input = has_arrived || run.now().since(last) >= HANDOFF;
+            last = run.now();
+            let delay = last.since(message.arrives) + Time::from_micros(1);
+            delays.extend(
+                (is_input && last >= message.arrives && delays.last() != Some(&delay))
+                    .then_some(delay),
+            );
+        }
+        delays.len() as u32 >= count
+    });
+    delays
+}

@@ -1,0 +1,166 @@
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::playback::{Options, finished};
+use scenario::{Problem, Scenario};
+
+use super::bounds::{Bounds, Budget};
+use super::deviation::{advance, look_ahead};
+use super::walk::{Reductions, Searched, State, Walk};
+use crate::cluster::{Cluster, Supervision};
+use crate::shrink::{Given, files_of};
+
+/// Why a search cannot begin at the end of a scenario.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum NoStart {
+    /// The scenario cannot run, does not hold, or leaves a command that the search would not carry out.
+    #[error("{}", .0.message)]
+    Scenario(Problem),
+    #[error("the cluster has settled at the end of the scenario, so there is nothing to search")]
+    Settled,
+    #[error("without any fault, the cluster neither settles nor fails within {MAX_TASKS} steps")]
+    TooLong,
+}
+
+/// A long path has too many states to keep all.
+const KEPT: usize = 32;
+/// The path without deviations has at most so many states. Each of them branches, so a search of more would never end.
+const MAX_TASKS: usize = 20_000;
+
+/// A search. Its tasks are the states of the path without deviations; they are independent, and can run at once.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Exhaustion {
+    pub reductions: Reductions,
+    /// Whether results have the fingerprints of their end states.
+    pub keeps_ends: bool,
+    bounds: Bounds,
+    /// Every [`KEPT`]th state of the path without deviations.
+    trunk: Vec<State>,
+    tasks: usize,
+    window_end: Time,
+}
+
+impl Exhaustion {
+    /// Runs the scenario, and starts the nodes that it has not started.
+    pub fn of(
+        scenario: &Scenario,
+        options: &Options,
+        given: &Given,
+        bounds: Bounds,
+    ) -> Result<Self, NoStart> {
+        let run = finished(scenario, options, &mut files_of(given)).map_err(NoStart::Scenario)?;
+        let began = run.now();
+        let release = |machine: &world::Machine| {
+            if machine.starts() > 0 {
+                machine.rules().release
+            } else {
+                run.setting().process_release(None)
+            }
+        };
+        let releases = run
+            .world()
+            .machines()
+            .map(|machine| (machine.id(), release(machine)))
+            .collect();
+        let mut cluster = Cluster::over(run, Vec::new(), releases, Supervision::OfTheKilled);
+        advance(&mut cluster, began, |_| false);
+        cluster.director.restart_after(bounds.restart_after);
+        for id in cluster.ids() {
+            if !cluster.run.is_up(id) {
+                // A later instant, so that a crash within the start can be planned before it.
+                cluster.director.start_at(began + Time::from_millis(1), id);
+            }
+        }
+        let budget = Budget {
+            counts: bounds.counts(),
+            total: 0,
+        };
+        let window_end = began + bounds.window;
+        let acted = cluster.ids();
+        let mut state = State {
+            cluster,
+            budget,
+            acted,
+            deviations: Vec::new(),
+            since: began,
+            began,
+        };
+        let mut search = Exhaustion {
+            reductions: Reductions::On,
+            keeps_ends: false,
+            bounds,
+            trunk: Vec::new(),
+            tasks: 0,
+            window_end,
+        };
+        let walk = search.walk(&|| false);
+        if bounds.window == Time::ZERO && walk.has_settled(&state) {
+            return Err(NoStart::Settled);
+        }
+        for task in 0..MAX_TASKS {
+            if task.is_multiple_of(KEPT) {
+                search.trunk.push(state.clone());
+            }
+            if walk.is_end(&state) {
+                search.tasks = task + 1;
+                return Ok(search);
+            }
+            step(&mut state);
+        }
+        Err(NoStart::TooLong)
+    }
+
+    fn walk<'a>(&self, must_stop: &'a dyn Fn() -> bool) -> Walk<'a> {
+        let Exhaustion {
+            reductions,
+            keeps_ends,
+            window_end,
+            ..
+        } = *self;
+        Walk {
+            reductions,
+            keeps_ends,
+            window_end,
+
+            settled: super::walk::settled(),
+            must_stop,
+            visited: BTreeSet::new(),
+            searched: Searched::default(),
+        }
+    }
+
+    pub fn tasks(&self) -> usize {
+        self.tasks
+    }
+
+    /// Searches the paths with exactly `depth` deviations whose first one is in the state of this task. Depths in rising order
+    /// find a counterexample with the fewest.
+    pub fn search(&self, depth: u32, task: usize, must_stop: &dyn Fn() -> bool) -> Searched {
+        let mut walk = self.walk(must_stop);
+        if depth == 0 && task + 1 < self.tasks {
+            return Searched {
+                states: 1,
+                ..Searched::default()
+            };
+        }
+        let mut state = self.trunk[task / KEPT].clone();
+        (0..task % KEPT).for_each(|_| step(&mut state));
+        state.budget = Budget {
+            counts: self.bounds.counts(),
+            total: depth,
+        };
+        if depth == 0 {
+            walk.finish(state);
+        } else if task + 1 < self.tasks {
+            walk.branch(&state, &[]);
+        }
+        walk.searched
+    }
+}
+
+fn step(state: &mut State) {
+    let acting = look_ahead(&state.cluster, &[], state.budget).acting;
+    Walk::step(state, acting);
+}

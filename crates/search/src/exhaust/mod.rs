@@ -1,0 +1,18 @@
+//! Tries every combination of a few faults, from the state that a scenario reaches.
+//!
+//! Without a fault, the world runs in the order of its times. Between two instants, the search can add a *deviation*: a crash, a
+//! lost message, a late message or an early timeout. Each is an ordinary action, so every path is a scenario.
+//!
+//! Reading order: [`Bounds`], `deviation` (what is possible in a state), [`Exhaustion`] (the start, and the division into tasks),
+//! `walk` (the depth-first search with its reductions).
+
+mod bounds;
+mod deviation;
+mod exhaustion;
+#[cfg(test)]
+mod tests;
+mod walk;
+
+pub use bounds::Bounds;
+pub use exhaustion::{Exhaustion, NoStart};
+pub use walk::{Counterexample, Reductions, Searched};

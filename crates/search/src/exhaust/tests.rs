@@ -1,0 +1,140 @@
+use engine::playback::{Options, run};
+use scenario::parse;
+
+use super::{Bounds, Exhaustion, NoStart, Reductions, Searched};
+use crate::Given;
+
+const ONE: &str = "controllers 1\nformat 1\n";
+/// Both followers get the first records in the same instant.
+const THREE: &str = "controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 100\nformat all\nstart all\n\
+                     run until quiet within 10s\nrun until log-end at-least 14 within 1s\nrun 4ms\n";
+
+fn bounds(crashes: u32, drops: u32) -> Bounds {
+    Bounds {
+        crashes,
+        drops,
+        ..Bounds::default()
+    }
+}
+
+fn search(text: &str, bounds: Bounds) -> Exhaustion {
+    Exhaustion::of(
+        &parse(text).unwrap(),
+        &Options::default(),
+        &Given::new(),
+        bounds,
+    )
+    .unwrap()
+}
+
+fn searched(search: &Exhaustion, depth: u32, tasks: std::ops::Range<usize>) -> Searched {
+    let mut all = Searched::default();
+    tasks.for_each(|task| all.merge(search.search(depth, task, &|| false)));
+    all
+}
+
+#[test]
+fn the_reductions_leave_out_paths_and_no_end_state() {
+    let window = determinism::Time::from_millis(2);
+    for (text, bounds) in [
+        (ONE, bounds(2, 0)),
+        (
+            THREE,
+            Bounds {
+                window,
+                ..bounds(0, 2)
+            },
+        ),
+    ] {
+        let mut search = search(text, bounds);
+        search.keeps_ends = true;
+        let reduced = searched(&search, 2, 0..1);
+        search.reductions = Reductions::Off;
+        let full = searched(&search, 2, 0..1);
+        assert!(
+            reduced.paths < full.paths && full.ends.len() > 1,
+            "{text}: {} of {} paths",
+            reduced.paths,
+            full.paths
+        );
+        assert_eq!(reduced.ends, full.ends, "{text}");
+        assert_eq!((reduced.counterexample, full.pruned), (None, 0));
+    }
+}
+
+#[test]
+fn a_counterexample_is_a_scenario_with_the_same_hash() {
+    let text = format!("with KAFKA-16541\n{ONE}");
+    let search = search(
+        &text,
+        Bounds {
+            power_losses: 1,
+            ..bounds(0, 0)
+        },
+    );
+    assert_eq!(searched(&search, 0, 0..search.tasks()).counterexample, None);
+    let found = searched(&search, 1, 0..search.tasks())
+        .counterexample
+        .unwrap();
+    let text = found
+        .commands
+        .iter()
+        .fold(text, |text, command| format!("{text}{command}\n"));
+    let outcome = run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
+        Err(String::new())
+    })
+    .unwrap();
+    assert_eq!(
+        (outcome.hash, &outcome.violations[..]),
+        (found.hash, &[found.violation][..])
+    );
+}
+
+#[test]
+fn a_search_that_is_stopped_says_so() {
+    let searched = search(ONE, bounds(1, 0)).search(1, 0, &|| true);
+    assert!(searched.is_incomplete && searched.paths == 0);
+}
+
+#[test]
+fn a_scenario_that_gives_no_start_is_refused() {
+    let refusal = |rest: &str| {
+        Exhaustion::of(
+            &parse(&format!("{ONE}{rest}")).unwrap(),
+            &Options::default(),
+            &Given::new(),
+            Bounds::default(),
+        )
+        .err()
+    };
+    assert_eq!(refusal("start 1\nrun 200ms\n"), Some(NoStart::Settled));
+    for rest in ["at 5s crash 1\n", "never active\n", "expect active\n"] {
+        assert!(
+            matches!(refusal(rest), Some(NoStart::Scenario(_))),
+            "{rest}"
+        );
+    }
+}
+
+#[test]
+fn a_fingerprint_tells_a_byte_on_disk_and_a_message_in_flight() {
+    let of = |rest: &str| {
+        let run = engine::playback::finished(
+            &parse(&format!("{THREE}{rest}")).unwrap(),
+            &Options::default(),
+            &mut |_| Err(String::new()),
+        );
+        let mut fingerprint = determinism::Fingerprint::default();
+        run.unwrap().fingerprint(&mut fingerprint);
+        fingerprint.value()
+    };
+    assert_eq!(of(""), of("quorum\n"));
+    assert_ne!(
+        of("crash 3\ncorrupt 3:meta.properties at byte 3\n"),
+        of("crash 3\ncorrupt 3:meta.properties at byte 4\n")
+    );
+    assert_ne!(
+        of("delay any 2 to 1 by 1ms next 1\nrun 2ms\n"),
+        of("run 2ms\n")
+    );
+}

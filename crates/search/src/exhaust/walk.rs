@@ -1,0 +1,263 @@
+//! The depth-first search of one task.
+
+use std::collections::BTreeSet;
+
+use determinism::{Fingerprint, Time};
+use invariants::Violation;
+use records::NodeId;
+use scenario::action::{NodeSelector, Nodes};
+use scenario::condition::Fact;
+use scenario::verbs::time::Timing;
+use scenario::{Command, Condition, Spanned};
+
+use super::bounds::Budget;
+use super::deviation::{Deviation, advance, look_ahead, next_instant};
+use crate::cluster::Cluster;
+use crate::explore::LIVENESS_BOUND;
+
+/// Whether the search leaves out paths that lead to the same states as others.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Reductions {
+    On,
+    /// For checking the reductions.
+    Off,
+}
+
+/// A path that violates an invariant.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Counterexample {
+    pub violation: Violation,
+    /// What follows the commands of the given scenario.
+    pub commands: Vec<Command>,
+    /// The deviations among them, each with its time.
+    pub deviations: Vec<Command>,
+    /// The hash of the whole run.
+    pub hash: u64,
+}
+
+/// The result of a part of a search.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Searched {
+    /// The visited states between two instants.
+    pub states: u64,
+    /// The paths that ran until the cluster had settled.
+    pub paths: u64,
+    /// The paths that a reduction cut off.
+    pub pruned: u64,
+    /// The one whose violation is the earliest.
+    pub counterexample: Option<Counterexample>,
+    /// Whether a limit ended the search.
+    pub is_incomplete: bool,
+    /// The fingerprints of the states in which paths ended, if they were asked for.
+    pub ends: BTreeSet<u128>,
+}
+
+impl Searched {
+    /// Adds a later part.
+    pub fn merge(&mut self, other: Searched) {
+        self.states += other.states;
+        self.paths += other.paths;
+        self.pruned += other.pruned;
+        self.is_incomplete |= other.is_incomplete;
+        self.ends.extend(other.ends);
+        let both = self
+            .counterexample
+            .take()
+            .into_iter()
+            .chain(other.counterexample);
+        self.counterexample = both.min_by_key(|one| one.violation.at);
+    }
+}
+
+/// A point of a path, between two instants.
+#[derive(Clone, Debug)]
+pub(super) struct State {
+    pub(super) cluster: Cluster,
+    pub(super) budget: Budget,
+    /// The nodes that wrote or sent in the last instant.
+    pub(super) acted: Vec<NodeId>,
+    pub(super) deviations: Vec<Command>,
+    /// Since when no deviation was added.
+    pub(super) since: Time,
+    /// The end of the given scenario.
+    pub(super) began: Time,
+}
+
+pub(super) struct Walk<'a> {
+    pub(super) reductions: Reductions,
+    pub(super) keeps_ends: bool,
+    pub(super) window_end: Time,
+    pub(super) settled: Condition,
+    pub(super) must_stop: &'a dyn Fn() -> bool,
+    pub(super) visited: BTreeSet<u128>,
+    pub(super) searched: Searched,
+}
+
+pub(super) fn settled() -> Condition {
+    Condition::all([
+        Fact::Working,
+        Fact::CaughtUp(Nodes(vec![Spanned::made(NodeSelector::All)])),
+        Fact::Answered,
+    ])
+}
+
+fn fingerprint(cluster: &Cluster) -> Fingerprint {
+    let mut fingerprint = Fingerprint::default();
+    cluster.run.fingerprint(&mut fingerprint);
+    cluster.director.fingerprint(&mut fingerprint);
+    fingerprint
+}
+
+impl Walk<'_> {
+    /// Whether a path ends in this state. The instant after a deviation always runs, and a restart is awaited.
+    pub(super) fn is_end(&self, state: &State) -> bool {
+        let now = state.cluster.run.now();
+        let is_late = next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
+        !state.cluster.violations().is_empty()
+            || is_late
+            || (now >= self.window_end && now > state.since && self.has_settled(state))
+    }
+
+    pub(super) fn has_settled(&self, state: &State) -> bool {
+        state.cluster.run.holds(&self.settled)
+    }
+
+    fn deadline(&self, state: &State) -> Time {
+        state.since.max(self.window_end) + LIVENESS_BOUND
+    }
+
+    /// Runs the next instant. `acting` are the nodes that write or send in it.
+    pub(super) fn step(state: &mut State, acting: Vec<NodeId>) {
+        let next = next_instant(&state.cluster).unwrap_or(state.cluster.run.now());
+        advance(&mut state.cluster, next, |_| false);
+        state.acted = acting;
+    }
+
+    /// Searches the paths from this state that use up the budget. The others belong to a smaller depth.
+    pub(super) fn follow(&mut self, mut state: State, mut asleep: Vec<Deviation>) {
+        // Paths that differ in a crash often meet when the disk is recovered, so the states around it are compared.
+        let mut has_news = false;
+        while !self.is_end(&state) {
+            self.searched.states += 1;
+            if self.searched.states.is_multiple_of(64) && (self.must_stop)()
+                || self.searched.is_incomplete
+            {
+                self.searched.is_incomplete = true;
+                return;
+            }
+            if state.budget.total == 0 {
+                Self::step(&mut state, Vec::new());
+                continue;
+            }
+            if has_news && self.was_visited(&state) {
+                self.searched.pruned += 1;
+                return;
+            }
+            let acting = self.branch(&state, &std::mem::take(&mut asleep));
+            let (starts, is_first) = (
+                starts_of(&state.cluster),
+                state.cluster.run.now() == state.since,
+            );
+            Self::step(&mut state, acting);
+            has_news = is_first || starts != starts_of(&state.cluster);
+        }
+        self.finish(state);
+    }
+
+    /// Follows each deviation that is possible here, and returns the nodes that write or send without one.
+    ///
+    /// Deviations at different nodes commute, so of two orders only one is followed: `asleep` are those whose turn came earlier.
+    pub(super) fn branch(&mut self, state: &State, asleep: &[Deviation]) -> Vec<NodeId> {
+        let ahead = look_ahead(&state.cluster, &state.acted, state.budget);
+        let mut done = asleep.to_vec();
+        for deviation in ahead.deviations {
+            if self.reductions == Reductions::On && asleep.contains(&deviation) {
+                self.searched.pruned += 1;
+                continue;
+            }
+            let mut next = state.clone();
+            let now = next.cluster.run.now();
+            next.cluster.act(deviation.action.clone());
+            advance(&mut next.cluster, now, |_| false);
+            (next.budget, next.since) = (next.budget.less(deviation.kind, deviation.cost), now);
+            next.deviations
+                .push(Timing::At(now, Box::new(Command::Action(deviation.action.clone()))).into());
+            // An action without a point in the next instant has its effect now, and can change that instant for all.
+            let is_armed = next.cluster.run.world().hash() == state.cluster.run.world().hash();
+            let commuting = done
+                .iter()
+                .filter(|other| is_armed && other.node != deviation.node)
+                .cloned()
+                .collect();
+            self.follow(next, commuting);
+            done.extend(is_armed.then_some(deviation));
+        }
+        ahead.acting
+    }
+
+    fn was_visited(&mut self, state: &State) -> bool {
+        if self.reductions == Reductions::Off {
+            return false;
+        }
+        let mut fingerprint = fingerprint(&state.cluster);
+        fingerprint.add(&(state.budget, &state.acted, state.since));
+        !self.visited.insert(fingerprint.value())
+    }
+
+    /// Judges the end of a path.
+    pub(super) fn finish(&mut self, state: State) {
+        let deadline = self.deadline(&state);
+        let State {
+            mut cluster,
+            deviations,
+            began,
+            budget,
+            ..
+        } = state;
+        if (self.must_stop)() {
+            self.searched.is_incomplete = true;
+            return;
+        }
+        let is_open = cluster.violations().is_empty() && !cluster.run.holds(&settled());
+        if is_open {
+            advance(&mut cluster, deadline, |_| false);
+        }
+        cluster
+            .director
+            .write_down(Timing::RunFor(cluster.run.now().since(began)).into());
+        if is_open && cluster.run.holds(&Fact::Working.into()) {
+            cluster.expect(settled(), "LIVE-3");
+        } else if is_open {
+            cluster.expect(Fact::Working, "LIVE-1");
+        }
+        self.searched.paths += u64::from(budget.total == 0);
+        if self.keeps_ends {
+            self.searched.ends.insert(fingerprint(&cluster).value());
+        }
+        if let Some(violation) = cluster.violations().first().cloned() {
+            let (hash, commands) = (cluster.run.hash(), cluster.into_script().0);
+            let counterexample = Some(Counterexample {
+                violation,
+                commands,
+                deviations,
+                hash,
+            });
+            self.searched.merge(Searched {
+                counterexample,
+                ..Searched::default()
+            });
+        }
+    }
+}
+
+fn starts_of(cluster: &Cluster) -> u32 {
+    cluster
+        .run
+        .world()
+        .machines()
+        .map(world::Machine::starts)
+        .sum()
+}

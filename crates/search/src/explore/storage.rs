@@ -1,0 +1,249 @@
+//! Profile `storage`: episodes with snapshots, cleaning and damaged files. The cluster must be whole again after each.
+
+use determinism::{Rng, Time};
+use raft_log::batch::read_batches;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+use releases::Rules;
+use scenario::Spanned;
+use scenario::action::{
+    ClientAction, ClockChange, DiskAction, DiskPoint, FileRef, Keep, MachineAction, NodeSelector,
+    Nodes, ProcessAction,
+};
+use scenario::condition::Fact;
+
+use super::disk_damage::{back_up, restore, run_for_a_while};
+use super::liveness::{self, ALL_LIVE, LIVENESS_BOUND, LIVES};
+use super::outcome::SeedOutcome;
+use super::staging::lose_disk;
+use crate::cluster::{Clients, Cluster, ClusterShape, Supervision, led};
+
+/// Snapshots by size, by time, or rarely; each with a reason to delete old ones.
+const SETTINGS: [[(&str, &str); 3]; 3] = [
+    [
+        ("metadata.log.max.record.bytes.between.snapshots", "1000"),
+        ("metadata.max.retention.bytes", "2000"),
+        ("metadata.log.segment.ms", "3000"),
+    ],
+    [
+        ("metadata.log.max.snapshot.interval.ms", "3000"),
+        ("metadata.max.retention.ms", "1000"),
+        ("metadata.log.segment.ms", "2000"),
+    ],
+    [
+        ("metadata.log.max.snapshot.interval.ms", "12000"),
+        ("metadata.max.retention.bytes", "1000000"),
+        ("metadata.log.segment.ms", "2000"),
+    ],
+];
+
+type Episode = fn(&mut Cluster, &mut Rng) -> Option<()>;
+
+const EPISODES: [(Episode, &str); 9] = [
+    (cleaning, "cleaning"),
+    (cleaning, "cleaning"),
+    (damage, "damage"),
+    (damage, "damage"),
+    (damage, "damage"),
+    (restart, "a restart"),
+    (errors, "unexpected errors"),
+    (new_disk, "a new disk"),
+    (rest, "rest"),
+];
+
+pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+    let mut rng = Rng::from_seed(seed).fork("storage");
+    let settings = rng.pick(&SETTINGS).expect("there are some");
+    let shape = shape.with_settings(settings).with_drawn_pieces(rules);
+    let mut cluster = shape.cluster(Supervision::OfAll);
+    cluster.start_all(|| Time::ZERO);
+    let mut drawn = format!("{shape}, {}={}", settings[0].0, settings[0].1);
+    let mut recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES));
+    for number in 0..rng.range(2, 6) {
+        if recovered_in.is_none() {
+            break;
+        }
+        if rng.chance(1, 2) {
+            let clients = Clients::drawn(cluster.run.world().stream(&format!("clients {number}")));
+            cluster.director.begin_clients(cluster.run.now(), clients);
+        }
+        cluster.run_for(Time::from_millis(rng.range(2_000, 12_000)));
+        recovered_in = liveness::phase(&mut cluster)
+            .and_then(|_| liveness::all_catch_up(&mut cluster))
+            .and_then(|_| {
+                let (episode, name) = rng.pick(&EPISODES)?;
+                drawn = format!("{drawn}; {name}");
+                episode(&mut cluster, &mut rng);
+                liveness::phase(&mut cluster)
+            });
+    }
+    liveness::outcome(cluster, seed, drawn, recovered_in)
+}
+
+/// A jump of the clock makes raft clean its log at once. The process may die in the middle.
+fn cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    let node = Nodes::one(*rng.pick(&cluster.ids())?);
+    if rng.chance(1, 2) {
+        cluster.act(ProcessAction::CrashAt(
+            node.clone(),
+            DiskPoint {
+                what: None,
+                nth: rng.range(1, 30) as u32,
+            },
+        ));
+    }
+    let jump = Time::from_secs(*rng.pick(&[61, 61, 8 * 86_400])?);
+    cluster.act(MachineAction::Clock(node, ClockChange::Forward(jump)));
+    cluster.run_for(Time::from_secs(2));
+    Some(())
+}
+
+fn restart(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    let node = Nodes::one(*rng.pick(&cluster.ids())?);
+    cluster.act(if rng.chance(1, 2) {
+        ProcessAction::Crash(node)
+    } else {
+        ProcessAction::Stop(node, None)
+    });
+    cluster.run_for(Time::from_secs(2));
+    Some(())
+}
+
+/// The controller renounces again and again, and its process lives on.
+fn errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    for _ in 0..rng.range(2, 10) {
+        cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
+        cluster.run_for(Time::from_millis(rng.range(500, 4_000)));
+        cluster.act(ClientAction::MeetBug);
+        cluster.run_for(Time::from_millis(100));
+    }
+    Some(())
+}
+
+/// Some seeds rest for as long as SNAP-6 allows for the cleaning.
+fn rest(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    cluster.run_for(Time::from_secs(*rng.pick(&[10, 10, 150])?));
+    Some(())
+}
+
+/// A follower whose data the others can replace: all nodes are voters and in step, and there are at least three.
+fn dispensable(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
+    cluster.wait(Fact::InStep, LIVENESS_BOUND, Some(ALL_LIVE))?;
+    let is_whole = led(&cluster.run)?.0.iter().all(|voter| {
+        let own = cluster
+            .machine(voter.id)
+            .node()
+            .map(|node| node.replica().config().directory_id);
+        voter.directory_id.is_none() || voter.directory_id == own
+    });
+    let followers = cluster.others(cluster.run.leader()?);
+    rng.pick(&followers)
+        .copied()
+        .filter(|_| is_whole && followers.len() > 1)
+}
+
+fn new_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    let id = dispensable(cluster, rng)?;
+    lose_disk(cluster, id);
+    cluster.let_go(id, Time::from_secs(1));
+    cluster.run_for(Time::from_secs(2));
+    liveness::all_catch_up(cluster).map(drop)
+}
+
+/// The process may refuse the damaged disk, or exit later. It must not serve wrong metadata. Then the disk is restored.
+fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    let id = dispensable(cluster, rng)?;
+    cluster.hold_down(id);
+    cluster.act(back_up(id));
+    cluster.run_for(Time::ZERO);
+    for action in drawn_damage(cluster.machine(id), rng).unwrap_or_default() {
+        cluster.act(action);
+    }
+    run_for_a_while(cluster, &[id], Time::from_secs(1));
+    cluster.act(restore(id));
+    cluster.let_go(id, Time::from_millis(100));
+    cluster.run_for(Time::from_secs(1));
+    liveness::all_catch_up(cluster).map(drop)
+}
+
+fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
+    let disk = machine.disk();
+    let outer = disk
+        .files_in(machine.metadata_dir())
+        .map(|file| file.name.to_owned());
+    let inner = disk
+        .files_in(machine.partition_dir())
+        .map(|file| disk::path::join(METADATA_LOG_DIR_NAME, file.name));
+    let paths: Vec<String> = outer
+        .chain(inner)
+        .filter(|path| !path.ends_with(".deleted"))
+        .collect();
+    let file = |path: &String| {
+        Spanned::made(FileRef {
+            node: NodeSelector::Number(machine.id()),
+            path: path.clone(),
+        })
+    };
+    let is_snapshot = |path: &&String| {
+        raft_log::checkpoint::parse_name(disk::path::file_name(path))
+            .is_ok_and(|name| name.is_some_and(|name| name.id.offset > 0))
+    };
+    let snapshots: Vec<&String> = paths.iter().filter(is_snapshot).collect();
+    let path = match (rng.below(6), snapshots.last()) {
+        (0, Some(_)) => {
+            return Some(
+                snapshots
+                    .into_iter()
+                    .map(file)
+                    .map(DiskAction::Remove)
+                    .collect(),
+            );
+        }
+        (1 | 2, Some(latest)) => *latest,
+        _ => rng.pick(&paths)?,
+    };
+    let content = disk
+        .look(&disk::path::join(machine.metadata_dir(), path))
+        .filter(|content| !content.is_empty())?;
+    let byte = rng.below(content.len() as u64);
+    let is_segment = raft_log::log::is_segment_file(disk::path::file_name(path));
+    // Kafka does not notice that whole batches are missing between two segments.
+    let is_boundary = || {
+        let batches = read_batches("", &content, 0).map_while(Result::ok);
+        byte == 0
+            || batches
+                .scan(0, |end, batch| {
+                    *end += batch.size() as u64;
+                    Some(*end)
+                })
+                .any(|end| end == byte)
+    };
+    if is_segment && rng.chance(1, 4) && !is_boundary() {
+        return Some(vec![DiskAction::Truncate {
+            file: file(path),
+            keep: Keep::Bytes(byte),
+        }]);
+    }
+    // No checksum covers the offset and the epoch of a batch, so Kafka cannot notice a change there. A snapshot whose batch seems to
+    // end beyond the file counts as complete.
+    let mut start = 0;
+    let is_unprotected = read_batches("", &content, 0)
+        .map_while(Result::ok)
+        .any(|batch| {
+            let place = byte.checked_sub(start);
+            start += batch.size() as u64;
+            place.is_some_and(|place| {
+                if is_segment {
+                    matches!(place, 0..8 | 12..16)
+                } else {
+                    matches!(place, 8..12)
+                }
+            })
+        });
+    (!is_unprotected).then(|| {
+        vec![DiskAction::Corrupt {
+            file: file(path),
+            byte,
+        }]
+    })
+}
