@@ -1,5 +1,6 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
+use std::sync::Arc;
 
 use engine::run::Quirks;
 use invariants::Violation;
@@ -17,10 +18,22 @@ pub struct Campaign(Kind);
 #[derive(Clone, Debug)]
 enum Kind {
     Faults {
-        exploration: Box<Exploration>,
+        /// A round of turns. The seed selects one.
+        turns: Vec<Turn>,
         new_only: bool,
     },
     Paths(Paths),
+}
+
+#[derive(Clone, Debug)]
+struct Turn {
+    /// What the description of its seeds begins with.
+    label: String,
+    exploration: Arc<Exploration>,
+}
+
+fn turn_of(turns: &[Turn], seed: u64) -> &Turn {
+    &turns[(seed % turns.len() as u64) as usize]
 }
 
 #[derive(Clone, Debug)]
@@ -59,7 +72,34 @@ impl Campaign {
     /// Clusters with faults. With `new_only`, violations that a known bug causes are left out.
     pub fn of_faults(exploration: Exploration, new_only: bool) -> Self {
         Campaign(Kind::Faults {
-            exploration: Box::new(exploration),
+            turns: vec![Turn {
+                label: String::new(),
+                exploration: Arc::new(exploration),
+            }],
+            new_only,
+        })
+    }
+
+    /// Several profiles, each with its name and its number of turns in a round. A seed gives the same run as in its profile alone.
+    ///
+    /// # Panics
+    ///
+    /// If no profile has a turn.
+    pub fn of_several(profiles: Vec<(&str, Exploration, usize)>, new_only: bool) -> Self {
+        let mut placed = Vec::new();
+        for (name, exploration, count) in profiles {
+            let turn = Turn {
+                label: format!("profile {name}: "),
+                exploration: Arc::new(exploration),
+            };
+            // Each profile's turns are spread over the round, so that a few seeds already are a fair sample.
+            placed
+                .extend((0..count).map(|number| ((2 * number + 1) * 1_000 / count, turn.clone())));
+        }
+        assert!(!placed.is_empty(), "some profile has a turn");
+        placed.sort_by_key(|(place, _)| *place);
+        Campaign(Kind::Faults {
+            turns: placed.into_iter().map(|(_, turn)| turn).collect(),
             new_only,
         })
     }
@@ -86,7 +126,8 @@ impl Campaign {
     /// What enough seeds must reach.
     pub fn to_reach(&self) -> BTreeSet<Point> {
         match &self.0 {
-            Kind::Faults { exploration, .. } => exploration
+            Kind::Faults { turns, .. } => turns[0]
+                .exploration
                 .to_reach()
                 .into_iter()
                 .map(Point::from)
@@ -98,7 +139,7 @@ impl Campaign {
     /// The rules for which [`Self::seed`] can find out whether they decide something.
     pub fn rules(&self) -> Vec<RuleInForce> {
         match &self.0 {
-            Kind::Faults { exploration, .. } => exploration.rules_in_force(),
+            Kind::Faults { turns, .. } => turns[0].exploration.rules_in_force(),
             Kind::Paths(_) => Vec::new(),
         }
     }
@@ -106,10 +147,8 @@ impl Campaign {
     /// Runs a seed, and attributes its failures. It runs again for each of `rules`.
     pub fn seed(&self, seed: u64, rules: &[RuleInForce]) -> SeedResult {
         match &self.0 {
-            Kind::Faults {
-                exploration,
-                new_only,
-            } => {
+            Kind::Faults { turns, new_only } => {
+                let Turn { label, exploration } = turn_of(turns, seed);
                 let mut outcome = exploration.seed(seed);
                 let taken = outcome.rules_taken(rules);
                 outcome.reached.extend(taken.into_iter().map(Reached::from));
@@ -124,7 +163,7 @@ impl Campaign {
                     seed,
                     hash: outcome.hash,
                     violations: violations.collect(),
-                    drawn: outcome.drawn,
+                    drawn: format!("{label}{}", outcome.drawn),
                     has_hidden,
                     path: None,
                     reached: outcome.reached.into_iter().map(Point::from).collect(),
@@ -142,9 +181,10 @@ impl Campaign {
     /// Runs a seed again.
     pub fn replay(&self, seed: u64) -> Replay {
         let (hash, scenario, description, violations) = match &self.0 {
-            Kind::Faults { exploration, .. } => {
+            Kind::Faults { turns, .. } => {
+                let Turn { label, exploration } = turn_of(turns, seed);
                 let outcome = exploration.seed(seed);
-                let mut text = format!("seed {seed}: {}\n", outcome.drawn);
+                let mut text = format!("seed {seed}: {label}{}\n", outcome.drawn);
                 let recovery = outcome
                     .recovered_in
                     .map(|took| format!("works again {took} after the last fault"));

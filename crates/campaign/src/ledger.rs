@@ -107,6 +107,11 @@ impl Ledger {
         }
     }
 
+    /// Counts the seeds of other machines.
+    pub fn take_merged(&mut self, summary: &crate::summary::Summary) {
+        self.new.reached.merge(summary.coverage.clone());
+    }
+
     /// Writes the last counts. The seeds that failed are a part of them if their failures are written.
     pub fn finish(&mut self, failures_are_written: bool) -> Result<(), Diagnosis> {
         if failures_are_written {

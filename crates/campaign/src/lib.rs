@@ -2,7 +2,7 @@
 //!
 //! Reading order: [`SeedKind`] (the profiles), [`Campaign`] (what a seed runs), [`SeedResult`], [`Summary`] (any set of seeds;
 //! merging is associative and commutative, so the result does not depend on threads or machines), [`Runner`] (threads and time
-//! limits), [`Ledger`] (the files of `--resume` and `--coverage`).
+//! limits), [`Ledger`] (the files of `--resume` and `--coverage`), [`shard`] (one campaign on many machines).
 //!
 //! ```
 //! use campaign::{Campaign, Summary};
@@ -28,6 +28,7 @@ mod resume;
 mod runner;
 pub mod runs_hash;
 mod seeds;
+pub mod shard;
 mod summary;
 #[cfg(test)]
 mod tests;

@@ -19,6 +19,24 @@ const FILES: [(&str, &str); 6] = [
     ("calm", include_str!("../profiles/calm.toml")),
 ];
 
+/// Profiles with cheap seeds get more turns, so that each gets a fair part of the time.
+const MIX: [(&str, usize); 14] = [
+    ("setup", 24),
+    ("admin", 24),
+    ("bootstrap", 24),
+    ("storage", 10),
+    ("quorum", 6),
+    ("membership", 5),
+    ("chaos3", 4),
+    ("tiny", 4),
+    ("disk", 3),
+    ("brokers", 2),
+    ("combined", 2),
+    ("swarm", 1),
+    ("calm", 1),
+    ("snapshot", 1),
+];
+
 /// What a seed draws.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SeedKind {
@@ -31,6 +49,8 @@ pub enum SeedKind {
         recipe: Recipe,
     },
     UpgradePath,
+    /// The seeds take turns among the profiles with faults.
+    All,
 }
 
 impl SeedKind {
@@ -40,6 +60,7 @@ impl SeedKind {
             SeedKind::Faults(profile) => profile.name(),
             SeedKind::Recipe { name, .. } => name,
             SeedKind::UpgradePath => "upgrade",
+            SeedKind::All => "all",
         }
     }
 
@@ -58,13 +79,16 @@ impl SeedKind {
     pub fn names() -> impl Iterator<Item = &'static str> {
         let simulators = Profile::ALL.into_iter().map(Profile::name);
         let files = FILES.iter().map(|(name, _)| *name);
-        simulators.chain(["upgrade"]).chain(files)
+        simulators.chain(["upgrade"]).chain(files).chain(["all"])
     }
 
     /// The profile with this name, or the one in this `.toml` file.
     pub fn named(name: &str) -> Result<Self, String> {
         if name == "upgrade" {
             return Ok(SeedKind::UpgradePath);
+        }
+        if name == "all" {
+            return Ok(SeedKind::All);
         }
         if let Ok(profile) = name.parse() {
             return Ok(SeedKind::Faults(profile));
@@ -91,9 +115,26 @@ impl SeedKind {
                 ));
             }
         };
-        let name = name.to_owned();
-        let recipe = recipe(&text)?;
-        Ok(SeedKind::Recipe { name, recipe })
+        SeedKind::of_file(name, &text)
+    }
+
+    /// The profile in the text of a file.
+    pub fn of_file(name: &str, text: &str) -> Result<Self, String> {
+        Ok(SeedKind::Recipe {
+            name: name.to_owned(),
+            recipe: recipe(text)?,
+        })
+    }
+
+    /// The profiles of [`SeedKind::All`], each with its number of turns in a round.
+    pub fn mix() -> Vec<(SeedKind, usize)> {
+        let named = |(name, turns)| {
+            (
+                SeedKind::named(name).expect("the profile comes with the program"),
+                turns,
+            )
+        };
+        MIX.map(named).into()
     }
 }
 

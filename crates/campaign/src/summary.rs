@@ -186,6 +186,13 @@ impl Summary {
             .sum()
     }
 
+    /// The ranges of its seeds, each with the hash of its first run.
+    pub(crate) fn ranges(&self) -> impl Iterator<Item = (u64, u64, Option<u64>)> {
+        self.hashes
+            .iter()
+            .map(|(from, hashes)| (*from, hashes.len() as u64, hashes.first().copied()))
+    }
+
     /// The highest seed.
     pub fn last_seed(&self) -> Option<u64> {
         let (from, hashes) = self.hashes.last_key_value()?;

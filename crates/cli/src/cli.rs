@@ -3,9 +3,9 @@
 use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::command::{
-    bench, completions, diagnose, drive, examples, explain, explore, feature_dependencies, format,
-    info, inspect, man, matrix, migrate, playground, random_uuid, rehearse, replay, run, shrink,
-    step, sweep, version_mapping,
+    bench, completions, diagnose, drive, examples, exhaust, explain, explore, feature_dependencies,
+    format, info, inspect, man, matrix, migrate, playground, random_uuid, rehearse, replay, run,
+    shrink, step, sweep, version_mapping,
 };
 use terminal::{CommandError, Console, Exit};
 
@@ -41,6 +41,10 @@ pub enum CliCommand {
     Diagnose(diagnose::DiagnoseArgs),
     /// Run random clusters with random faults, one for each seed, and report violated invariants
     Explore(explore::ExploreArgs),
+    /// Merge the shards of `explore --shard` into the result that one machine would give
+    Merge(explore::merge::MergeArgs),
+    /// Try every combination of a few crashes, lost messages, reorderings and timeouts at the end of a scenario
+    Exhaust(exhaust::ExhaustArgs),
     /// Make a scenario that violates an invariant as short as possible
     Shrink(shrink::ShrinkArgs),
     /// Run a scenario with one fault, once for each disk operation and once for each message
@@ -88,6 +92,8 @@ impl CliCommand {
             CliCommand::Rehearse(args) => rehearse::run(args, console),
             CliCommand::Diagnose(args) => diagnose::run(args, console),
             CliCommand::Explore(args) => explore::run(args, console),
+            CliCommand::Merge(args) => explore::merge::run(args, console),
+            CliCommand::Exhaust(args) => exhaust::run(args, console),
             CliCommand::Shrink(args) => shrink::run(args, console),
             CliCommand::Sweep(args) => sweep::run(args, console),
             CliCommand::Replay(args) => replay::run(args, console),

@@ -11,7 +11,10 @@ const GROUPS: [(&str, &[&str]); 7] = [
         &["run", "step", "replay", "migrate", "playground"],
     ),
     ("Check a real cluster", &["rehearse", "diagnose", "inspect"]),
-    ("Search for bugs", &["explore", "shrink", "sweep"]),
+    (
+        "Search for bugs",
+        &["explore", "merge", "exhaust", "shrink", "sweep"],
+    ),
     ("Compare releases", &["matrix", "drive"]),
     (
         "Do what kafka-storage does",

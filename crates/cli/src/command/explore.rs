@@ -2,26 +2,28 @@
 
 mod arguments;
 mod as_scenario;
+mod chosen;
 mod coverage;
 mod document;
 mod failures;
+pub mod merge;
 mod page;
 mod profile_parser;
 mod releases_of;
+mod report;
+mod shard;
 mod table;
 mod upgrade;
 
 use campaign::coverage::AllRuns;
-use campaign::{Campaign, Ended, Ledger, LedgerFiles, Runner, Seeds, Summary};
+use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
 pub use campaign::{SeedKind, shipped};
 use files::new_folder::{check_different, check_folder, check_new_file};
 use search::explore::{Profile, Reached};
-use serde_json::json;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
-use self::failures::KeptFailure;
-use crate::command::run;
+pub(crate) use self::arguments::length;
 use crate::output_args::OutputForm;
 
 /// Refuses options that do not fit together, and files that cannot be written later.
@@ -97,7 +99,10 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
         return table::run(args, &runner, console);
     }
     let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
-    let campaign = args.campaign(&releases, args.selection())?;
+    let campaign = args.campaign(&releases, &args.selection())?;
+    if let (Some(part), Some(out)) = (args.shard, &args.out) {
+        return shard::run(args, &campaign, &runner, (part, out), console);
+    }
     if args.counting.rules
         && let Some(path) = &args.counting.coverage
     {
@@ -150,82 +155,14 @@ fn explore(
         }
     });
     progress.finish_and_clear();
-    // If something cannot be written, the results are printed first.
-    let kept = failures::keep(args, campaign, &summary, runner);
-    let is_written =
-        |all: &Vec<KeptFailure>| !args.writes_failures() || all.iter().all(KeptFailure::has_folder);
-    let noted = ledger.finish(kept.as_ref().is_ok_and(is_written));
-    let failures = kept.as_deref().unwrap_or_default();
-    print(
+    report::conclude(
         args,
         campaign,
+        runner,
+        ledger,
         (&summary, ended, &earlier),
-        &ledger,
-        failures,
         console,
-    )?;
-    let kept = kept?;
-    noted?;
-    if let Some(path) = args.report_of_several() {
-        let runs = failures::runs_to_show(args, campaign, &summary, kept, runner)?;
-        as_scenario::save_page(path, &runs, console)?;
-    }
-    let exit = Exit::failed_if(summary.failed).max(earlier_exit);
-    Ok(exit.max(Exit::interrupted_if(ended == Ended::Interrupted)))
-}
-
-fn print(
-    args: &ExploreArgs,
-    campaign: &Campaign,
-    (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
-    ledger: &Ledger,
-    failures: &[KeptFailure],
-    console: &mut Console,
-) -> Result<(), CommandError> {
-    let is_text = args.output.form() == OutputForm::Text;
-    let is_shown = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
-    let one = summary
-        .last_seed()
-        .filter(|_| is_shown)
-        .map(|seed| campaign.replay(seed));
-    let report = one.as_ref().filter(|_| args.shows_one_seed());
-    let report = report
-        .map(|replay| as_scenario::report(args, replay, &console.typed))
-        .transpose()?;
-    let traced = report.as_ref().filter(|_| args.trace.is_on());
-    let is_upgrade = args.profile == SeedKind::UpgradePath;
-    if !is_text {
-        let mut document = if is_upgrade {
-            upgrade::document(args, summary, ended)
-        } else {
-            document::document(args, summary, ended)
-        };
-        document["failed_earlier"] = json!(earlier);
-        document["passed"] =
-            (summary.failed == 0 && earlier.is_empty() && ended != Ended::Interrupted).into();
-        document["distinct"] = failures.iter().map(KeptFailure::document).collect();
-        document["coverage"] = coverage::document(summary, ledger.to_reach());
-        if let Some(report) = traced {
-            document["trace"] = json!(run::document::journal(&report.outcome));
-        }
-        return files::json::print(console, &document);
-    }
-    if let Some(report) = traced {
-        run::page::trace_of(console, report)?;
-    }
-    page::failures(console, args, summary)?;
-    if let Some(replay) = &one {
-        writeln!(console.out, "{}", replay.description)?;
-    }
-    if is_upgrade {
-        upgrade::print(console, args, summary, ended)?;
-    } else {
-        page::sum(console, args, summary, ended)?;
-    }
-    coverage::print(console, summary, ledger)?;
-    failures::print(console, failures)?;
-    console.out.flush()?;
-    Ok(page::note_one_seed(console, args)?)
+    )
 }
 
 /// Says what earlier runs with `--resume` have done. `seeds` are left to run, and `earlier` failed.

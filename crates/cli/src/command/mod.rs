@@ -10,6 +10,7 @@ pub mod completions;
 pub mod diagnose;
 pub mod drive;
 pub mod examples;
+pub mod exhaust;
 pub mod explain;
 pub mod explore;
 pub mod feature_dependencies;

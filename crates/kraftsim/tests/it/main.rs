@@ -3,6 +3,7 @@
 
 mod an_upgrade_ends_as_asked;
 mod broker_upgrades;
+mod campaigns;
 mod compat;
 mod examples;
 mod inputs;

@@ -6,10 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
-use engine::run::Quirks;
-use releases::Release;
-use releases::raft::VoterRecords;
-use search::explore::{Exploration, Profile, QuorumKind, Selection, Situation};
+use search::explore::{QuorumKind, Selection, Situation};
 
 use super::profile_parser::ProfileParser;
 use super::releases_of::ReleaseSet;
@@ -19,19 +16,21 @@ use crate::output_args::OutputArgs;
 use crate::release_args::QuirkArgs;
 use crate::trace_args::TraceArgs;
 use campaign::jobs::MAX_JOBS;
-use campaign::{Campaign, SeedKind, Seeds, WITHOUT_END};
-use rehearse::upgrade::{Scope, published};
-use terminal::Diagnosis;
+use campaign::shard::Shard;
+use campaign::{SeedKind, Seeds, WITHOUT_END};
+use rehearse::upgrade::published;
 
 const AFTER_HELP: &str = "\
 A seed draws a cluster, its faults and their times; the same seed is always the same run. The profiles: bootstrap, the \
 first start of one to five controllers with faults at every stage; quorum, one of ten situations after Kafka's simulation of \
 raft, then random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults; \
-brokers, clusters with brokers and topics that are upgraded under faults; combined, the same with combined nodes. \
-After these faults comes a phase without any, in which a controller must become active. Profile upgrade, upgrade paths through all releases, \
+brokers, clusters with brokers and topics that are upgraded under faults; combined, the same with combined nodes; \
+setup, options of the storage tool and configurations; admin, valid and invalid requests under faults; storage, snapshots, \
+retention and damaged files. \
+After these faults comes a phase without any, in which a controller must become active and every node must catch up. Profile upgrade, upgrade paths through all releases, \
 with a crash or a cut at most steps, must end as asked, or with a cause that is known; with --beyond, each has one \
 unsupported step.\n\n\
-Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. docs/random-testing.md explains them.\n\n\
+Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. Profile all, the default with --for, takes turns among those with faults. docs/random-testing.md explains them.\n\n\
 --table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, \
 static and dynamic quorums, and the releases; those options leave out what is not named. Its column of times \
 is the only thing printed that is not the same at every run.\n\n\
@@ -67,8 +66,14 @@ pub struct CountingArgs {
     reason = "each is a flag of the command line"
 )]
 pub struct ExploreArgs {
-    /// The kind of runs: a name, or a .toml file
-    #[arg(long, value_name = "PROFILE|FILE", value_parser = ProfileParser, default_value = "bootstrap")]
+    /// The kind of runs: a name, or a .toml file. With --for, the default is all
+    #[arg(
+        long,
+        value_name = "PROFILE|FILE",
+        value_parser = ProfileParser,
+        default_value = "bootstrap",
+        default_value_if("length", ArgPredicate::IsPresent, Some("all"))
+    )]
     pub profile: SeedKind,
     /// The seeds: A..B without B, A..=B with it, or a number, which is one seed and not a count
     #[arg(
@@ -88,6 +93,17 @@ pub struct ExploreArgs {
     /// What is counted over the seeds.
     #[command(flatten)]
     pub counting: CountingArgs,
+    /// Run only part I of N of the seeds, and store the result for `kraftsim merge`. The same command continues a shard that was killed
+    #[arg(
+        long,
+        value_name = "I/N",
+        requires = "out",
+        conflicts_with_all = ["table", "resume", "until_saturated", "coverage", "write", "report", "keep", "failures", "json"]
+    )]
+    pub shard: Option<Shard>,
+    /// The file of the shard
+    #[arg(long, value_name = "FILE", requires = "shard")]
+    pub out: Option<PathBuf>,
     /// How many seeds run at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
@@ -170,6 +186,7 @@ impl ExploreArgs {
         !self.no_failures
             && !self.shows_one_seed()
             && !self.table
+            && self.shard.is_none()
             && self.profile != SeedKind::UpgradePath
     }
 
@@ -181,82 +198,6 @@ impl ExploreArgs {
                 .push(ReleaseSet(published().pop().into_iter().collect()));
         }
         args
-    }
-
-    /// What is explored on `releases`, with what was chosen instead of drawn.
-    pub(super) fn campaign(
-        &self,
-        releases: &[Release],
-        selection: Selection,
-    ) -> Result<Campaign, Diagnosis> {
-        let releases = if releases.is_empty() {
-            &Release::DRAWN
-        } else {
-            releases
-        };
-        self.check_kind_of_quorum(releases, &selection)?;
-        let quirks = self.quirks_on(releases)?;
-        let exploration = match &self.profile {
-            SeedKind::Faults(profile) => {
-                Exploration::new(*profile, releases, quirks).map_err(|error| error.to_string())
-            }
-            SeedKind::Recipe { recipe, .. } => {
-                let exploration = Exploration::of_recipe(recipe.clone(), releases, quirks);
-                exploration.map_err(|error| error.to_string())
-            }
-            SeedKind::UpgradePath => {
-                let scope = if self.beyond {
-                    Scope::Beyond
-                } else {
-                    Scope::Supported
-                };
-                let paths = Campaign::of_paths(releases.to_vec(), scope, quirks);
-                return Ok(if self.brokers {
-                    paths.with_brokers()
-                } else {
-                    paths
-                });
-            }
-        };
-        exploration
-            .map_err(Diagnosis::new)?
-            .with(selection)
-            .map(|exploration| Campaign::of_faults(exploration, self.new_only))
-            .map_err(|error| Diagnosis::new(error.to_string()))
-    }
-
-    /// Refuses runs that need KIP-853 on a release that lacks it.
-    fn check_kind_of_quorum(
-        &self,
-        releases: &[Release],
-        selection: &Selection,
-    ) -> Result<(), Diagnosis> {
-        let quorum = match &self.profile {
-            SeedKind::Faults(Profile::Membership) => Some(QuorumKind::Dynamic),
-            SeedKind::Recipe { recipe, .. } => selection.quorum.or(recipe.quorum),
-            SeedKind::Faults(_) | SeedKind::UpgradePath => selection.quorum,
-        };
-        let lacks =
-            |release: &&Release| release.rules().raft.voter_records == VoterRecords::Unsupported;
-        match releases.iter().find(lacks) {
-            Some(release) if quorum == Some(QuorumKind::Dynamic) => {
-                let problem =
-                    format!("these runs need a dynamic quorum, but Kafka {release} has none");
-                let advice = "use --quorum static and a profile other than membership, or Kafka 3.9 or later";
-                Err(Diagnosis::new(problem).advice(advice))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// The bugs that are added to these releases, and removed from them.
-    fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
-        let quirks = self.quirks.quirks()?;
-        Ok(if self.new_only {
-            quirks.without_known_bugs(releases)
-        } else {
-            quirks
-        })
     }
 
     /// What was chosen instead of drawn.
@@ -322,7 +263,7 @@ impl ExploreArgs {
     }
 }
 
-fn length(text: &str) -> Result<Duration, String> {
+pub(crate) fn length(text: &str) -> Result<Duration, String> {
     let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
     match time.as_micros() {
         0 => Err("no seed would run; name a time such as 60s".to_owned()),

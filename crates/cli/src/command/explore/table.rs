@@ -108,7 +108,7 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
                 };
                 cells.push(Cell {
                     releases: releases.clone(),
-                    campaign: args.campaign(&releases.0, selection.clone())?,
+                    campaign: args.campaign(&releases.0, &selection)?,
                     selection,
                 });
             }

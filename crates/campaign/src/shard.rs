@@ -1,0 +1,309 @@
+//! One campaign on many machines: each runs a part of the seeds and stores its summary, and the parts are merged.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+
+use engine::describe::visible;
+use files::format_version;
+use files::limits::MAX_SHARD_BYTES;
+use files::new_folder::replace_file;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use terminal::Diagnosis;
+
+use crate::campaign::Campaign;
+use crate::seeds::Seeds;
+use crate::summary::Summary;
+
+const MAX_SHARDS: u64 = 100_000;
+/// A shard with more seeds would not fit into its file.
+pub const MAX_SEEDS_OF_A_SHARD: u64 = 10_000_000;
+
+/// Part `index` of `count`, counted from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Shard {
+    pub index: u64,
+    pub count: u64,
+}
+
+impl FromStr for Shard {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let numbers = text.split_once('/').and_then(|(index, count)| {
+            Some((index.trim().parse().ok()?, count.trim().parse().ok()?))
+        });
+        let shard = numbers
+            .map(|(index, count)| Shard { index, count })
+            .filter(|shard| shard.is_valid());
+        shard.ok_or_else(|| {
+            format!(
+                "expected I/N, such as 1/8: I counts from 1 to N, and N is at most {MAX_SHARDS}"
+            )
+        })
+    }
+}
+
+impl fmt::Display for Shard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.index, self.count)
+    }
+}
+
+impl Shard {
+    fn is_valid(self) -> bool {
+        (1..=self.count).contains(&self.index) && self.count <= MAX_SHARDS
+    }
+
+    /// Its consecutive part of the seeds.
+    pub fn of(self, seeds: Seeds) -> Seeds {
+        let border = |index: u64| {
+            seeds.from
+                + (u128::from(seeds.count()) * u128::from(index) / u128::from(self.count)) as u64
+        };
+        Seeds {
+            from: border(self.index - 1),
+            to: border(self.index),
+        }
+    }
+}
+
+/// The content of a shard's file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ShardFile {
+    version: u64,
+    /// The version of the program.
+    kraftsim: String,
+    pub shard: Shard,
+    /// The seeds of the whole campaign.
+    pub seeds: Seeds,
+    /// The options that decide what a seed runs.
+    pub options: Value,
+    /// Of the first seeds of the shard, without a gap.
+    pub summary: Summary,
+}
+
+impl ShardFile {
+    /// A shard of which no seed has run.
+    pub fn new(shard: Shard, seeds: Seeds, options: Value) -> Self {
+        let (version, kraftsim) = (
+            format_version::CURRENT,
+            env!("CARGO_PKG_VERSION").to_owned(),
+        );
+        ShardFile {
+            version,
+            kraftsim,
+            shard,
+            seeds,
+            options,
+            summary: Summary::default(),
+        }
+    }
+
+    pub fn read(path: &Path) -> Result<Self, Diagnosis> {
+        let unreadable = |found: String| {
+            Diagnosis::new("this is not the file of a shard")
+                .at(path.display().to_string())
+                .expected("a file that `explore --shard I/N --out FILE` wrote")
+                .found(visible(&found))
+        };
+        let text = files::text_file::read(path, MAX_SHARD_BYTES).map_err(unreadable)?;
+        let document: Value =
+            serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
+        format_version::of_json(&document).map_err(|newer| newer.at(path))?;
+        let file: ShardFile =
+            serde_json::from_value(document).map_err(|error| unreadable(error.to_string()))?;
+        if file.is_consistent() {
+            Ok(file)
+        } else {
+            Err(unreadable(
+                "seeds or counts that do not belong to its shard".to_owned(),
+            ))
+        }
+    }
+
+    fn is_consistent(&self) -> bool {
+        let Summary {
+            failed,
+            new,
+            failures,
+            ..
+        } = &self.summary;
+        let is_valid = self.shard.is_valid()
+            && self.seeds.from < self.seeds.to
+            && self.shard.count <= self.seeds.count();
+        is_valid
+            && self.summary.ranges().all(|(from, count, _)| {
+                from == self.own().from && (1..=self.own().count()).contains(&count)
+            })
+            && new <= failed
+            && *failed <= self.summary.ran()
+            && failures.len() as u64 == (*failed).min(files::limits::MAX_FAILURES_KEPT as u64)
+    }
+
+    /// Replaces the file in one step, so that a process that is killed leaves the old or the new content.
+    pub fn write(&self, path: &Path) -> Result<(), Diagnosis> {
+        let text = serde_json::to_string(self).expect("a summary has only strings as keys");
+        replace_file(path, &(text + "\n")).map_err(|error| {
+            Diagnosis::new(format!("the shard cannot be written: {error}"))
+                .at(path.display().to_string())
+                .advice("--out needs a file in an existing folder; you must be allowed to write to both")
+        })
+    }
+
+    fn own(&self) -> Seeds {
+        self.shard.of(self.seeds)
+    }
+
+    /// The seeds of this shard that have not run.
+    pub fn rest(&self) -> Option<Seeds> {
+        let rest = Seeds {
+            from: self.own().from + self.summary.ran(),
+            ..self.own()
+        };
+        (rest.from < rest.to).then_some(rest)
+    }
+
+    /// In what the campaign of this shard differs from that of another.
+    pub fn difference(&self, other: &ShardFile) -> Option<String> {
+        let options = |file: &ShardFile| file.options.as_object().cloned().unwrap_or_default();
+        let (own, others) = (options(self), options(other));
+        let option = own
+            .keys()
+            .chain(others.keys())
+            .find(|key| own.get(*key) != others.get(*key));
+        if let Some(key) = option {
+            Some(format!("another value of `{}`", visible(key)))
+        } else if self.seeds != other.seeds {
+            Some(format!("the seeds {}, not {}", self.seeds, other.seeds))
+        } else if self.shard.count != other.shard.count {
+            Some(format!(
+                "{} shards, not {}",
+                self.shard.count, other.shard.count
+            ))
+        } else {
+            (self.kraftsim != other.kraftsim).then(|| {
+                format!(
+                    "kraftsim {}, not {}",
+                    visible(&self.kraftsim),
+                    visible(&other.kraftsim)
+                )
+            })
+        }
+    }
+
+    /// Runs the first seed again. Two builds with the same version can have different models.
+    pub fn is_of_this_build(&self, campaign: &Campaign) -> bool {
+        self.summary
+            .ranges()
+            .all(|(seed, _, hash)| hash == Some(campaign.replay(seed).hash))
+    }
+}
+
+/// Why some files are not one whole campaign.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ShardProblem {
+    /// The shards with these indexes.
+    Missing(Seeds, u64),
+    Duplicate(Shard, PathBuf, PathBuf),
+    /// With its difference from the campaign of most files.
+    Foreign(PathBuf, String),
+    /// With the seeds that have not run.
+    Unfinished(PathBuf, Shard, Seeds),
+}
+
+impl fmt::Display for ShardProblem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Missing(indexes, count) if indexes.count() == 1 => {
+                write!(f, "missing: shard {}/{count}", indexes.from)
+            }
+            Self::Missing(indexes, count) => write!(
+                f,
+                "missing: shards {}/{count} to {}/{count}",
+                indexes.from,
+                indexes.to - 1
+            ),
+            Self::Duplicate(shard, first, second) => write!(
+                f,
+                "duplicate: shard {shard} is in {} and in {}",
+                first.display(),
+                second.display()
+            ),
+            Self::Foreign(path, difference) => {
+                write!(f, "foreign: {} has {difference}", path.display())
+            }
+            Self::Unfinished(path, shard, rest) => write!(
+                f,
+                "unfinished: shard {shard} in {} has not run the seeds {rest}",
+                path.display()
+            ),
+        }
+    }
+}
+
+/// The campaign of most files, with the summary of all its seeds.
+///
+/// # Errors
+///
+/// Names every shard that is missing, duplicate, foreign or unfinished.
+pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProblem>> {
+    let mut campaigns: Vec<(usize, &ShardFile)> = Vec::new();
+    for (_, file) in files {
+        match campaigns
+            .iter_mut()
+            .find(|(_, first)| file.difference(first).is_none())
+        {
+            Some((count, _)) => *count += 1,
+            None => campaigns.push((1, file)),
+        }
+    }
+    let (_, model) = campaigns
+        .into_iter()
+        .rev()
+        .max_by_key(|(count, _)| *count)
+        .ok_or_else(Vec::new)?;
+    let mut whole = ShardFile {
+        summary: Summary::default(),
+        shard: Shard { index: 1, count: 1 },
+        ..model.clone()
+    };
+    let (mut problems, mut found) = (Vec::new(), BTreeMap::<u64, &PathBuf>::new());
+    for (path, file) in files {
+        if let Some(difference) = file.difference(model) {
+            problems.push(ShardProblem::Foreign(path.clone(), difference));
+        } else if let Some(first) = found.insert(file.shard.index, path) {
+            problems.push(ShardProblem::Duplicate(
+                file.shard,
+                first.clone(),
+                path.clone(),
+            ));
+        } else {
+            problems.extend(
+                file.rest()
+                    .map(|rest| ShardProblem::Unfinished(path.clone(), file.shard, rest)),
+            );
+            whole
+                .summary
+                .merge(file.summary.clone())
+                .expect("shards have different seeds");
+        }
+    }
+    let mut from = 1;
+    for to in found.into_keys().chain([model.shard.count + 1]) {
+        problems.extend(
+            (from < to).then_some(ShardProblem::Missing(Seeds { from, to }, model.shard.count)),
+        );
+        from = to + 1;
+    }
+    if problems.is_empty() {
+        Ok(whole)
+    } else {
+        Err(problems)
+    }
+}

@@ -1,0 +1,297 @@
+//! `kraftsim exhaust`: every combination of a few faults, from the end of a scenario on.
+
+mod page;
+
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::sync::OnceLock;
+use std::time::{Duration, Instant};
+
+use campaign::jobs::{Jobs, MAX_JOBS};
+use clap::Args;
+use determinism::Time;
+use engine::playback::Options;
+use files::new_folder::check_new_file;
+use files::parsed::with_files;
+use files::problems::LocatedProblem;
+use files::scenarios::{self, ScenarioText};
+use releases::Release;
+use search::exhaust::{Bounds, Counterexample, Exhaustion, NoStart, Reductions, Searched};
+use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
+
+use self::page::{Limit, Outcome};
+use super::bench::process::peak_bytes;
+use super::run::report::RunReport;
+use crate::output_args::OutputArgs;
+use crate::release_args::{QuirkArgs, release_parser};
+
+const AFTER_HELP: &str = "\
+The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
+numbers of faults, those with the fewest first. A path ends when a controller is active and every node has caught up, which must \
+happen within 60 s after its last fault. All invariants are checked. docs/exhaustive-search.md explains the bounds.\n\n\
+Exit status: 0 no violation within the bounds; 1 a violation; 2 bad usage, or the scenario gives no start; 130 incomplete, because \
+of --for, --max-memory or Ctrl-C.";
+
+/// Arguments of `kraftsim exhaust`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+#[non_exhaustive]
+pub struct ExhaustArgs {
+    /// The scenario that leads to the first state
+    #[arg(value_name = "FILE")]
+    pub scenario: PathBuf,
+    /// How often a process is killed: before any disk operation, or after it has written or sent something
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = count())]
+    pub crashes: u32,
+    /// How often a node loses power at such a point, and with it all unsynced data
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count())]
+    pub power_losses: u32,
+    /// How many messages are lost
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = count())]
+    pub drops: u32,
+    /// How often a message is overtaken by another message or a timer of its receiver
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count())]
+    pub reorderings: u32,
+    /// How often the raft timers of a node expire early
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count())]
+    pub timeouts: u32,
+    /// How long a killed process stays down
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = simulated)]
+    pub restart_after: Time,
+    /// Try faults for at least this simulated time, even if the cluster has settled
+    #[arg(long, value_name = "TIME", value_parser = simulated)]
+    pub window: Option<Time>,
+    /// End as incomplete after this time
+    #[arg(long = "for", value_name = "TIME", default_value = "5min", value_parser = super::explore::length)]
+    pub length: Duration,
+    /// End as incomplete if the process has used more memory (on Linux)
+    #[arg(long, value_name = "MIB", default_value_t = 4096, value_parser = clap::value_parser!(u64).range(1..=1 << 30))]
+    pub max_memory: u64,
+    /// Also follow the paths that lead to the same states as others. This checks the reductions
+    #[arg(long)]
+    pub no_reductions: bool,
+    /// Run every process on this release
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    pub kafka: Option<Release>,
+    /// The known bugs.
+    #[command(flatten)]
+    pub quirks: QuirkArgs,
+    /// Write the counterexample as a scenario
+    #[arg(long, value_name = "FILE")]
+    pub write: Option<PathBuf>,
+    /// How many parts are searched at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
+    pub jobs: Option<u16>,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+fn count() -> impl clap::builder::TypedValueParser<Value = u32> {
+    clap::value_parser!(u32).range(0..=9)
+}
+
+/// A process must be back in time for the cluster to settle within the bound of LIVE-1.
+fn simulated(text: &str) -> Result<Time, String> {
+    let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
+    let is_possible = (Time::from_millis(1)..=Time::from_secs(30)).contains(&time);
+    is_possible
+        .then_some(time)
+        .ok_or_else(|| "expected a time from 1ms to 30s".to_owned())
+}
+
+impl ExhaustArgs {
+    fn bounds(&self) -> Bounds {
+        let mut bounds = Bounds::default();
+        (bounds.crashes, bounds.power_losses, bounds.drops) =
+            (self.crashes, self.power_losses, self.drops);
+        (bounds.reorderings, bounds.timeouts) = (self.reorderings, self.timeouts);
+        (bounds.restart_after, bounds.window) =
+            (self.restart_after, self.window.unwrap_or(Time::ZERO));
+        bounds
+    }
+
+    /// The options with which `kraftsim run` repeats a counterexample.
+    fn run_options(&self) -> String {
+        let release = self.kafka.map(|release| format!(" --kafka {release}"));
+        let with = self
+            .quirks
+            .planted
+            .iter()
+            .map(|bug| format!(" --with {bug}"));
+        let without = self
+            .quirks
+            .mended
+            .iter()
+            .map(|bug| format!(" --without {bug}"));
+        release.into_iter().chain(with).chain(without).collect()
+    }
+}
+
+/// Runs the command.
+pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    args.write
+        .iter()
+        .try_for_each(|file| check_new_file(file, "--write"))?;
+    let (source, jobs, began) = (
+        scenarios::one(&args.scenario)?,
+        Jobs::new(args.jobs)?,
+        Instant::now(),
+    );
+    let options = Options {
+        release: args.kafka,
+        quirks: args.quirks.quirks()?,
+        ..Options::default()
+    };
+    let start = with_files(&source).map(|(scenario, given)| {
+        until_interrupted(|| Exhaustion::of(&scenario, &options, &given, args.bounds()))
+    });
+    let mut search = match start {
+        _ if jobs.interrupted() => return Ok(Exit::Interrupted),
+        Ok(Ok(search)) => search,
+        Ok(Err(NoStart::Scenario(problem))) => {
+            return refused(console, &LocatedProblem::new(&source, problem));
+        }
+        Ok(Err(other)) => {
+            let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
+            return Err(Diagnosis::new(other.to_string())
+                .at(source.shown())
+                .advice(advice)
+                .into());
+        }
+        Err(problem) => return refused(console, &problem),
+    };
+    if args.no_reductions {
+        search.reductions = Reductions::Off;
+    }
+    let outcome = deepened(args, &search, &jobs, began);
+    let found = outcome.searched.counterexample.as_ref();
+    let report = found
+        .map(|found| replayed(&source, found, &options))
+        .transpose()?;
+    let written = args
+        .write
+        .as_ref()
+        .zip(report.as_ref())
+        .map(|(file, report)| {
+            scenarios::write_new(
+                file,
+                &scenarios::moved(&report.blessed(), &source.path, file)?,
+                "--write",
+            )
+        });
+    let file = args
+        .write
+        .as_deref()
+        .filter(|_| matches!(written, Some(Ok(()))));
+    let again = file.map(|file| {
+        format!(
+            "kraftsim run {}{}",
+            engine::describe::shell::path(file),
+            args.run_options()
+        )
+    });
+    page::print(
+        console,
+        args.output.form(),
+        (&source.name, args.bounds()),
+        &outcome,
+        report.as_ref(),
+        again.as_deref(),
+    )?;
+    written.transpose()?;
+    Ok(Exit::failed_if(found.is_some().into()).max(Exit::interrupted_if(outcome.limit.is_some())))
+}
+
+fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, CommandError> {
+    write!(console.err, "{}", problem.rendered(console.style))?;
+    Ok(Exit::BadInput)
+}
+
+/// Searches the paths without faults, then those with one, and so on.
+fn deepened(args: &ExhaustArgs, search: &Exhaustion, jobs: &Jobs, began: Instant) -> Outcome {
+    let limit = OnceLock::new();
+    let must_stop = || {
+        let reached = if jobs.interrupted() {
+            Some(Limit::Signal)
+        } else {
+            (began.elapsed() > args.length).then_some(Limit::Time)
+        };
+        reached
+            .map(|reached| limit.get_or_init(|| reached))
+            .or(limit.get())
+            .is_some()
+    };
+    let mut outcome = Outcome {
+        searched: Searched::default(),
+        complete_depth: None,
+        limit: None,
+    };
+    for depth in 0..=args.bounds().depth() {
+        let progress = progress_bar(
+            search.tasks() as u64,
+            &format!("paths with {depth} faults {{bar:30}} {{pos}}/{{len}} {{elapsed}}"),
+        );
+        let taken = jobs.stream(
+            0..search.tasks() as u64,
+            || !must_stop(),
+            |task| search.search(depth, task as usize, &must_stop),
+            |part| {
+                progress.inc(1);
+                outcome.searched.merge(part);
+                if peak_bytes().is_some_and(|bytes| bytes >> 20 >= args.max_memory) {
+                    limit.get_or_init(|| Limit::Memory);
+                }
+                // Tasks are in the order of time, so no later one has an earlier first fault.
+                if outcome.searched.counterexample.is_some() {
+                    ControlFlow::Break(())
+                } else {
+                    ControlFlow::Continue(())
+                }
+            },
+        );
+        progress.finish_and_clear();
+        if outcome.searched.counterexample.is_some() {
+            break;
+        }
+        if taken < search.tasks() as u64 || outcome.searched.is_incomplete {
+            outcome.limit = Some(limit.get().copied().unwrap_or(Limit::Signal));
+            break;
+        }
+        outcome.complete_depth = Some(depth);
+    }
+    outcome
+}
+
+/// Runs the counterexample as the scenario that it is.
+fn replayed(
+    source: &ScenarioText,
+    found: &Counterexample,
+    options: &Options,
+) -> Result<RunReport, Diagnosis> {
+    let commands: Vec<String> = found.commands.iter().map(ToString::to_string).collect();
+    let text = format!(
+        "{}\n\n# Found by `kraftsim exhaust`.\n{}\n",
+        source.text.trim_end(),
+        commands.join("\n")
+    );
+    let report = super::run::report(
+        ScenarioText {
+            path: source.path.clone(),
+            name: source.name.clone(),
+            text,
+        },
+        options,
+    )
+    .ok();
+    report
+        .filter(|report| report.outcome.hash == found.hash)
+        .ok_or_else(|| {
+            Diagnosis::new(format!(
+                "the search found a path that does not repeat as a scenario: {}",
+                found.violation
+            ))
+            .found(commands.join("; "))
+            .advice("this is a defect of kraftsim: please report it with the command that you ran")
+        })
+}

@@ -1,0 +1,102 @@
+//! The campaign that the arguments choose.
+
+use campaign::{Campaign, SeedKind};
+use engine::run::Quirks;
+use rehearse::upgrade::Scope;
+use releases::Release;
+use releases::raft::VoterRecords;
+use search::explore::{Exploration, Profile, QuorumKind, Selection};
+use terminal::Diagnosis;
+
+use super::arguments::ExploreArgs;
+
+impl ExploreArgs {
+    /// What is explored on `releases`, with what was chosen instead of drawn.
+    pub(super) fn campaign(
+        &self,
+        releases: &[Release],
+        selection: &Selection,
+    ) -> Result<Campaign, Diagnosis> {
+        let releases = if releases.is_empty() {
+            &Release::DRAWN
+        } else {
+            releases
+        };
+        let quirks = self.quirks_on(releases)?;
+        let exploration = |profile: &SeedKind| {
+            check_kind_of_quorum(profile, releases, selection)?;
+            let exploration = match profile {
+                SeedKind::Recipe { recipe, .. } => {
+                    Exploration::of_recipe(recipe.clone(), releases, quirks.clone())
+                        .map_err(|error| error.to_string())
+                }
+                SeedKind::Faults(profile) => Exploration::new(*profile, releases, quirks.clone())
+                    .map_err(|error| error.to_string()),
+                SeedKind::UpgradePath | SeedKind::All => {
+                    unreachable!("these are no single exploration")
+                }
+            };
+            let exploration = exploration.map_err(Diagnosis::new)?.with(selection.clone());
+            exploration.map_err(|error| Diagnosis::new(error.to_string()))
+        };
+        match &self.profile {
+            SeedKind::UpgradePath => {
+                let scope = if self.beyond {
+                    Scope::Beyond
+                } else {
+                    Scope::Supported
+                };
+                let paths = Campaign::of_paths(releases.to_vec(), scope, quirks);
+                Ok(if self.brokers {
+                    paths.with_brokers()
+                } else {
+                    paths
+                })
+            }
+            SeedKind::All => {
+                // A profile that these releases or options rule out gives its turns to the others.
+                let mix = SeedKind::mix();
+                exploration(&SeedKind::Faults(Profile::Bootstrap))?;
+                let possible = mix.iter().filter_map(|(profile, turns)| {
+                    Some((profile.name(), exploration(profile).ok()?, *turns))
+                });
+                Ok(Campaign::of_several(possible.collect(), self.new_only))
+            }
+            profile => Ok(Campaign::of_faults(exploration(profile)?, self.new_only)),
+        }
+    }
+
+    /// The bugs that are added to these releases, and removed from them.
+    fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
+        let quirks = self.quirks.quirks()?;
+        Ok(if self.new_only {
+            quirks.without_known_bugs(releases)
+        } else {
+            quirks
+        })
+    }
+}
+
+/// Refuses runs that need KIP-853 on a release that lacks it.
+fn check_kind_of_quorum(
+    profile: &SeedKind,
+    releases: &[Release],
+    selection: &Selection,
+) -> Result<(), Diagnosis> {
+    let quorum = match profile {
+        SeedKind::Faults(Profile::Membership) => Some(QuorumKind::Dynamic),
+        SeedKind::Recipe { recipe, .. } => selection.quorum.or(recipe.quorum),
+        _ => selection.quorum,
+    };
+    let lacks =
+        |release: &&Release| release.rules().raft.voter_records == VoterRecords::Unsupported;
+    match releases.iter().find(lacks) {
+        Some(release) if quorum == Some(QuorumKind::Dynamic) => {
+            let problem = format!("these runs need a dynamic quorum, but Kafka {release} has none");
+            let advice =
+                "use --quorum static and a profile other than membership, or Kafka 3.9 or later";
+            Err(Diagnosis::new(problem).advice(advice))
+        }
+        _ => Ok(()),
+    }
+}

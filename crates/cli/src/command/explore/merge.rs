@@ -1,0 +1,127 @@
+//! `kraftsim merge`: the result of a campaign from the files of its shards.
+
+use std::path::PathBuf;
+
+use campaign::jobs::MAX_JOBS;
+use campaign::shard::{ShardFile, ShardProblem, merged};
+use campaign::{Ended, Ledger, LedgerFiles, Runner};
+use clap::Args;
+use engine::describe::visible;
+use files::new_folder::{check_different, check_folder, check_new_file};
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+use super::{report, shard};
+use crate::command::shrink::EffortArgs;
+use crate::output_args::OutputArgs;
+
+const AFTER_HELP: &str = "\
+The output, the failures, the coverage and the report are those of `kraftsim explore` with the same seeds on one machine.\n\n\
+Exit status: 0 every seed held; 1 some did not; 2 a shard is missing, duplicate, foreign, unfinished or unreadable.";
+
+/// Arguments of `kraftsim merge`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+#[non_exhaustive]
+pub struct MergeArgs {
+    /// The files that `explore --shard I/N --out FILE` wrote, in any order
+    #[arg(value_name = "FILE", required = true)]
+    pub files: Vec<PathBuf>,
+    /// Shrink each distinct failure, and write it to a new folder in DIR
+    #[arg(long, value_name = "DIR", default_value = "failures")]
+    pub failures: PathBuf,
+    /// Write no failures, and do not shrink them
+    #[arg(long, conflicts_with = "failures")]
+    pub no_failures: bool,
+    /// The search for shorter scenarios.
+    #[command(flatten)]
+    pub effort: EffortArgs,
+    /// Add what the seeds reached to this file, and print what no run with it reached
+    #[arg(long, value_name = "FILE")]
+    pub coverage: Option<PathBuf>,
+    /// Write an interactive page with each distinct failure
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
+    /// How many runs happen at once; as many as there are processors, unless given
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
+    pub jobs: Option<u16>,
+    /// How it is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+fn refused(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
+    for problem in problems {
+        writeln!(console.err, "{}", visible(&problem.to_string()))?;
+    }
+    let advice = "name each shard of one campaign once; `explore --shard` with the same options and build runs a missing or unfinished one";
+    Err(
+        Diagnosis::new("these files are not one whole campaign, so nothing was merged")
+            .advice(advice)
+            .into(),
+    )
+}
+
+/// Runs the command.
+pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let files = given
+        .files
+        .iter()
+        .map(|path| Ok((path.clone(), ShardFile::read(path)?)));
+    let files: Vec<(PathBuf, ShardFile)> = files.collect::<Result<_, Diagnosis>>()?;
+    let whole = match merged(&files) {
+        Ok(whole) => whole,
+        Err(problems) => return refused(&problems, console),
+    };
+    let mut args = shard::arguments(&whole).map_err(|why| {
+        Diagnosis::new("the options of the shards cannot be read")
+            .at(files[0].0.display().to_string())
+            .found(visible(&why))
+            .advice("merge with the kraftsim that ran them")
+    })?;
+    (args.failures, args.no_failures, args.effort) =
+        (given.failures.clone(), given.no_failures, given.effort);
+    (args.report, args.output) = (given.report.clone(), given.output.clone());
+    check_different(&[("--report", &given.report), ("--coverage", &given.coverage)])?;
+    given
+        .report
+        .iter()
+        .try_for_each(|file| check_new_file(file, "--report"))?;
+    if args.writes_failures() {
+        check_folder(&args.failures, "--failures")?;
+    }
+    let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
+    let (campaign, runner) = (
+        args.campaign(&releases, &args.selection())?,
+        Runner::new(given.jobs, None)?,
+    );
+    let are_own = runner.jobs.each(files.iter().collect(), |(_, file)| {
+        file.is_of_this_build(&campaign)
+    });
+    if runner.jobs.interrupted() {
+        return Ok(Exit::Interrupted);
+    }
+    let others = files
+        .iter()
+        .zip(are_own)
+        .filter(|(_, is_own)| *is_own != Some(true));
+    let problems: Vec<_> = others
+        .map(|((path, _), _)| {
+            ShardProblem::Foreign(path.clone(), "runs of another build".to_owned())
+        })
+        .collect();
+    if !problems.is_empty() {
+        return refused(&problems, console);
+    }
+    let mut kept = LedgerFiles::default();
+    kept.coverage.clone_from(&given.coverage);
+    let mut ledger = Ledger::begin(kept, campaign.to_reach())?;
+    ledger.take_merged(&whole.summary);
+    report::conclude(
+        &args,
+        &campaign,
+        &runner,
+        ledger,
+        (&whole.summary, Ended::AllRan, &[]),
+        console,
+    )
+}

@@ -1,0 +1,98 @@
+//! The end of a campaign, on one machine or after a merge: its failures are kept, and its result is printed.
+
+use campaign::{Campaign, Ended, Ledger, Runner, SeedKind, Seeds, Summary};
+use serde_json::json;
+use terminal::{CommandError, Console, Exit};
+
+use super::arguments::ExploreArgs;
+use super::failures::{self, KeptFailure};
+use super::{as_scenario, coverage, document, page, upgrade};
+use crate::command::run;
+use crate::output_args::OutputForm;
+
+/// `earlier` are the seeds that failed in earlier runs with `--resume`.
+pub(super) fn conclude(
+    args: &ExploreArgs,
+    campaign: &Campaign,
+    runner: &Runner,
+    mut ledger: Ledger,
+    (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    // If something cannot be written, the results are printed first.
+    let kept = failures::keep(args, campaign, summary, runner);
+    let is_written =
+        |all: &Vec<KeptFailure>| !args.writes_failures() || all.iter().all(KeptFailure::has_folder);
+    let noted = ledger.finish(kept.as_ref().is_ok_and(is_written));
+    let failures = kept.as_deref().unwrap_or_default();
+    print(
+        args,
+        campaign,
+        (summary, ended, earlier),
+        &ledger,
+        failures,
+        console,
+    )?;
+    let kept = kept?;
+    noted?;
+    if let Some(path) = args.report_of_several() {
+        let runs = failures::runs_to_show(args, campaign, summary, kept, runner)?;
+        as_scenario::save_page(path, &runs, console)?;
+    }
+    let exit = Exit::failed_if(summary.failed + earlier.len() as u64);
+    Ok(exit.max(Exit::interrupted_if(ended == Ended::Interrupted)))
+}
+
+fn print(
+    args: &ExploreArgs,
+    campaign: &Campaign,
+    (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
+    ledger: &Ledger,
+    failures: &[KeptFailure],
+    console: &mut Console,
+) -> Result<(), CommandError> {
+    let is_text = args.output.form() == OutputForm::Text;
+    let is_shown = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
+    let one = summary
+        .last_seed()
+        .filter(|_| is_shown)
+        .map(|seed| campaign.replay(seed));
+    let report = one.as_ref().filter(|_| args.shows_one_seed());
+    let report = report
+        .map(|replay| as_scenario::report(args, replay, &console.typed))
+        .transpose()?;
+    let traced = report.as_ref().filter(|_| args.trace.is_on());
+    let is_upgrade = args.profile == SeedKind::UpgradePath;
+    if !is_text {
+        let mut document = if is_upgrade {
+            upgrade::document(args, summary, ended)
+        } else {
+            document::document(args, summary, ended)
+        };
+        document["failed_earlier"] = json!(earlier);
+        document["passed"] =
+            (summary.failed == 0 && earlier.is_empty() && ended != Ended::Interrupted).into();
+        document["distinct"] = failures.iter().map(KeptFailure::document).collect();
+        document["coverage"] = coverage::document(summary, ledger.to_reach());
+        if let Some(report) = traced {
+            document["trace"] = json!(run::document::journal(&report.outcome));
+        }
+        return files::json::print(console, &document);
+    }
+    if let Some(report) = traced {
+        run::page::trace_of(console, report)?;
+    }
+    page::failures(console, args, summary)?;
+    if let Some(replay) = &one {
+        writeln!(console.out, "{}", replay.description)?;
+    }
+    if is_upgrade {
+        upgrade::print(console, args, summary, ended)?;
+    } else {
+        page::sum(console, args, summary, ended)?;
+    }
+    coverage::print(console, summary, ledger)?;
+    failures::print(console, failures)?;
+    console.out.flush()?;
+    Ok(page::note_one_seed(console, args)?)
+}

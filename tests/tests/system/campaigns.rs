@@ -1,0 +1,105 @@
+//! Tests `explore --shard` and `merge`.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::fs;
+use std::path::Path;
+
+use kraftsim_tests::cli::{Answer, ask};
+use tempfile::TempDir;
+
+/// Some of these seeds fail.
+const CAMPAIGN: &str = "explore --profile setup --with KAFKA-17868 --seeds 1..13";
+
+fn run(folder: &Path, line: &str) -> Answer {
+    let words = line
+        .split(' ')
+        .map(|word| word.replace('@', &format!("{}/", folder.display())));
+    ask(&words.collect::<Vec<_>>())
+}
+
+fn shards() -> TempDir {
+    let folder = TempDir::new().unwrap();
+    for index in 1..=3 {
+        let answer = run(
+            folder.path(),
+            &format!("{CAMPAIGN} --shard {index}/3 --out @{index}"),
+        );
+        assert!(
+            answer.code < 2 && answer.out.contains("4 of 4 seeds ran"),
+            "{}{}",
+            answer.out,
+            answer.err
+        );
+    }
+    folder
+}
+
+#[test]
+fn merged_shards_give_what_one_machine_gives() {
+    let folder = shards();
+    let result = |command: &str| {
+        let answer = run(
+            folder.path(),
+            &format!("{command} --json --effort 1 --failures @failures --coverage @reached"),
+        );
+        let failures = fs::read_dir(folder.path().join("failures")).unwrap();
+        let mut failures: Vec<_> = failures
+            .map(|one| fs::read(one.unwrap().path().join("shrunk.scenario")).unwrap())
+            .collect();
+        failures.sort();
+        let reached = fs::read(folder.path().join("reached")).unwrap();
+        fs::remove_dir_all(folder.path().join("failures")).unwrap();
+        fs::remove_file(folder.path().join("reached")).unwrap();
+        (answer.code, answer.out, failures, reached)
+    };
+    let merged = result("merge @3 @1 @2");
+    assert!(merged.0 == 1 && !merged.2.is_empty(), "{}", merged.1);
+    assert_eq!(merged, result(CAMPAIGN));
+}
+
+#[test]
+fn missing_duplicate_and_foreign_shards_are_named() {
+    let folder = shards();
+    let at = folder.path();
+    run(
+        at,
+        &format!("{CAMPAIGN} --kafka 4.3.1 --shard 3/3 --out @other"),
+    );
+    let text = fs::read_to_string(at.join("3")).unwrap();
+    fs::write(at.join("torn"), &text[..text.len() / 2]).unwrap();
+    let mut file: serde_json::Value = serde_json::from_str(&text).unwrap();
+    file["summary"]["hashes"]["9"][0] = 1.into();
+    fs::write(at.join("build"), file.to_string()).unwrap();
+    for (files, expected) in [
+        ("@1 @3", "missing: shard 2/3"),
+        ("@1 @2 @3 @2", "duplicate: shard 2/3"),
+        ("@1 @2 @other", "foreign"),
+        ("@1 @2 @build", "another build"),
+        ("@1 @2 @torn", "torn"),
+    ] {
+        let answer = run(at, &format!("merge --no-failures {files}"));
+        assert!(
+            answer.code == 2 && answer.out.is_empty() && answer.err.contains(expected),
+            "{files}: {}",
+            answer.err
+        );
+    }
+}
+
+#[test]
+fn a_shard_never_replaces_another_file() {
+    let folder = shards();
+    fs::write(folder.path().join("notes"), "mine").unwrap();
+    for name in ["1", "notes"] {
+        let before = fs::read(folder.path().join(name)).unwrap();
+        assert_eq!(
+            run(
+                folder.path(),
+                &format!("{CAMPAIGN} --shard 2/3 --out @{name}")
+            )
+            .code,
+            2
+        );
+        assert_eq!(fs::read(folder.path().join(name)).unwrap(), before);
+    }
+}
