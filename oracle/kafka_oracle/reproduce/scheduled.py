@@ -58,6 +58,20 @@ def lost_directory(responses: Responses) -> Observation:
     return Observation(not responses.leaders(1), f"10 s after the leader's crash, with two of three nodes up, {election(responses, 1)}")
 
 
+def vote_of_removed_leader(responses: Responses) -> Observation:
+    nodes = responses.nodes(0)
+    require(nodes[1]["voters"] == "2", "node 1 has not removed itself")
+    require(nodes[1]["up"] and nodes[2]["up"], "a node is down")
+    return Observation(not responses.leaders(0), f"after 60 s with both nodes up, {election(responses, 0)}; node 2 has the voters {nodes[2]['voters']}")
+
+
+def leader_is_no_voter(responses: Responses) -> Observation:
+    nodes = responses.nodes(0)
+    require(all(node["voters"] == "2 3" for node in nodes.values()), "node 1 was not removed")
+    require(nodes[1]["high_watermark"] == nodes[1]["log_end"], "the removal is not committed")
+    return Observation(responses.leaders(0) == [1], f"60 s after the committed removal of node 1, {election(responses, 0)}")
+
+
 def stale_voters(responses: Responses) -> Observation:
     old, leader = responses.nodes(2)[1], responses.nodes(2)[2]
     require(leader["voters"] == "1 2", "node 3 was not removed")
@@ -147,6 +161,22 @@ FINDINGS = [
             ('"registerBroker","id":11}', '"registerBroker","id":11}\n{"cmd":"controller","node":1,"op":"registerBroker","id":12}'),
             forgotten_record,
         ),
+    ),
+    Finding(
+        "leader-of-two-removes-itself", "4.4.0", CLASSES,
+        "after the leader of two voters removed itself and was restarted, no node leads again",
+        "the other voter fetches the record before the restart",
+        Schedule(
+            "findings/leader-of-two-removes-itself.jsonl",
+            ('{"cmd":"crash"', '{"cmd":"run","ms":0}\n{"cmd":"crash"'),
+            vote_of_removed_leader,
+        ),
+    ),
+    Finding(
+        "removed-leader-stays", "4.4.0", CLASSES,
+        "a leader whose removal is committed after the request has timed out never resigns",
+        "the removal is committed in time",
+        Schedule("findings/removed-leader-stays.jsonl", ('"advance","ms":1100', '"run","ms":900,"step":100'), leader_is_no_voter),
     ),
     Finding(
         "removed-voter-answers", "4.4.0", CLASSES,
