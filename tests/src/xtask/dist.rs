@@ -2,7 +2,7 @@
 
 use std::error::Error;
 use std::fs::{self, File};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use clap::CommandFactory as _;
@@ -31,15 +31,73 @@ fn output(command: &mut Command) -> Result<String, Box<dyn Error>> {
     Ok(String::from_utf8(output.stdout)?)
 }
 
-pub(super) fn run() -> Outcome {
-    output(Command::new(root().join(".ci/page")).args(["--profile", "dist"])).map_err(|error| {
+/// The work that the optimiser learns from. Known bugs are removed, so that each command succeeds.
+const TRAINING: [&str; 3] = [
+    "bench activate3 idle3 chaos3 swarm rig",
+    "explore --profile all --seeds 1..223 --new-only --no-failures",
+    "rehearse --path simulations/upgrades/to-4.4.path",
+];
+
+/// Builds the program, with this flag for the compiler.
+fn build(flag: Option<String>) -> Result<(), String> {
+    let mut command = Command::new(root().join(".ci/page"));
+    command.args(["--profile", "dist"]);
+    if let Some(flag) = flag {
+        command.args(["--config", &format!("build.rustflags=[{flag:?}]")]);
+    }
+    output(&mut command).map(drop).map_err(|error| {
         format!("{error}; the in-page simulator needs `rustup target add wasm32-unknown-unknown`")
-    })?;
+    })
+}
+
+fn rustc_print(what: &str) -> Result<String, Box<dyn Error>> {
+    Ok(output(
+        Command::new("rustc")
+            .args(["--print", what])
+            .env_remove("RUSTC"),
+    )?
+    .trim()
+    .to_owned())
+}
+
+/// Builds the program with profile-guided optimisation, if the tool for its profiles is installed.
+fn build_optimised(program: &Path) -> Result<(), Box<dyn Error>> {
+    let name = format!("bin/llvm-profdata{}", std::env::consts::EXE_SUFFIX);
+    let profdata = Path::new(&rustc_print("target-libdir")?).with_file_name(name);
+    if !profdata.exists() {
+        eprintln!(
+            "warning: no profile-guided optimisation; it needs `rustup component add llvm-tools`"
+        );
+        return Ok(build(None)?);
+    }
+    let (raw, merged) = (tempfile::tempdir()?, program.with_extension("profdata"));
+    build(Some(format!(
+        "-Cprofile-generate={}",
+        program.with_file_name("profiles").display()
+    )))?;
+    for line in TRAINING {
+        output(
+            Command::new(program)
+                .args(line.split(' '))
+                .env("LLVM_PROFILE_FILE", raw.path().join("%p.profraw")),
+        )?;
+    }
+    output(
+        Command::new(profdata)
+            .args(["merge", "-o"])
+            .arg(&merged)
+            .arg(raw.path()),
+    )?;
+    Ok(build(Some(format!("-Cprofile-use={}", merged.display())))?)
+}
+
+pub(super) fn run() -> Outcome {
     let target =
         std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
     let dist = root().join(target).join("dist");
     let program = format!("kraftsim{}", std::env::consts::EXE_SUFFIX);
     let kraftsim = |args: &[&str]| output(Command::new(dist.join(&program)).args(args));
+    build_optimised(&dist.join(&program))?;
 
     let staged = tempfile::tempdir()?;
     let folder = staged.path().join("content");
@@ -70,12 +128,8 @@ pub(super) fn run() -> Outcome {
         "simulations/tours",
     ])?;
 
-    let host = output(
-        Command::new("rustc")
-            .args(["--print", "host-tuple"])
-            .env_remove("RUSTC"),
-    )?;
-    let name = format!("kraftsim-{}-{}", env!("CARGO_PKG_VERSION"), host.trim());
+    let host = rustc_print("host-tuple")?;
+    let name = format!("kraftsim-{}-{host}", env!("CARGO_PKG_VERSION"));
     let path = dist.join(format!("{name}.tar.gz"));
     let mut archive =
         tar::Builder::new(GzEncoder::new(File::create(&path)?, Compression::default()));
