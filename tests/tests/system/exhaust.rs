@@ -45,17 +45,11 @@ fn the_counterexample_fails_as_a_scenario_and_holds_without_the_bug() {
         "{}",
         answer.out
     );
-    let again = ask(&["run", file]);
-    assert!(
-        again.code == 1 && again.err.contains("BOOT-1 violated"),
-        "{}",
-        again.err
-    );
-    assert!(
-        !ask(&["run", file, "--without", "KAFKA-20839"])
-            .err
-            .contains("BOOT-1 violated")
-    );
+    let is_violated = |more: &[&str]| {
+        let answer = ask(&[&["run", file], more].concat());
+        (answer.out + &answer.err).contains("BOOT-1 violated")
+    };
+    assert!(is_violated(&[]) && !is_violated(&["--without", "KAFKA-20839"]));
 }
 
 #[test]

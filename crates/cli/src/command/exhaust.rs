@@ -155,7 +155,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Ok(Err(other)) => {
             let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
             return Err(Diagnosis::new(other.to_string())
-                .at(source.shown())
+                .at(source.name.clone())
                 .advice(advice)
                 .into());
         }
@@ -167,7 +167,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let outcome = deepened(args, &search, &jobs, began);
     let found = outcome.searched.counterexample.as_ref();
     let report = found
-        .map(|found| replayed(&source, found, &options))
+        .map(|found| replayed(&source, found, &options, &args.run_options()))
         .transpose()?;
     let written = args
         .write
@@ -268,10 +268,11 @@ fn replayed(
     source: &ScenarioText,
     found: &Counterexample,
     options: &Options,
+    flags: &str,
 ) -> Result<RunReport, Diagnosis> {
     let commands: Vec<String> = found.commands.iter().map(ToString::to_string).collect();
     let text = format!(
-        "{}\n\n# Found by `kraftsim exhaust`.\n{}\n",
+        "{}\n\n# Found by `kraftsim exhaust`. To repeat it: kraftsim run FILE{flags}\n{}\n",
         source.text.trim_end(),
         commands.join("\n")
     );

@@ -8,7 +8,7 @@ pub struct Bounds {
     pub crashes: u32,
     /// The same with the loss of unsynced data.
     pub power_losses: u32,
-    /// Lost messages.
+    /// How many messages never arrive.
     pub drops: u32,
     /// How often another message or a timer of the same node overtakes a message.
     pub reorderings: u32,

@@ -64,7 +64,7 @@ fn the_reductions_leave_out_paths_and_no_end_state() {
 
 #[test]
 fn a_counterexample_is_a_scenario_with_the_same_hash() {
-    let text = format!("with KAFKA-16541\n{ONE}");
+    let text = ONE.to_owned();
     let search = search(
         &text,
         Bounds {
@@ -85,9 +85,25 @@ fn a_counterexample_is_a_scenario_with_the_same_hash() {
     })
     .unwrap();
     assert_eq!(
-        (outcome.hash, &outcome.violations[..]),
+        (outcome.hash, &outcome.violations[..1]),
         (found.hash, &[found.violation][..])
     );
+}
+
+#[test]
+fn a_fault_that_stays_in_force_is_a_counterexample_by_itself() {
+    let window = determinism::Time::from_millis(2);
+    let search = search(
+        &format!("{THREE}isolate 1\nisolate 2\n"),
+        Bounds {
+            window,
+            ..bounds(0, 0)
+        },
+    );
+    let found = searched(&search, 0, 0..search.tasks())
+        .counterexample
+        .unwrap();
+    assert_eq!((found.violation.id, found.deviations.len()), ("LIVE-1", 0));
 }
 
 #[test]

@@ -15,6 +15,9 @@ use super::deviation::{Deviation, advance, look_ahead, next_instant};
 use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
 
+/// Longer than the default timeouts of raft and of a broker's session.
+const NOTICE_TIME: Time = Time::from_secs(20);
+
 /// Whether the search leaves out paths that lead to the same states as others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -209,7 +212,7 @@ impl Walk<'_> {
 
     /// Judges the end of a path.
     pub(super) fn finish(&mut self, state: State) {
-        let deadline = self.deadline(&state);
+        let mut deadline = self.deadline(&state);
         let State {
             mut cluster,
             deviations,
@@ -220,6 +223,16 @@ impl Walk<'_> {
         if (self.must_stop)() {
             self.searched.is_incomplete = true;
             return;
+        }
+        if deviations.is_empty()
+            && cluster.violations().is_empty()
+            && cluster.run.holds(&self.settled)
+        {
+            // The scenario may leave a fault in force that no timer has noticed yet.
+            let later = cluster.run.now() + NOTICE_TIME;
+            advance(&mut cluster, later, |_| false);
+            deadline = later + LIVENESS_BOUND;
+            advance(&mut cluster, deadline, |run| run.holds(&self.settled));
         }
         let is_open = cluster.violations().is_empty() && !cluster.run.holds(&settled());
         if is_open {
