@@ -104,6 +104,7 @@ impl ShardFile {
         }
     }
 
+    /// Refuses a file that is damaged, or whose parts contradict each other.
     pub fn read(path: &Path) -> Result<Self, Diagnosis> {
         let unreadable = |found: String| {
             Diagnosis::new("this is not the file of a shard")
@@ -115,15 +116,31 @@ impl ShardFile {
         let document: Value =
             serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
         format_version::of_json(&document).map_err(|newer| newer.at(path))?;
+        let stored = document["checksum"].as_u64();
         let file: ShardFile =
             serde_json::from_value(document).map_err(|error| unreadable(error.to_string()))?;
-        if file.is_consistent() {
+        if stored != Some(file.checksum()) {
+            Err(unreadable(
+                "content that does not match its checksum".to_owned(),
+            ))
+        } else if file.is_consistent() {
             Ok(file)
         } else {
             Err(unreadable(
                 "seeds or counts that do not belong to its shard".to_owned(),
             ))
         }
+    }
+
+    fn text(&self) -> String {
+        serde_json::to_string(self).expect("a summary has only strings as keys")
+    }
+
+    /// A damaged count of failures must not become a campaign that passed.
+    fn checksum(&self) -> u64 {
+        let mut digest = determinism::Digest::new();
+        digest.write_bytes(self.text().as_bytes());
+        digest.value()
     }
 
     fn is_consistent(&self) -> bool {
@@ -147,8 +164,8 @@ impl ShardFile {
 
     /// Replaces the file in one step, so that a process that is killed leaves the old or the new content.
     pub fn write(&self, path: &Path) -> Result<(), Diagnosis> {
-        let text = serde_json::to_string(self).expect("a summary has only strings as keys");
-        replace_file(path, &(text + "\n")).map_err(|error| {
+        let text = format!("{{\"checksum\":{},{}\n", self.checksum(), &self.text()[1..]);
+        replace_file(path, &text).map_err(|error| {
             Diagnosis::new(format!("the shard cannot be written: {error}"))
                 .at(path.display().to_string())
                 .advice("--out needs a file in an existing folder; you must be allowed to write to both")
@@ -177,7 +194,18 @@ impl ShardFile {
             .chain(others.keys())
             .find(|key| own.get(*key) != others.get(*key));
         if let Some(key) = option {
-            Some(format!("another value of `{}`", visible(key)))
+            let shown = |options: &serde_json::Map<String, Value>| {
+                visible(&options.get(key).unwrap_or(&Value::Null).to_string())
+                    .chars()
+                    .take(60)
+                    .collect::<String>()
+            };
+            Some(format!(
+                "`{}` {}, not {}",
+                visible(key),
+                shown(&own),
+                shown(&others)
+            ))
         } else if self.seeds != other.seeds {
             Some(format!("the seeds {}, not {}", self.seeds, other.seeds))
         } else if self.shard.count != other.shard.count {

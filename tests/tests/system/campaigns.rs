@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::Path;
 
+use campaign::shard::ShardFile;
 use kraftsim_tests::cli::{Answer, ask};
 use tempfile::TempDir;
 
@@ -69,13 +70,18 @@ fn missing_duplicate_and_foreign_shards_are_named() {
     fs::write(at.join("torn"), &text[..text.len() / 2]).unwrap();
     let mut file: serde_json::Value = serde_json::from_str(&text).unwrap();
     file["summary"]["hashes"]["9"][0] = 1.into();
-    fs::write(at.join("build"), file.to_string()).unwrap();
+    fs::write(at.join("edited"), file.to_string()).unwrap();
+    serde_json::from_value::<ShardFile>(file)
+        .unwrap()
+        .write(&at.join("build"))
+        .unwrap();
     for (files, expected) in [
         ("@1 @3", "missing: shard 2/3"),
         ("@1 @2 @3 @2", "duplicate: shard 2/3"),
         ("@1 @2 @other", "foreign"),
         ("@1 @2 @build", "another build"),
         ("@1 @2 @torn", "torn"),
+        ("@1 @2 @edited", "checksum"),
     ] {
         let answer = run(at, &format!("merge --no-failures {files}"));
         assert!(

@@ -82,6 +82,7 @@ fn input_limits() -> BTreeMap<&'static str, u64> {
             "kraftsim::limits::MAX_DIFFERENCES",
             edge::MAX_DIFFERENCES as u64,
         ),
+        ("kraftsim::limits::MAX_SHARD_BYTES", edge::MAX_SHARD_BYTES),
         (
             "kraftsim::limits::MAX_FAILURES_KEPT",
             edge::MAX_FAILURES_KEPT as u64,

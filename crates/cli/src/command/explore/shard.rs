@@ -91,11 +91,13 @@ fn begun(
     shard: Shard,
     path: &Path,
 ) -> Result<ShardFile, Diagnosis> {
-    if args.shows_one_seed()
-        || !(shard.count..=shard.count * MAX_SEEDS_OF_A_SHARD).contains(&args.seeds.count())
-    {
+    if args.shows_one_seed() {
+        return Err(Diagnosis::new("a shard shows no single run")
+            .advice("leave out --shard, or the options that show one seed"));
+    }
+    if !(shard.count..=shard.count * MAX_SEEDS_OF_A_SHARD).contains(&args.seeds.count()) {
         let what = format!(
-            "each of {} needs 1 to {MAX_SEEDS_OF_A_SHARD} seeds, and prints none of them",
+            "each of {} needs 1 to {MAX_SEEDS_OF_A_SHARD} seeds",
             counted(shard.count, "shard")
         );
         return Err(Diagnosis::new(what)
