@@ -54,6 +54,11 @@ fn scenarios_keep_their_output_and_hashes() {
 #[test]
 fn wrong_results_are_corrected() {
     let files = Release::unpack();
+    let text = String::from_utf8(files.run(release::CORRECTED_SEED).stdout).unwrap();
+    assert!(
+        text.contains("DUR-3") && text.contains("MISSING-EPOCHS"),
+        "{text}"
+    );
     for (file, correction) in release::CORRECTED {
         let output = files.run(&format!("run {file}"));
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();

@@ -50,6 +50,11 @@ pub const CORRECTED: [(&str, &str); 4] = [
     ),
 ];
 
+/// The release passed this seed, although a replica in it loses leader epochs of its log, which DUR-3 now checks. Real servers do so
+/// too: tests/reproduced/missing-epochs@4.4.0.json.
+pub const CORRECTED_SEED: &str =
+    "explore --kafka 4.4.0 --seeds 1..2 --no-failures --profile profiles/snapshot.toml --json";
+
 static TAR: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let (packed, mut tar) = (frozen("files.tar.xz"), Vec::new());
     lzma_rust2::XzReader::new(packed.as_slice(), false)
@@ -125,6 +130,7 @@ impl Release {
     pub fn breaks_of(&self, is_selected: impl Fn(&Answer) -> bool) -> Vec<String> {
         let mut answers: Vec<Answer> = serde_json::from_str(&self.read("answers.json")).unwrap();
         answers.retain(is_selected);
+        answers.retain(|answer| answer.line != CORRECTED_SEED);
         assert!(!answers.is_empty());
         for answer in answers
             .iter_mut()
