@@ -11,6 +11,7 @@ use releases::mutant::Damage;
 use releases::{Mutant, QUIRKS, Quirk, Release};
 use serde::{Deserialize, Serialize};
 use simulator::explore::{Exploration, Profile, SeedOutcome};
+use simulator::invariants::StrictProperty;
 use simulator::run::Quirks;
 use simulator::scenario::run::{Options, run};
 use simulator::scenario::{Scenario, parse};
@@ -121,7 +122,15 @@ impl Bug {
 
     /// The invariants that the run of an earlier hit violates now.
     pub fn violated_by(self, hit: &Hit) -> Vec<String> {
-        violated(&self.run(&hit.profile, hit.seed, Some(self.id)))
+        self.violated(&self.run(&hit.profile, hit.seed, Some(self.id)))
+    }
+
+    fn violated(self, outcome: &SeedOutcome) -> Vec<String> {
+        let ids = outcome.violations.iter().map(|one| one.id);
+        let is_mutant = Mutant::named(self.id).is_some();
+        ids.filter(|id| !is_mutant || is_tested_by_mutants(id))
+            .map(str::to_owned)
+            .collect()
     }
 
     /// The run of an earlier hit.
@@ -165,12 +174,12 @@ impl Bug {
             let outcome = self.run(profile, *seed, Some(self.id));
             *time += began.elapsed();
             *events += outcome.events;
-            let counts = !outcome.violations.is_empty()
+            let counts = !self.violated(&outcome).is_empty()
                 && self.run(profile, *seed, None).violations.is_empty();
             counts.then(|| Hit {
                 profile: (*profile).to_owned(),
                 seed: *seed,
-                invariants: violated(&outcome),
+                invariants: self.violated(&outcome),
                 millis: time.as_millis() as u64,
             })
         })
@@ -212,12 +221,12 @@ impl Bug {
     }
 }
 
-fn violated(outcome: &SeedOutcome) -> Vec<String> {
-    outcome
-        .violations
-        .iter()
-        .map(|one| one.id.to_owned())
-        .collect()
+/// Known bugs test the other invariants. These report most mutants too, and would hide that a check of all scenarios has stopped working.
+pub fn is_tested_by_mutants(id: &str) -> bool {
+    !["LIVE-3", "LIVE-4"].contains(&id)
+        && StrictProperty::ALL
+            .iter()
+            .all(|one| one.definition().0 != id)
 }
 
 /// The command that a line of a run performs at a certain time, without its arguments.

@@ -6,7 +6,7 @@ use releases::mutant::Damage;
 use releases::{Mutant, Release};
 use simulator::invariants::Invariants;
 
-use crate::bug_search::{Bug, Hit, Searches, seeds_until_found};
+use crate::bug_search::{Bug, Hit, Searches, is_tested_by_mutants, seeds_until_found};
 
 /// The file with the results of the searches.
 pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
@@ -28,7 +28,10 @@ pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mu
 
 /// Searches such a run for each invariant that has none, in `limit` runs of each of these mutants that violates it.
 pub fn search_alone(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
-    for (id, ..) in Invariants::catalogue() {
+    for (id, ..) in Invariants::catalogue()
+        .into_iter()
+        .filter(|(id, ..)| is_tested_by_mutants(id))
+    {
         for mutant in mutants {
             if caught_only_by(id, searches).is_none()
                 && let Some(search) = searches.get_mut(mutant.name())
@@ -90,7 +93,10 @@ pub fn page(searches: &Searches) -> String {
         write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("text takes any writing");
     }
     page.push_str(ALONE);
-    for (id, ..) in Invariants::catalogue() {
+    for (id, ..) in Invariants::catalogue()
+        .into_iter()
+        .filter(|(id, ..)| is_tested_by_mutants(id))
+    {
         let run = match caught_only_by(id, searches) {
             Some((mutant, hit)) => format!("{} | {} | {}", mutant.name(), hit.profile, hit.seed),
             None => "none was found | |".to_owned(),

@@ -169,7 +169,10 @@ mod tests {
             let releases = [Release::V4_4_0];
             let quirks = Quirks {
                 with: Vec::new(),
-                without: vec!["VOTERS-AFTER-TRUNCATION".to_owned()],
+                without: vec![
+                    "VOTERS-AFTER-TRUNCATION".to_owned(),
+                    "MISSING-EPOCHS".to_owned(),
+                ],
             };
             let exploration = Exploration::of_recipe(shipped(name), &releases, quirks).unwrap();
             for seed in 1..=3 {

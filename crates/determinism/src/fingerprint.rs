@@ -21,6 +21,7 @@ impl Fingerprint {
         write!(self, "{value:?};").expect("a fingerprint takes any text");
     }
 
+    /// Adds content without formatting it.
     pub fn add_bytes(&mut self, bytes: &[u8]) {
         for half in &mut self.0 {
             half.write_bytes(bytes);

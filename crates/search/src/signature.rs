@@ -38,6 +38,8 @@ const UNVERSIONED: &[Symptom] = &[
 /// A replica works with another voter set than its log has.
 const WRONG_VOTERS: &[Symptom] = &[
     VotersNotStored,
+    WrongResponse,
+    WrongResult,
     SeveralVoterChanges,
     RemovedLeaderStays,
     SnapshotVoters,
@@ -78,7 +80,7 @@ impl Signature {
             "KAFKA-14857" | "KAFKA-15389" => (&[], &[Exit::NoMetadataVersion]),
             "KAFKA-15312" => (
                 &[DIVERGED, &[LogStartUncovered]],
-                &[Exit::DamagedFile, Exit::Controller],
+                &[Exit::DamagedFile, Exit::Controller, Exit::NoMetadataVersion],
             ),
             "KAFKA-15345" => (&[&[Contract]], &[]),
             "KAFKA-17333" => (&[&[Contract, OtherBootstrapSource]], &[]),
@@ -87,7 +89,7 @@ impl Signature {
             "KAFKA-16530" => (&[&[NoMajority], LOST], &[]),
             "KAFKA-16541" => (&[], &[Exit::DamagedFile]),
             "KAFKA-16842" | "KAFKA-18281" => (&[], &[Exit::Configuration]),
-            "KAFKA-17608" => (&[UNVERSIONED], &[Exit::Controller]),
+            "KAFKA-17608" => (&[UNVERSIONED, &[WrongResponse]], &[Exit::Controller]),
             "KAFKA-18001" => (&[&[NoActiveController]], &[Exit::Raft]),
             "KAFKA-18345" => (&[&[NoActiveController]], &[]),
             "KAFKA-18979" => (&[&[FeaturesDiffer]], &[]),
@@ -101,7 +103,7 @@ impl Signature {
             "KAFKA-15078" => (&[&[ReplicaSkipsSnapshot]], &[]),
             "KAFKA-17304" => (&[&[UnexpectedError]], &[]),
             "KAFKA-17636" => (&[&[FormattedCredential]], &[]),
-            "KAFKA-17794" | "KAFKA-17868" => (&[&[FormatAccepted]], &[]),
+            "KAFKA-17794" | "KAFKA-17868" => (&[&[FormatAccepted, FormattedLevel]], &[]),
             "KAFKA-19719" => (&[&[FormatRefused]], &[]),
             "KAFKA-19489" => (
                 &[

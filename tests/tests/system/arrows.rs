@@ -32,7 +32,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ("determinism", ""),
     ("disk", ""),
     ("records", "determinism"),
-    ("raft-log", "disk records"),
+    ("raft-log", "determinism disk records"),
     ("releases", "records"),
     ("config", "determinism disk raft-log records releases"),
     ("listener", "determinism raft-log records releases"),
@@ -80,7 +80,7 @@ const EDGE: &[(&str, &[&str])] = &[
     ("serde", &["raft-log", "viewer", "files", "campaign", "cli"]),
     (
         "serde_json",
-        &["raft-log", "viewer", "files", "drive", "cli"],
+        &["raft-log", "viewer", "files", "drive", "campaign", "cli"],
     ),
     ("rayon", &["campaign", "cli"]),
     ("tokio", &[]),

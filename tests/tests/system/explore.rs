@@ -139,8 +139,8 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
         .map(|entry| entry.unwrap().path())
         .collect();
     failures.sort();
-    let [failure, stall] = &failures[..] else {
-        panic!("each of the two violations has one folder: {failures:?}");
+    let [failure, _exit, stall] = &failures[..] else {
+        panic!("each of the three violations has one folder: {failures:?}");
     };
     assert!(stall.to_string_lossy().contains("LIVE-1"));
     let read = |name: &str| std::fs::read_to_string(failure.join(name)).unwrap();

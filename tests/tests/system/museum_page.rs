@@ -73,11 +73,8 @@ fn every_scenario_shows_its_bug_and_holds_without_it() {
 /// Bugs that no recorded seed finds, so that only their scenarios test them. A bug that random runs stop finding must not
 /// get here unnoticed.
 const ONLY_IN_SCENARIOS: &str =
-    "FORGOTTEN-TRANSACTION KAFKA-13966 KAFKA-14104 KAFKA-14145 KAFKA-14238 KAFKA-14240 KAFKA-14275
-    KAFKA-14300 KAFKA-15076 KAFKA-15078 KAFKA-16286 KAFKA-17030 KAFKA-17067 KAFKA-17304 KAFKA-17608
-    KAFKA-17636 KAFKA-17794 KAFKA-17868 KAFKA-17973 KAFKA-18281 KAFKA-18345 KAFKA-19192 KAFKA-19354
-    KAFKA-19489 KAFKA-19719 KAFKA-20247 KAFKA-20380 MISSING-EPOCHS OWN-VOTE-OF-NO-VOTER RECORD-AFTER-CHECKPOINT
-    VOTERS-AFTER-CHECKPOINT";
+    "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 LEADER-WITHOUT-ADDRESS
+    OWN-VOTE-OF-NO-VOTER TIMED-OUT-REMOVAL VOTERS-AFTER-CHECKPOINT";
 
 #[test]
 fn the_recorded_seeds_still_find_their_bugs() {
@@ -121,8 +118,10 @@ fn check_recorded_seeds(is_checked: fn(&Hit) -> bool) {
             .map(|(failure, _)| failure.id)
             .eq(&hit.invariants);
         let is_named = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
-            // The faults of this seed stall a node under other schedules even without the bug, so it is reported as new.
-            "KAFKA-12181" => Signature::of(bug).matches(failure),
+            // The waits of these seeds time out under other schedules even without the bug, so they are reported as new.
+            "KAFKA-12181" | "KAFKA-14145" | "KAFKA-19354" | "KAFKA-20247" => {
+                Signature::of(bug).matches(failure)
+            }
             id => causes.contains(&id),
         };
         if !is_same || !failures.iter().all(is_named) {

@@ -4,7 +4,7 @@
 
 use std::fs;
 
-use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
 use kraftsim_tests::mutants::{RESULTS, caught_only_by, page, planted};
 use kraftsim_tests::repository::root;
 use releases::Mutant;
@@ -49,7 +49,10 @@ fn every_mutant_fails_as_recorded() {
 #[test]
 fn every_invariant_catches_a_run_that_no_other_one_catches() {
     let searches = read_searches(RESULTS).unwrap();
-    for (id, ..) in Invariants::catalogue() {
+    for (id, ..) in Invariants::catalogue()
+        .into_iter()
+        .filter(|(id, ..)| is_tested_by_mutants(id))
+    {
         let (mutant, hit) = caught_only_by(id, &searches).expect(id);
         assert_eq!(planted(mutant).violated_by(hit), [id], "{}", mutant.name());
     }

@@ -63,6 +63,7 @@ pub struct Server {
 }
 
 impl Server {
+    /// A server of a dynamic quorum without brokers, with the default configuration.
     pub fn new(id: NodeId, release: Release) -> Self {
         Server {
             id,

@@ -1,7 +1,7 @@
 //! Profile `storage`: episodes with snapshots, cleaning and damaged files. The cluster must be whole again after each.
 
 use determinism::{Rng, Time};
-use raft_log::batch::read_batches;
+use raft_log::batch::{BatchReader, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use releases::Rules;
@@ -166,6 +166,16 @@ fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     liveness::all_catch_up(cluster).map(drop)
 }
 
+/// Kafka does not notice that whole batches are missing between two segments.
+fn is_boundary(batches: BatchReader, byte: u64) -> bool {
+    let mut end = 0;
+    byte == 0
+        || batches.map_while(Result::ok).any(|batch| {
+            end += batch.size() as u64;
+            end == byte
+        })
+}
+
 fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
     let disk = machine.disk();
     let outer = disk
@@ -207,18 +217,7 @@ fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskActio
         .filter(|content| !content.is_empty())?;
     let byte = rng.below(content.len() as u64);
     let is_segment = raft_log::log::is_segment_file(disk::path::file_name(path));
-    // Kafka does not notice that whole batches are missing between two segments.
-    let is_boundary = || {
-        let batches = read_batches("", &content, 0).map_while(Result::ok);
-        byte == 0
-            || batches
-                .scan(0, |end, batch| {
-                    *end += batch.size() as u64;
-                    Some(*end)
-                })
-                .any(|end| end == byte)
-    };
-    if is_segment && rng.chance(1, 4) && !is_boundary() {
+    if is_segment && rng.chance(1, 4) && !is_boundary(read_batches("", &content, 0), byte) {
         return Some(vec![DiskAction::Truncate {
             file: file(path),
             keep: Keep::Bytes(byte),

@@ -44,7 +44,7 @@ fn a_planted_bug_is_found_and_its_mended_seed_holds() {
         found
             .violations
             .iter()
-            .all(|one| one.id == "LIVE-1" || one.id == "BOOT-1" || one.id == "BOOT-3"),
+            .all(|one| ["LIVE-1", "BOOT-1", "BOOT-3", "EXIT-1"].contains(&one.id)),
         "{found:?}"
     );
     let mended = bootstrap(Quirks::default()).seed(found.seed);
@@ -55,7 +55,10 @@ fn a_planted_bug_is_found_and_its_mended_seed_holds() {
 fn a_sample_of_each_profile_holds() {
     for profile in Profile::ALL {
         for release in [Release::V3_9_2, Release::V4_4_0] {
-            let quirks = mended(&["KAFKA-20839", "VOTERS-AFTER-TRUNCATION"]);
+            let known = releases::QUIRKS
+                .iter()
+                .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_the_contract());
+            let quirks = mended(&known.map(|bug| bug.id).collect::<Vec<_>>());
             let exploration = of(profile, &[release], quirks);
             for seed in 1..=10 {
                 let outcome = exploration.seed(seed);
