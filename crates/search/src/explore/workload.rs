@@ -20,7 +20,7 @@ pub enum Workload {
     Idle3,
     /// The same for ten simulated hours.
     Long,
-    /// The ten situations of profile `quorum`, with the timing of Kafka's simulation of raft.
+    /// The situations of profile `quorum` but the lost disk, with the timing and the load of Kafka's simulation of raft.
     Rig,
 }
 
@@ -129,7 +129,11 @@ impl Workload {
                     situation.run(&mut cluster);
                     measured(cluster, seed)
                 };
-                let runs = Situation::ALL.into_iter().map(run);
+                // A disk may be lost only while all nodes are in step, which they never are under this load.
+                let runs = Situation::ALL
+                    .into_iter()
+                    .filter(|one| *one != Situation::DiskLost)
+                    .map(run);
                 runs.fold(Measured::default(), Measured::and)
             }
         }

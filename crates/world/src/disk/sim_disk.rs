@@ -19,7 +19,7 @@ use super::state::DiskState;
 /// `sync_dir` of their directory. A truncation is durable after the next sync of any file, with all earlier changes of names.
 /// Directories themselves are always durable, because Kafka never syncs a parent of its log directories.
 ///
-/// A fault ([`Self::arm`]) happens at a chosen operation. After [`FaultEffect::Crash`], every operation fails with
+/// A fault ([`Self::arm`]) happens at a chosen operation. After [`super::FaultEffect::Crash`], every operation fails with
 /// [`DiskError::Crash`] until [`Self::recover`], so that the process unwinds.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
