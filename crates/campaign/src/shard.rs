@@ -116,10 +116,10 @@ impl ShardFile {
         let document: Value =
             serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
         format_version::of_json(&document).map_err(|newer| newer.at(path))?;
-        let stored = document["checksum"].as_u64();
         let file: ShardFile =
             serde_json::from_value(document).map_err(|error| unreadable(error.to_string()))?;
-        if stored != Some(file.checksum()) {
+        let members = text.trim_end().split_once(',').unwrap_or_default().1;
+        if text.trim_end() != with_checksum(members) {
             Err(unreadable(
                 "content that does not match its checksum".to_owned(),
             ))
@@ -130,17 +130,6 @@ impl ShardFile {
                 "seeds or counts that do not belong to its shard".to_owned(),
             ))
         }
-    }
-
-    fn text(&self) -> String {
-        serde_json::to_string(self).expect("a summary has only strings as keys")
-    }
-
-    /// A damaged count of failures must not become a campaign that passed.
-    fn checksum(&self) -> u64 {
-        let mut digest = determinism::Digest::new();
-        digest.write_bytes(self.text().as_bytes());
-        digest.value()
     }
 
     fn is_consistent(&self) -> bool {
@@ -164,7 +153,8 @@ impl ShardFile {
 
     /// Replaces the file in one step, so that a process that is killed leaves the old or the new content.
     pub fn write(&self, path: &Path) -> Result<(), Diagnosis> {
-        let text = format!("{{\"checksum\":{},{}\n", self.checksum(), &self.text()[1..]);
+        let text = serde_json::to_string(self).expect("a summary has only strings as keys");
+        let text = with_checksum(&text[1..]) + "\n";
         replace_file(path, &text).map_err(|error| {
             Diagnosis::new(format!("the shard cannot be written: {error}"))
                 .at(path.display().to_string())
@@ -230,6 +220,14 @@ impl ShardFile {
             .ranges()
             .all(|(seed, _, hash)| hash == Some(campaign.replay(seed).hash))
     }
+}
+
+/// The JSON object with these members, after a checksum of their text. A damaged count of failures must not become a campaign
+/// that passed.
+fn with_checksum(members: &str) -> String {
+    let mut digest = determinism::Digest::new();
+    digest.write_bytes(format!("{{{members}").as_bytes());
+    format!("{{\"checksum\":{},{members}", digest.value())
 }
 
 /// Why some files are not one whole campaign.

@@ -342,7 +342,7 @@ impl KeptFailure {
         {
             writeln!(
                 console.out,
-                "  interrupted; to go on: kraftsim shrink {file}"
+                "  shrinking was cut short; to go on: kraftsim shrink {file}"
             )?;
         }
         Ok(())

@@ -30,7 +30,7 @@ fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         .map_err(|why| Diagnosis::new(why).at(name))?;
     let words = |word: Option<String>| Vec::from_iter(word);
     Ok(json!({
-        "profile": name,
+        "profile": name.trim_start_matches("./"),
         "profile-file": text,
         "kafka": words(Some(args.releases()).filter(|releases| !releases.is_empty())),
         "situation": args.situations.iter().map(|one| one.name()).collect::<Vec<_>>(),
