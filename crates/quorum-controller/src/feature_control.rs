@@ -67,6 +67,19 @@ pub(crate) fn update_features(
     proposed.insert(METADATA_VERSION.to_owned(), version.0);
     let updates = in_map_order(&update.updates);
     proposed.extend(updates.iter().map(|of| (of.feature.clone(), of.level)));
+    let has_side_effect = update.execution == Execution::Apply
+        && updates.len() > 1
+        && updates.iter().any(|of| of.feature == KRAFT_VERSION)
+        && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
+    if has_side_effect && view.rules.safeguards.update_is_checked_first.is_present() {
+        let check = UpdateFeatures {
+            execution: Execution::ValidateOnly,
+            ..update.clone()
+        };
+        if let refused @ (_, Err(_)) = update_features(view, now, epoch, &check, raft)? {
+            return Ok(refused);
+        }
+    }
     let mut records = Vec::new();
     let mut results = BTreeMap::new();
     for change in &updates {

@@ -149,7 +149,12 @@ impl<S: Revert> OffsetControl<S> {
             let committed = self.last_committed_offset;
             self.transactions.retain(|(at, _)| *at <= committed);
         }
-        Ok(self.timeline.revert_to(self.standby_offset())?)
+        let mut offset = self.standby_offset();
+        // Its own abort has dropped the states inside the transaction. The next controller aborts it, too.
+        if self.timeline.state_at(offset).is_none() {
+            offset = self.last_stable_offset;
+        }
+        Ok(self.timeline.revert_to(offset)?)
     }
 
     /// Start offset of the transaction that is open after the last committed record.

@@ -222,6 +222,17 @@ impl Replica {
         })
     }
 
+    /// Whether a replica that knows the leader of its epoch learns something from these endpoints.
+    pub(crate) fn are_new_leader_endpoints(&self, endpoints: &Endpoints) -> bool {
+        let known = self.role.leader_endpoints();
+        let has_moved = |(name, address)| known.address(name).is_some_and(|old| old != address);
+        let safeguard = self.shared.rules.safeguards.new_leader_address_is_adopted;
+        endpoints.len() > known.len()
+            || (safeguard.is_present()
+                && !matches!(self.role, State::Leader(_) | State::Resigned(_))
+                && endpoints.iter().any(has_moved))
+    }
+
     /// Changes to Follower. The endpoints of the leader must be known.
     pub(crate) fn become_follower(
         &mut self,
@@ -242,7 +253,7 @@ impl Replica {
             return Err(self.wrong(&to, "the epoch is over"));
         } else if epoch == current {
             match &self.role {
-                State::Follower(state) if state.leader_endpoints.len() >= endpoints.len() => {
+                State::Follower(_) if !self.are_new_leader_endpoints(&endpoints) => {
                     return Err(self.wrong(&to, "it follows already"));
                 }
                 State::Leader(_) => return Err(self.wrong(&to, "it leads itself")),

@@ -135,6 +135,38 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         apply: |rules| rules.safeguards.late_removal_resigns = Safeguard::Missing,
     },
     Quirk {
+        id: "OLD-LEADER-ADDRESS",
+        affects: SINCE_KIP_853,
+        field: "safeguards.new_leader_address_is_adopted",
+        summary: "A replica that knows the leader of its epoch at an old address ignores the new address, and fetches nothing \
+                  until the next election.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java (maybeTransition); \
+                 docs/findings/old-address-of-a-leader.md",
+        scenario: Some("simulations/findings/old-address-of-a-leader.scenario"),
+        apply: |rules| rules.safeguards.new_leader_address_is_adopted = Safeguard::Missing,
+    },
+    Quirk {
+        id: "REFUSED-UPGRADE",
+        affects: between(Release::V4_1_0, Release::Kip1170),
+        field: "safeguards.update_is_checked_first",
+        summary: "An update of several features that is refused can still upgrade kraft.version, which cannot be downgraded.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java (updateFeatures); \
+                 docs/findings/refused-upgrade.md",
+        scenario: Some("simulations/findings/refused-upgrade.scenario"),
+        apply: |rules| rules.safeguards.update_is_checked_first = Safeguard::Missing,
+    },
+    Quirk {
+        id: "LATE-REGISTRATION",
+        affects: &Release::ALL,
+        field: "safeguards.replaced_broker_registers_again",
+        summary: "If the registration of a killed broker process arrives just after that of its successor, the running broker \
+                  stays fenced until it is restarted.",
+        source: "server/src/main/java/org/apache/kafka/server/BrokerLifecycleManager.java (BrokerHeartbeatResponseEvent); \
+                 docs/findings/late-registration.md",
+        scenario: Some("simulations/findings/late-registration.scenario"),
+        apply: |rules| rules.safeguards.replaced_broker_registers_again = Safeguard::Missing,
+    },
+    Quirk {
         id: "CLOCK-GOES-BACK",
         affects: &Release::ALL,
         field: "safeguards.raft_time_is_monotonic",

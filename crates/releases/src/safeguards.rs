@@ -45,6 +45,15 @@ rules! {
         /// Does a leader resign if its own removal is committed after the request has timed out?
         late_removal_resigns: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/internals/RemoveVoterHandler.java";
+        /// Does a replica adopt another address of the leader that it already follows?
+        new_leader_address_is_adopted: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does the controller check all features of an update before raft upgrades kraft.version?
+        update_is_checked_first: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java";
+        /// Does a broker that was never unfenced register again if another registration has replaced its own?
+        replaced_broker_registers_again: Safeguard = Present;
+            "server/src/main/java/org/apache/kafka/server/BrokerLifecycleManager.java";
         /// Does a replica that voted check that it is a voter before it stands for election?
         only_voters_stand: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";

@@ -69,6 +69,8 @@ impl Signature {
             "KAFKA-13966" | "KAFKA-20839" => (&[UNVERSIONED], &[Exit::NoMetadataVersion]),
             "RECORD-AFTER-CHECKPOINT" => (&[&[ImageDiffers]], &[]),
             "TIMED-OUT-REMOVAL" => (&[&[NodeBehind]], &[]),
+            "LATE-REGISTRATION" => (&[&[NoProgress]], &[]),
+            "REFUSED-UPGRADE" => (&[&[WrongResponse]], &[]),
             "UNSYNCED-TAIL" => (&[LOST, DIVERGED], &[]),
             "KAFKA-12619" => (&[LOST, DIVERGED, &[HighWatermarkDecreased]], &[]),
             "VOTERS-AFTER-CHECKPOINT" => (&[WRONG_VOTERS, &[NoActiveController]], &[]),
@@ -94,7 +96,7 @@ impl Signature {
             "KAFKA-18345" => (&[&[NoActiveController]], &[]),
             "KAFKA-18979" => (&[&[FeaturesDiffer]], &[]),
             "KAFKA-19192" => (&[], &[Exit::LevelTooOld]),
-            "KAFKA-19354" => (&[&[VoterChangePending, NodeBehind]], &[]),
+            "KAFKA-19354" | "OLD-LEADER-ADDRESS" => (&[&[VoterChangePending, NodeBehind]], &[]),
             "KAFKA-14145" | "KAFKA-16286" | "KAFKA-20247" | "KAFKA-20380" => {
                 (&[&[NodeBehind, NoProgress]], &[])
             }

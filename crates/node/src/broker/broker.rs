@@ -10,7 +10,7 @@ use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::feature::{Capability, FeatureTable, UnstableFeatureVersions, VersionRange};
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
-use releases::{Mutants, Rules, mutant};
+use releases::{Rules, mutant};
 
 use super::fault::BrokerFault;
 use super::lifecycle::{BrokerState, Lifecycle, Status};
@@ -166,11 +166,8 @@ impl Broker {
         registration: BrokerRegistration,
         now: Time,
     ) -> Self {
-        let mutants = rules
-            .as_ref()
-            .map_or(Mutants::default(), |rules| rules.mutants);
         Broker {
-            lifecycle: Lifecycle::new(registration, config.server(), mutants, now),
+            lifecycle: Lifecycle::new(registration, config.server(), rules.as_deref(), now),
             config,
             rules,
             features,

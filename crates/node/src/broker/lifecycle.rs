@@ -2,10 +2,11 @@
 
 use config::ServerConfig;
 use determinism::Time;
+use protocol::api_error::ErrorCode;
 use protocol::controller::{BrokerHeartbeat, BrokerRegistration, BrokerWish, HeartbeatReply};
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::Uuid;
-use releases::{Mutants, mutant};
+use releases::{Mutants, Rules, Safeguard, mutant};
 
 use super::fault::BrokerFault;
 use crate::controller_channel::RequestChannel;
@@ -68,6 +69,7 @@ pub(super) struct Lifecycle {
     next_request: Option<Time>,
     /// A request became due while another one was in flight.
     is_overdue: bool,
+    registers_again: Safeguard,
     mutants: Mutants,
 }
 
@@ -75,7 +77,7 @@ impl Lifecycle {
     pub(super) fn new(
         registration: BrokerRegistration,
         config: &ServerConfig,
-        mutants: Mutants,
+        rules: Option<&Rules>,
         now: Time,
     ) -> Self {
         let interval = config
@@ -100,7 +102,10 @@ impl Lifecycle {
             has_shutdown_response: false,
             next_request: Some(now),
             is_overdue: false,
-            mutants,
+            registers_again: rules.map_or(Safeguard::Missing, |rules| {
+                rules.safeguards.replaced_broker_registers_again
+            }),
+            mutants: rules.map_or(Mutants::default(), |rules| rules.mutants),
         }
     }
 
@@ -213,6 +218,14 @@ impl Lifecycle {
             Ok(ControllerResponse::Heartbeat(reply)) => {
                 let delay = self.heartbeat_answered(*reply);
                 self.schedule(now, delay);
+            }
+            Err(RequestError::Refused(refusal))
+                if refusal.error == ErrorCode::StaleBrokerEpoch
+                    && self.state < BrokerState::Running
+                    && self.registers_again.is_present() =>
+            {
+                self.is_registered = false;
+                self.failed(now);
             }
             Ok(_) | Err(_) => self.failed(now),
         }

@@ -146,11 +146,10 @@ impl Replica {
                 None => self.transition_to_unattached(cx, epoch, None),
             };
         }
-        if let Some(leader) = leader {
-            let knows_more = endpoints.len() > self.role.leader_endpoints().len();
-            if self.role.leader().is_none() || knows_more {
-                return self.transition_to_follower(cx, epoch, leader, endpoints);
-            }
+        if let Some(leader) = leader
+            && (self.role.leader().is_none() || self.are_new_leader_endpoints(&endpoints))
+        {
+            return self.transition_to_follower(cx, epoch, leader, endpoints);
         }
         Ok(())
     }
