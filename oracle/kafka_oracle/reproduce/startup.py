@@ -3,7 +3,8 @@
 import re
 
 from ..cell import Cell
-from .cluster import SEGMENT, Cluster, wait_for
+from ..servers import free_ports
+from .cluster import SEGMENT, Cluster, holds_within, wait_for
 from .finding import Finding, Observation, Run, require
 
 SERVERS = "real servers"
@@ -119,7 +120,8 @@ def vote_beside_leader(run: Run) -> Observation:
         cluster.kill(*cluster.voters)
         require(cluster.epoch(loser) == cluster.epoch(other) == cluster.epoch(leader), "an election was in progress")
         cluster.edit_quorum_state(loser, votedId=leader if run.is_control else loser)
-        cluster.edit_quorum_state(other, votedId=leader)
+        # On 3.9, a vote hides the stored leader. On 4.x, the other voter must have missed the result of the election.
+        cluster.edit_quorum_state(other, votedId=leader, leaderId=leader if run.release.startswith("3.") else -1)
         for node in (loser, other):
             # Both must be up before either begins a new epoch, and JVMs start at different speeds.
             cluster.configure(node, {"controller.quorum.election.timeout.ms": "20000"})
@@ -128,7 +130,54 @@ def vote_beside_leader(run: Run) -> Observation:
         return cluster.outcome(loser, "Received unexpected invalid request error")
 
 
+def refused_upgrade(run: Run) -> Observation:
+    with Cluster(run) as cluster:
+        cluster.format_nodes([1], run.release)
+        cluster.boot([1], run.release)
+        wait_for("the registration", lambda: cluster.logged(1, "registerController"))
+        args = ["upgrade", "--feature", "kraft.version=1", "--feature", "metadata.version=99"]
+        ok, output = cluster.tool({"tool": "features", "args": args + ["--dry-run"] * run.is_control, "to": "controllers"})
+        require(not ok and "Invalid update version 99" in output, f"the update was not refused: {output.strip()[:400]}")
+        if holds_within(5, lambda: cluster.logged(1, "Latest kraft.version is KRAFT_VERSION_1")):
+            return Observation(True, "kafka-features reports that the update has failed, and the log has kraft.version 1")
+        return Observation(False, "kafka-features reports that the update has failed, and kraft.version stays 0")
+
+
+def moved_leader(run: Run) -> Observation:
+    with Cluster(run, controllers=3, quorum="initial-controllers") as cluster:
+        cluster.format_nodes(cluster.voters, run.release)
+        cluster.boot(cluster.voters, run.release)
+        leader = cluster.active_controller()
+        other, restarted = (node for node in cluster.voters if node != leader)
+        cluster.kill(other, restarted)
+        # With the longest log, it wins the next election.
+        wait_for("a longer log", lambda: cluster.log_end(leader) > cluster.log_end(other))
+        cluster.kill(leader)
+        if not run.is_control:
+            cluster.configure(leader, {"listeners": f"CONTROLLER://127.0.0.1:{free_ports(1)[0]}"})
+        cluster.boot([leader, other], run.release)
+        require(cluster.active_controller() == leader, "another node was elected")
+        cluster.edit_quorum_state(restarted, leaderId=leader, leaderEpoch=cluster.epoch(leader), votedId=-1)
+        end = cluster.log_end(restarted)
+        cluster.launch([restarted], run.release)
+        cluster.wait_started([restarted])
+        if holds_within(45, lambda: cluster.log_end(restarted) > end):
+            return Observation(False, "the restarted voter fetches again")
+        require(cluster.alive([restarted]) and cluster.log_end(other) > end + 40, "the quorum is not healthy")
+        return Observation(True, "the restarted voter has fetched nothing after 45 s, while the other two append records")
+
+
 FINDINGS = [
+    Finding(
+        "refused-upgrade", "4.4.0", SERVERS,
+        "an update of kraft.version and of metadata.version is refused, and kraft.version is upgraded nevertheless",
+        "the update is a dry run", refused_upgrade,
+    ),
+    Finding(
+        "old-address-of-a-leader", "4.4.0", EDITED,
+        "a voter whose quorum-state has the leader, and whose log has the leader's old port, never reaches it",
+        "the leader keeps its port", moved_leader,
+    ),
     Finding(
         "KAFKA-19192", "4.0.0", SERVERS,
         "the controller crashes on a bootstrap.checkpoint with 3.3-IV2, although 3.9.2 upgraded the cluster to 3.9-IV0",
