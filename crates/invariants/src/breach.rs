@@ -190,6 +190,7 @@ breaches! {
     VoterChangePending "voter-change-pending" { unmet: String } => ("{unmet}");
     FeatureChangePending "feature-change-pending" { unmet: String } => ("{unmet}");
     NodeBehind "node-behind" { unmet: String } => ("{unmet}");
+    NodeStopped "node-stopped" { unmet: String } => ("{unmet}");
     NoProgress "no-progress" { unmet: String } => ("{unmet}");
     LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}");
 

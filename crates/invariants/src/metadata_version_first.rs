@@ -69,6 +69,16 @@ impl Checker for MetadataVersionFirst {
             }
             Observed::Committed(batch) => self.committed(seen.node, batch),
             Observed::HighWatermark(_) => self.judge(logs, seen.node),
+            Observed::Appended(batch) => {
+                // Another epoch has taken the offsets of records that were never appended.
+                let is_overtaken = |(epoch, end): &(i32, i64)| {
+                    batch.leader_epoch() > *epoch && batch.base_offset() < *end
+                };
+                if self.waiting.get(&seen.node).is_some_and(is_overtaken) {
+                    self.waiting.remove(&seen.node);
+                }
+                Ok(())
+            }
             Observed::Truncated(_) => {
                 // The node has lost the records of its activation, or will lose them. A later write is not its first
                 // one any more.

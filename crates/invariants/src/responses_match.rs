@@ -39,6 +39,8 @@ pub(super) struct ResponsesMatch {
     voter_sets: BTreeSet<(i64, BTreeSet<NodeId>)>,
     /// The offset of the committed voter set.
     voters_offset: Option<i64>,
+    /// The last epoch that each node led.
+    led: BTreeMap<NodeId, i32>,
 }
 
 #[derive(Clone, Debug)]
@@ -49,6 +51,8 @@ struct Open {
     was_fulfilled: bool,
     /// The high watermark and [`ResponsesMatch::voters_offset`] at the time of the request.
     since: (i64, Option<i64>),
+    /// The last epoch that the receiver had led at the time of the request.
+    led: Option<i32>,
 }
 
 impl Open {
@@ -93,6 +97,10 @@ impl Checker for ResponsesMatch {
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
                 return Ok(());
             }
+            Observed::Leads(epoch) => {
+                self.led.insert(seen.node, epoch);
+                return Ok(());
+            }
             _ => return Ok(()),
         };
         if logs.is_complete() { outcome } else { Ok(()) }
@@ -125,6 +133,7 @@ impl ResponsesMatch {
         let (request, server) = (request.clone(), server.clone());
         let since = (logs.committed_end(), self.voters_offset);
         let mut open = Open {
+            led: self.led.get(&server.id).copied(),
             request,
             server,
             allowed: Vec::new(),
@@ -146,6 +155,8 @@ impl ResponsesMatch {
             {
                 true
             }
+            // A controller that does not know of its successor yet decides with the state that it has.
+            Response::Code(code) if *code != Errors::NONE && self.is_deposed(&open) => true,
             Response::Code(code) if !open.allowed.contains(code) => {
                 return Err(Breach::WrongResponse {
                     request: open.request.to_string(),
@@ -181,12 +192,21 @@ impl ResponsesMatch {
         }
     }
 
+    fn is_deposed(&self, open: &Open) -> bool {
+        open.led
+            .is_some_and(|epoch| self.led.values().any(|other| *other > epoch))
+    }
+
     /// Kafka returns these errors at once, so they can rest on the record of another request that is not committed yet.
     fn may_precede_a_commit(&self, request: &Request, code: Errors) -> bool {
         let is_repeated = |id| self.registrations.get(id).is_some_and(|count| *count > 1);
         match (request, code) {
-            (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED)
-            | (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => is_repeated(id),
+            (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
+                let is_update =
+                    |open: &Open| matches!(open.request, Request::UpdateFeatures { .. });
+                is_repeated(id) || self.open.values().any(is_update)
+            }
+            (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => is_repeated(id),
             _ => false,
         }
     }

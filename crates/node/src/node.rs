@@ -113,6 +113,15 @@ impl Node {
         self.replica.set_clock(now, clock);
     }
 
+    /// The process continues after a pause, which does not count as time that its controller had for an activation (CB-3).
+    pub fn resume(&mut self, now: Time) {
+        for (_, id) in self.listeners.hearers() {
+            if let Some(contract) = self.replica.contract_mut(id) {
+                contract.observe_sides(now, None, None);
+            }
+        }
+    }
+
     /// The time at which a thread has work; `Time::MAX` means never.
     pub fn next_at(&self, thread: Thread) -> Time {
         match thread {

@@ -11,7 +11,7 @@ use super::fewer_nodes::without_node;
 use scenario::Spanned;
 use scenario::action::{
     Action, ClockChange, Declaration, DiskAction, Format, MachineAction, MessageFate,
-    NetworkAction, NodeSelector, Nodes, ProcessAction,
+    NetworkAction, Nodes, ProcessAction,
 };
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::verbs::judging::Judging;
@@ -209,7 +209,7 @@ impl Script {
         if let Some((at, first)) = at
             && let Some(Action::Process(ProcessAction::Start(_, release))) = action_of(first)
         {
-            let start = ProcessAction::Start(all(), *release);
+            let start = ProcessAction::Start(Nodes::all(), *release);
             commands.insert(at, Command::Action(start.into()));
         }
         Script { commands }
@@ -289,15 +289,11 @@ impl Script {
                 action_mut(command)
                 && nodes.0.len() == every
             {
-                *nodes = all();
+                *nodes = Nodes::all();
             }
         }
         Script { commands }
     }
-}
-
-fn all() -> Nodes {
-    Nodes(vec![Spanned::made(NodeSelector::All)])
 }
 
 /// What a command does, now or at its moment.

@@ -60,6 +60,7 @@ impl Machine {
             right_at_start_ms,
             clock_behind_until,
             busy_until,
+            resumed_at,
             fetches,
             // Derived from the configuration, or held by the process too.
             read_again: _,
@@ -88,6 +89,7 @@ impl Machine {
             right_at_start_ms,
             clock_behind_until,
             busy_until,
+            resumed_at,
             fetches,
         ));
     }

@@ -113,6 +113,7 @@ pub struct Machine {
     pub(super) clock_behind_until: Time,
     /// Until then, a thread waits for the disk.
     pub(super) busy_until: Time,
+    pub(super) resumed_at: Time,
     /// When each replica last fetched from this machine.
     pub(super) fetches: Vec<(NodeId, Time)>,
 }
@@ -172,6 +173,7 @@ impl Machine {
             right_at_start_ms: EPOCH_MS,
             clock_behind_until: Time::ZERO,
             busy_until: Time::ZERO,
+            resumed_at: Time::ZERO,
             fetches: Vec::new(),
         }
     }
@@ -245,6 +247,11 @@ impl Machine {
     /// Whether a thread waits for the disk at this time, and therefore notices nothing.
     pub fn is_busy(&self, now: Time) -> bool {
         now < self.busy_until
+    }
+
+    /// When the last pause ended; zero if there was none.
+    pub fn resumed_at(&self) -> Time {
+        self.resumed_at
     }
 
     /// Whether the process has a fatal fault and will end soon.

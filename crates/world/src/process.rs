@@ -158,7 +158,11 @@ impl World {
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         let down = ProcessState::Down(Down::NeverStarted);
         machine.process = match std::mem::replace(&mut machine.process, down) {
-            ProcessState::Paused(node) => ProcessState::Up(node),
+            ProcessState::Paused(mut node) => {
+                node.resume(now);
+                machine.resumed_at = now;
+                ProcessState::Up(node)
+            }
             other => other,
         };
         machine.ticket += 1;

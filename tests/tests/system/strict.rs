@@ -1,7 +1,11 @@
 //! Each strict property and each wait of the random runs fails with a bug, and holds in the same seed without it.
 
 use kraftsim_tests::bug_search::{Bug, Hit};
+use kraftsim_tests::cli::ask;
 use releases::Release;
+use simulator::invariants::Symptom;
+use simulator::scenario::parse;
+use simulator::scenario::run::{Options, run};
 
 #[test]
 fn each_check_can_fail() {
@@ -36,5 +40,85 @@ fn each_check_can_fail() {
             [],
             "{invariant}, {id}"
         );
+    }
+}
+
+fn violations(text: &str) -> Vec<(&'static str, Symptom)> {
+    let scenario = parse(text).expect("it is a scenario");
+    let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+    let violations = outcome.expect("it runs").violations;
+    violations
+        .iter()
+        .map(|one| (one.id, one.breach.symptom()))
+        .collect()
+}
+
+#[test]
+fn a_log_that_is_not_cleaned_is_reported() {
+    let scenario = |fault: &str| {
+        format!(
+            "controllers 1 2 3\nstrict\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 2000\n\
+             set metadata.log.segment.ms 3000\nformat all\nstart all\nrun 5s\n{fault}\nrun 170s\n"
+        )
+    };
+    assert_eq!(violations(&scenario("")), []);
+    assert!(
+        violations(&scenario("clock followers back 1h"))
+            .contains(&("SNAP-6", Symptom::CleaningOverdue))
+    );
+}
+
+/// Otherwise `shrink` turns every stall into one without a start, or without a write.
+#[test]
+fn a_stall_is_told_from_a_wait_that_cannot_end() {
+    for (fault, offset, symptom) in [
+        ("isolate leader", 1, Symptom::NodeBehind),
+        ("crash 3", 1, Symptom::NodeStopped),
+        ("", 1_000, Symptom::NoProgress),
+    ] {
+        let text = format!(
+            "controllers 1 2 3\nformat all\nstart all\nrun 5s\n{fault}\nrun 5s\n\
+             run until caught-up all and committed at-least {offset} on all within 5s else LIVE-3\n"
+        );
+        assert_eq!(violations(&text), [("LIVE-3", symptom)], "{fault}");
+    }
+}
+
+/// Each of these seeds shows correct behaviour, or a known bug, in a rare situation.
+#[test]
+fn rare_situations_are_no_new_failures() {
+    for (seed, situation) in [
+        (
+            10_164,
+            "a controller is unregistered before the response to its registration",
+        ),
+        (26_921, "a controller renounces after its own abort"),
+        (
+            105_201,
+            "two processes of a broker register at a paused controller",
+        ),
+        (109_900, "a refused update names kraft.version"),
+        (112_167, "a leader is paused before its activation"),
+        (127_484, "the loser of an election restarts"),
+        (136_589, "the records of an activation are never appended"),
+        (146_558, "a leader counts fetches from before its pause"),
+        (158_185, "a deposed controller refuses a request"),
+        (158_405, "the power fails before a voter set is synced"),
+        (
+            1_009_711,
+            "a static voter hears of a leader that has joined",
+        ),
+        (21_747, "a leader has moved"),
+    ] {
+        let answer = ask(&[
+            "explore",
+            "--profile",
+            "all",
+            "--new-only",
+            "--no-failures",
+            "--seeds",
+            &seed.to_string(),
+        ]);
+        assert_eq!(answer.code, 0, "{situation}: {}", answer.out);
     }
 }

@@ -68,7 +68,8 @@ impl Look<'_> {
         if same.is_some_and(|one| now < one.next_look) {
             return;
         }
-        let since = same.map_or(now, |one| one.since);
+        // Kafka's leader adds the fetches after a pause to those before it.
+        let since = same.map_or(now, |one| one.since.max(machine.resumed_at()));
         seen.deep.leading = Some(Leading {
             epoch,
             voters,
@@ -250,7 +251,10 @@ impl Look<'_> {
         else {
             return;
         };
-        if seen.deep.committed == Some(offset) {
+        // A leader counts with a new voter set before it is synced, so a power loss at that moment can remove the set that counted.
+        let has_lost_its_end =
+            self.machine.node().is_none() && seen.log.end_offset() < replica.log_end_offset();
+        if seen.deep.committed == Some(offset) || has_lost_its_end {
             return;
         }
         seen.deep.committed = Some(offset);

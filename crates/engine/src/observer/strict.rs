@@ -4,6 +4,8 @@ use determinism::Time;
 use invariants::{Breach, StrictProperty};
 use node::{Callback, ExitReason, Lifecycle, Node};
 use raft::{Assertion, Role};
+use raft_log::batch::MAX_BATCH_SIZE_BYTES;
+use records::control::ControlRecord;
 use records::feature::UnstableFeatureVersions;
 use records::metadata::MetadataRecord;
 
@@ -14,7 +16,6 @@ use super::seen::Seen;
 
 /// Time between two looks at what changes slowly. Bounds count looks, so a process has no less time because it was paused.
 const LOOK: Time = Time::from_secs(1);
-const MAX_BATCH_BYTES: i32 = 8 << 20;
 /// Raft cleans its log once a minute.
 const LOOKS_UNTIL_CLEANED: u64 = 130;
 
@@ -53,7 +54,7 @@ impl Look<'_> {
                     .server()
                     .metadata_log
                     .segment_bytes
-                    < MAX_BATCH_BYTES
+                    < MAX_BATCH_SIZE_BYTES as i32
             }
             ExitReason::Assertion(assertion) => self.is_documented(assertion),
             _ => false,
@@ -73,16 +74,34 @@ impl Look<'_> {
         let replica = self.machine.last_node().map(Node::replica);
         let has_voter_sets = replica.is_some_and(|replica| replica.log_kraft_version() > 0);
         let is_new = replica.is_some_and(|replica| replica.voters().voter_keys().next().is_none());
+        let stands_in_its_last_epoch = replica.is_some_and(|replica| {
+            replica.role() == Role::Candidate
+                && replica
+                    .log()
+                    .batches()
+                    .next_back()
+                    .is_some_and(|last| last.leader_epoch() == replica.epoch())
+        });
         let raft = &self.machine.started_rules().raft;
         match assertion {
             Assertion::IsFollower | Assertion::LeaderIsConsistent => is_restarted,
             Assertion::ResponderIsVoter => has_voter_sets,
-            Assertion::LeaderHasEndpoints => has_voter_sets || is_new,
+            Assertion::LeaderHasEndpoints => has_voter_sets || is_new || self.quorum_is_dynamic(),
+            Assertion::RequestIsValid if stands_in_its_last_epoch => is_restarted,
             Assertion::IsNotLeader | Assertion::RequestIsValid => {
                 is_restarted && raft.pre_vote == releases::raft::PreVote::Absent
             }
             _ => false,
         }
+    }
+
+    /// A replica that is behind does not know it yet.
+    fn quorum_is_dynamic(&self) -> bool {
+        let committed = self.notes.invariants.logs().committed().iter();
+        let mut records = committed
+            .filter(|batch| batch.is_control())
+            .flat_map(|batch| batch.control_records().unwrap_or_default());
+        records.any(|record| matches!(record, ControlRecord::KRaftVoters(_)))
     }
 
     /// Whether any log ever had a feature level that is too new for the release. A roll can race with an upgrade.

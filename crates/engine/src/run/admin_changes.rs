@@ -96,6 +96,9 @@ impl Run {
         let (wish, kind) = (wish(&question), kind(&question));
         let modelled = self.modelled(node, &question);
         let several = several_levels(&question);
+        if let AdminRequest::Controller(ControllerRequest::UnregisterController(id)) = &question {
+            self.unregistered.insert(*id);
+        }
         let number = self.world.ask(node, question);
         if let Some((request, server)) = &modelled {
             let now = self.now();

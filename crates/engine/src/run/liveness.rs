@@ -101,6 +101,17 @@ impl Run {
     fn stall(&self, condition: &Condition, unmet: String) -> Breach {
         let awaits =
             |is: fn(&Fact) -> bool| condition.clauses.iter().any(|clause| is(&clause.fact));
+        // These two are what remains of a stall if `shrink` removes a start or a write, so they must count as other failures.
+        let needs_stopped_node = |clause: &Clause| match &clause.fact {
+            Fact::CaughtUp(nodes) | Fact::Unfenced(nodes) => {
+                !self.holds(&Fact::Running(nodes.clone()).into())
+            }
+            _ => false,
+        };
+        let needs_new_records = |clause: &Clause| match &clause.fact {
+            Fact::Committed(count, _) => !self.holds(&Fact::Committed(*count, None).into()),
+            _ => false,
+        };
         if let Some(reason) = self.recent_exit() {
             Breach::ProcessExits { reason, unmet }
         } else if self
@@ -113,7 +124,11 @@ impl Run {
             Breach::NoActiveController { unmet }
         } else if !self.holds(&Fact::Working.into()) {
             Breach::NoVersionCommitted { unmet }
-        } else if awaits(|fact| matches!(fact, Fact::CaughtUp(_))) {
+        } else if condition.clauses.iter().any(needs_stopped_node) {
+            Breach::NodeStopped { unmet }
+        } else if awaits(|fact| matches!(fact, Fact::CaughtUp(_)))
+            && !condition.clauses.iter().any(needs_new_records)
+        {
             Breach::NodeBehind { unmet }
         } else if awaits(|fact| matches!(fact, Fact::Voter(_) | Fact::NonVoter(_))) {
             Breach::VoterChangePending { unmet }

@@ -1,4 +1,4 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
@@ -56,6 +56,8 @@ pub struct Run {
     sights: u64,
     pub(super) turns: u64,
     pub(super) registered: RegisteredBrokers,
+    /// The controllers that an administrator asked to unregister.
+    pub(super) unregistered: BTreeSet<NodeId>,
 }
 
 impl Run {
@@ -107,6 +109,7 @@ impl Run {
             sights: 0,
             turns: 0,
             registered: RegisteredBrokers::default(),
+            unregistered: BTreeSet::new(),
         }
     }
 
@@ -331,7 +334,7 @@ impl Run {
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         self.world.fingerprint(into);
         self.observer.fingerprint(into);
-        into.add(&(&self.asked, &self.registered));
+        into.add(&(&self.asked, &self.registered, &self.unregistered));
     }
 
     /// The output of the actions since the last call.

@@ -28,6 +28,11 @@ pub enum NodeSelector {
 pub struct Nodes(pub Vec<Spanned<NodeSelector>>);
 
 impl Nodes {
+    /// The selector `all`.
+    pub fn all() -> Self {
+        Nodes(vec![Spanned::made(NodeSelector::All)])
+    }
+
     /// A single node.
     pub fn one(id: NodeId) -> Self {
         Nodes(vec![Spanned::made(NodeSelector::Number(id))])

@@ -9,11 +9,9 @@ use super::clients::Clients;
 use super::faults::Faults;
 use engine::run::{Agent, Run};
 use scenario::Command;
-use scenario::action::{
-    ClockChange, MachineAction, NetworkAction, NodeSelector, Nodes, ProcessAction,
-};
+use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, ProcessAction};
 use scenario::verbs::time::Timing;
-use scenario::{Action, Problem, Spanned};
+use scenario::{Action, Problem};
 use world::DiskState;
 use world::Machine;
 
@@ -188,8 +186,7 @@ impl Director {
         self.held.clear();
         self.deeds.retain(|_, deed| matches!(deed, Deed::Start(_)));
         self.act_at(now, NetworkAction::Heal);
-        let all = Nodes(vec![Spanned::made(NodeSelector::All)]);
-        self.act_at(now, ProcessAction::Disarm(all));
+        self.act_at(now, ProcessAction::Disarm(Nodes::all()));
         for machine in run.world().machines() {
             if machine.is_paused() {
                 self.act_at(now, ProcessAction::Resume(Nodes::one(machine.id())));

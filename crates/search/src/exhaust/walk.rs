@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use determinism::{Fingerprint, Time};
 use invariants::Violation;
 use records::NodeId;
-use scenario::action::{NodeSelector, Nodes};
+use scenario::action::Nodes;
 use scenario::condition::Fact;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Spanned};
+use scenario::{Command, Condition};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, advance, look_ahead, next_instant};
@@ -100,11 +100,7 @@ pub(super) struct Walk<'a> {
 }
 
 pub(super) fn settled() -> Condition {
-    Condition::all([
-        Fact::Working,
-        Fact::CaughtUp(Nodes(vec![Spanned::made(NodeSelector::All)])),
-        Fact::Answered,
-    ])
+    Condition::all([Fact::Working, Fact::CaughtUp(Nodes::all()), Fact::Answered])
 }
 
 fn fingerprint(cluster: &Cluster) -> Fingerprint {

@@ -105,16 +105,18 @@ pub(super) fn all_catch_up(cluster: &mut Cluster) -> Option<Time> {
         .ids()
         .into_iter()
         .partition(|id| knows_a_voter(cluster, *id));
-    let caught_up = if lost.is_empty() {
-        let committed = Fact::Committed(Count::AtLeast(cluster.run.high_watermark()), Some(all()));
-        Condition::all([
-            Fact::CaughtUp(Nodes(vec![all()])),
-            committed,
-            Fact::Answered,
-        ])
+    let able = if lost.is_empty() {
+        Nodes::all()
     } else {
-        Condition::all([Fact::CaughtUp(Nodes::some(able)), Fact::Answered])
+        Nodes::some(able)
     };
+    let offset = Count::AtLeast(cluster.run.high_watermark());
+    let committed = able
+        .0
+        .iter()
+        .map(|node| Fact::Committed(offset, Some(node.clone())));
+    let facts = std::iter::once(Fact::CaughtUp(able.clone())).chain(committed);
+    let caught_up = Condition::all(facts.chain([Fact::Answered]));
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_LIVE))
 }
 
@@ -204,4 +206,32 @@ pub(super) fn handover_is_prompt(cluster: &mut Cluster) -> Option<Time> {
     );
     cluster.act(ProcessAction::Stop(Nodes::one(leader), None));
     cluster.wait(moved_on, fetch_timeout.since(MAX_FETCH_WAIT), Some(PROMPT))
+}
+
+#[cfg(test)]
+mod tests {
+    use releases::Release;
+    use scenario::action::QuorumKind;
+    use scenario::{Command, parse_command};
+
+    use super::*;
+    use crate::cluster::{ClusterShape, Supervision};
+
+    #[test]
+    fn a_handover_that_waits_for_a_timeout_is_a_violation() {
+        for (fault, expected) in [
+            ("heal", None),
+            ("drop end-quorum-epoch-request", Some(PROMPT)),
+        ] {
+            let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
+            let mut cluster = shape.cluster(Supervision::OfAll);
+            cluster.start_all(|| Time::ZERO);
+            let Ok(Command::Action(fault)) = parse_command(fault) else {
+                panic!("it is an action");
+            };
+            cluster.act(fault);
+            handover_is_prompt(&mut cluster);
+            assert_eq!(cluster.violations().first().map(|one| one.id), expected);
+        }
+    }
 }

@@ -144,7 +144,7 @@ fn all_go_on(cluster: &mut Cluster) -> Option<Time> {
     let more = beyond(cluster.run.high_watermark());
     let all = || Spanned::made(NodeSelector::All);
     let all_know = Condition::all([
-        Fact::Running(Nodes(vec![all()])),
+        Fact::Running(Nodes::all()),
         Fact::Committed(more, Some(all())),
     ]);
     cluster.wait(all_know, LIVENESS_BOUND, Some(LIVES))

@@ -166,14 +166,16 @@ fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     liveness::all_catch_up(cluster).map(drop)
 }
 
-/// Kafka does not notice that whole batches are missing between two segments.
-fn is_boundary(batches: BatchReader, byte: u64) -> bool {
-    let mut end = 0;
-    byte == 0
-        || batches.map_while(Result::ok).any(|batch| {
-            end += batch.size() as u64;
-            end == byte
-        })
+/// The position of a byte within its batch. The end of the last readable batch counts as the start of another.
+fn place_in_batch(batches: BatchReader, byte: u64) -> Option<u64> {
+    let mut place = byte;
+    for batch in batches.map_while(Result::ok) {
+        match place.checked_sub(batch.size() as u64) {
+            Some(rest) => place = rest,
+            None => return Some(place),
+        }
+    }
+    (place == 0 && byte > 0).then_some(0)
 }
 
 fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
@@ -217,7 +219,9 @@ fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskActio
         .filter(|content| !content.is_empty())?;
     let byte = rng.below(content.len() as u64);
     let is_segment = raft_log::log::is_segment_file(disk::path::file_name(path));
-    if is_segment && rng.chance(1, 4) && !is_boundary(read_batches("", &content, 0), byte) {
+    let place = place_in_batch(read_batches("", &content, 0), byte);
+    // Kafka does not notice that whole batches are missing between two segments.
+    if is_segment && rng.chance(1, 4) && byte > 0 && place != Some(0) {
         return Some(vec![DiskAction::Truncate {
             file: file(path),
             keep: Keep::Bytes(byte),
@@ -225,20 +229,11 @@ fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskActio
     }
     // No checksum covers the offset and the epoch of a batch, so Kafka cannot notice a change there. A snapshot whose batch seems to
     // end beyond the file counts as complete.
-    let mut start = 0;
-    let is_unprotected = read_batches("", &content, 0)
-        .map_while(Result::ok)
-        .any(|batch| {
-            let place = byte.checked_sub(start);
-            start += batch.size() as u64;
-            place.is_some_and(|place| {
-                if is_segment {
-                    matches!(place, 0..8 | 12..16)
-                } else {
-                    matches!(place, 8..12)
-                }
-            })
-        });
+    let is_unprotected = if is_segment {
+        matches!(place, Some(0..8 | 12..16))
+    } else {
+        matches!(place, Some(8..12))
+    };
     (!is_unprotected).then(|| {
         vec![DiskAction::Corrupt {
             file: file(path),

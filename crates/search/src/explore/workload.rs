@@ -4,9 +4,9 @@ use releases::Release;
 use super::outcome::SeedOutcome;
 use super::situation::Situation;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
-use scenario::action::{NodeSelector, Nodes, QuorumKind};
+use scenario::Condition;
+use scenario::action::{Nodes, QuorumKind};
 use scenario::condition::Fact;
-use scenario::{Condition, Spanned};
 
 /// How many controllers the workloads have, except for [`Workload::Rig`].
 pub const USUAL_VOTERS: u64 = 3;
@@ -107,8 +107,7 @@ impl Workload {
         match self {
             Workload::Activate3 => {
                 let mut cluster = started();
-                let all = Nodes(vec![Spanned::made(NodeSelector::All)]);
-                let settled = Condition::all([Fact::Working, Fact::Registered(all)]);
+                let settled = Condition::all([Fact::Working, Fact::Registered(Nodes::all())]);
                 cluster.wait(
                     settled,
                     Time::from_secs(12),

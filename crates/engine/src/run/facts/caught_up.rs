@@ -1,5 +1,6 @@
 //! `caught-up`: every part of a process has reached the state of the quorum.
 
+use determinism::Time;
 use node::{Node, RegistrationState, Thread};
 use records::feature::Capability;
 use world::Machine;
@@ -41,7 +42,12 @@ impl Run {
         {
             return Some("its controller has not replayed the committed records");
         }
-        lack_of_registration(node)
+        // Kafka does not register again if the removal arrives before the response to the registration.
+        let stays_unregistered = self.unregistered.contains(&node.id())
+            && node.image().cluster().controller(node.id()).is_none()
+            && node.registration_state() == RegistrationState::Pending
+            && node.next_at(Thread::Registration) == Time::MAX;
+        lack_of_registration(node).filter(|_| !stays_unregistered)
     }
 }
 
