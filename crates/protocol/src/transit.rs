@@ -5,7 +5,7 @@ use crate::controller::{ControllerRegistration, ControllerResponse, RequestError
 use crate::message::Errors;
 use crate::payload::{Payload, error_code};
 use crate::wire::controller_rpc::{ControllerApi, ControllerMessage, Unmodelled};
-use crate::wire::frame::{Frame, RequestHeader, ResponseHeader};
+use crate::wire::frame::{Frame, RequestHeader, ResponseHeader, SIZE_BYTES};
 use crate::wire::{
     Api, ControllerRegistrationRequest, ControllerRegistrationResponse, DecodeError, EncodeError,
     Message, UnknownTaggedFields, version_between,
@@ -28,8 +28,6 @@ pub enum WireFault {
     Unmodelled(#[from] Unmodelled),
 }
 
-/// Number of bytes of the size field before a frame.
-const SIZE_BYTES: usize = 4;
 /// The size of a message that is not encoded.
 const SMALL_MESSAGE: u64 = 100;
 
@@ -137,7 +135,7 @@ pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
 }
 
 /// The message in the form in which it is encoded; `None` if it does not belong to raft.
-fn untyped(payload: &Payload) -> Option<(i32, Message)> {
+pub fn untyped(payload: &Payload) -> Option<(i32, Message)> {
     match payload {
         Payload::RaftRequest {
             correlation_id,
@@ -174,7 +172,8 @@ fn carry_request(
     Ok((read.header.correlation_id, read.message))
 }
 
-fn request_frame(
+/// The frame of a request of raft's client, with its size.
+pub fn request_frame(
     api: Api,
     version: i16,
     correlation_id: i32,
@@ -206,7 +205,8 @@ fn carry_response(
     Ok((read.header.correlation_id, read.message))
 }
 
-fn response_frame(
+/// The frame of a response in the version of its request, with its size.
+pub fn response_frame(
     version: i16,
     correlation_id: i32,
     message: Message,

@@ -92,6 +92,10 @@ pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusiv
         56 => in_force(line, Some((0, 3)), &[(Line::V4_0, Some((2, 3)))]),
         // UpdateFeatures
         57 => in_force(line, Some((0, 1)), &[(Line::V4_0, Some((0, 2)))]),
+        // Envelope
+        58 => Some((0, 0)),
+        // DescribeCluster
+        60 => in_force(line, Some((0, 1)), &[(Line::V4_0, Some((0, 2)))]),
         // BrokerRegistration
         62 => in_force(line, Some((0, 3)), &[(Line::V3_9, Some((0, 4)))]),
         // BrokerHeartbeat

@@ -1,3 +1,4 @@
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use records::wire::message;
@@ -49,6 +50,7 @@ message! {
     }
 
     /// Response to `API_VERSIONS`.
+    #[non_exhaustive]
     pub struct ApiVersionsResponseForm {
         error_code: Errors = "errorCode", since 0;
         /// The supported APIs. Raft leaves this list empty.
@@ -57,15 +59,16 @@ message! {
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
         /// The features that the receiver supports.
         supported_features: Vec<SupportedFeatureForm> = ignorable "supportedFeatures", since 3, tag 0;
-        /// Always the default value.
+        /// The last offset that changed the finalized features; −1 if they are unknown.
         finalized_features_epoch: i64 = ignorable "finalizedFeaturesEpoch", since 3, default -1, tag 1;
-        /// Always the default value.
+        /// Those with a level above 0.
         finalized_features: Vec<FinalizedFeatureForm> = ignorable "finalizedFeatures", since 3, tag 2;
         /// Always the default value.
         zk_migration_ready: bool = ignorable "zkMigrationReady", since 3, tag 3;
     }
 
     /// The versions of an API that a node supports.
+    #[non_exhaustive]
     pub struct ApiVersionForm {
         api_key: i16 = "apiKey", since 0;
         min_version: i16 = "minVersion", since 0;
@@ -73,6 +76,7 @@ message! {
     }
 
     /// The levels of a feature that a node supports.
+    #[non_exhaustive]
     pub struct SupportedFeatureForm {
         name: String = "name", since 3;
         min_version: i16 = "minVersion", since 3;
@@ -80,10 +84,75 @@ message! {
     }
 
     /// The finalized level of a feature.
+    #[non_exhaustive]
     pub struct FinalizedFeatureForm {
         name: String = "name", since 3;
         max_version_level: i16 = "maxVersionLevel", since 3;
         min_version_level: i16 = "minVersionLevel", since 3;
+    }
+}
+
+impl ApiVersionsResponseForm {
+    /// A response that lists these API keys with their versions, and no features.
+    pub fn new(
+        error_code: Errors,
+        apis: impl IntoIterator<Item = (i16, RangeInclusive<i16>)>,
+    ) -> Self {
+        let api_keys = apis.into_iter().map(|(api_key, versions)| ApiVersionForm {
+            api_key,
+            min_version: *versions.start(),
+            max_version: *versions.end(),
+            ..ApiVersionForm::default()
+        });
+        Self {
+            error_code,
+            api_keys: api_keys.collect(),
+            ..Self::default()
+        }
+    }
+
+    /// Adds the supported levels of features. Clients that use versions before 4 treat a minimum level of 0 as an error, so such
+    /// features are left out for them (KAFKA-17492, `4.4:clients/…/ApiVersionsResponse.java`).
+    #[must_use]
+    pub fn supporting<'a>(
+        self,
+        features: impl IntoIterator<Item = (&'a str, RangeInclusive<i16>)>,
+        version: i16,
+    ) -> Self {
+        let told = features
+            .into_iter()
+            .filter(|(_, levels)| version >= 4 || *levels.start() != 0);
+        let forms = told.map(|(name, levels)| SupportedFeatureForm {
+            name: name.to_owned(),
+            min_version: *levels.start(),
+            max_version: *levels.end(),
+            ..SupportedFeatureForm::default()
+        });
+        Self {
+            supported_features: forms.collect(),
+            ..self
+        }
+    }
+
+    /// Adds the finalized levels that are not 0, with their epoch.
+    #[must_use]
+    pub fn finalized(
+        self,
+        epoch: Option<i64>,
+        levels: impl IntoIterator<Item = (String, i16)>,
+    ) -> Self {
+        let told = levels.into_iter().filter(|(_, level)| *level != 0);
+        let forms = told.map(|(name, level)| FinalizedFeatureForm {
+            name,
+            max_version_level: level,
+            min_version_level: level,
+            ..FinalizedFeatureForm::default()
+        });
+        Self {
+            finalized_features_epoch: epoch.unwrap_or(-1),
+            finalized_features: forms.collect(),
+            ..self
+        }
     }
 }
 
@@ -107,23 +176,11 @@ impl Rpc for ApiVersionsResponse {
     type Form = ApiVersionsResponseForm;
 
     /// Raft uses only its own feature, and does not list APIs.
-    ///
-    /// Clients that use versions before 4 treat a minimum level of 0 as an error (KAFKA-17011). For them, the minimum
-    /// level is 1, and features with only level 0 are left out. Source: `4.4:clients/…/ApiVersionsResponse.java`.
     fn to_form(&self, version: i16) -> ApiVersionsResponseForm {
-        let lowest = if version < 4 { 1 } else { i16::MIN };
-        let features = self.kraft_version.iter().map(|range| SupportedFeatureForm {
-            name: KRAFT_VERSION.to_owned(),
-            min_version: range.min.max(lowest),
-            max_version: range.max,
-            ..SupportedFeatureForm::default()
-        });
-        let told = features.filter(|feature| feature.min_version <= feature.max_version);
-        ApiVersionsResponseForm {
-            error_code: self.error_code,
-            supported_features: told.collect(),
-            ..ApiVersionsResponseForm::default()
-        }
+        let features = self
+            .kraft_version
+            .map(|range| (KRAFT_VERSION, range.min..=range.max));
+        ApiVersionsResponseForm::new(self.error_code, []).supporting(features, version)
     }
 
     fn of_form(form: ApiVersionsResponseForm, _: i16) -> Result<Self, Content> {

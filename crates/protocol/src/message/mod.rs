@@ -28,7 +28,10 @@ mod vote;
 mod voters;
 
 pub use api_key::{ApiKey, UnsupportedVersion};
-pub use api_versions::ApiVersionsResponse;
+pub use api_versions::{
+    ApiVersionForm, ApiVersionsResponse, ApiVersionsResponseForm, FinalizedFeatureForm,
+    SupportedFeatureForm,
+};
 pub use delivery::{Inbound, InboundRequest, Outbound};
 pub use describe_quorum::{
     DescribeQuorumPartitionResponse, DescribeQuorumResponse, ReplicaStateInfo, VoterListeners,

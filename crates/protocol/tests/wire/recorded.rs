@@ -226,6 +226,11 @@ fn an_older_version_is_written_as_kafka_writes_it() {
         }
         let ours = wire::encode(message, recorded.version)
             .unwrap_or_else(|error| panic!("{}: {error}", recorded.place()));
+        // This sample was given to Kafka with the minimum 1. A server omits a feature with the minimum 0 (KAFKA-17492).
+        if recorded.name == "kraft.version from 0" && recorded.version == 3 {
+            assert_eq!(ours[..], [0, 0, 1, 0, 0, 0, 0, 0]);
+            continue;
+        }
         assert_eq!(&ours[..], &bytes[..], "{}", recorded.place());
         count += 1;
     }

@@ -104,14 +104,8 @@ fn carried_of_response(response: &mut Response, version: i16) {
 
 /// KAFKA-17011: before version 4, the minimum level of a feature cannot be 0.
 fn told_range(api: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
-    let range = api.kraft_version?;
-    let min = if version < 4 {
-        range.min.max(1)
-    } else {
-        range.min
-    };
-    let told = SupportedVersionRange { min, ..range };
-    (version >= 3 && told.min <= told.max).then_some(told)
+    api.kraft_version
+        .filter(|range| version >= 4 || (version == 3 && range.min != 0))
 }
 
 fn carried(message: &Message, version: i16) -> Message {
