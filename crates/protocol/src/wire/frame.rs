@@ -19,7 +19,7 @@
 
 use bytes::{Buf as _, Bytes, BytesMut};
 use records::TaggedFields;
-use records::wire::{Encoding, Layout, Path, Reader, Wire, read_tagged, write_tagged};
+use records::wire::{Described, Encoding, Layout, Path, Reader, Wire, read_tagged, write_tagged};
 
 use super::api::Api;
 use super::codec::{USUAL_BYTES, decode_from, encode_onto};
@@ -30,7 +30,7 @@ use super::version;
 use crate::message::ApiKey;
 
 /// Number of bytes of the size field before a frame.
-const SIZE_BYTES: usize = 4;
+pub const SIZE_BYTES: usize = 4;
 
 /// Maximum size of a frame, without the four bytes of its size field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -166,6 +166,59 @@ impl Frame<ResponseHeader> {
             message,
             unknown_tagged_fields,
         })
+    }
+}
+
+/// The fields that begin a request of any API, known or not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RequestPrefix {
+    pub api_key: i16,
+    pub version: i16,
+    pub correlation_id: i32,
+}
+
+impl RequestPrefix {
+    /// Decodes the beginning of a frame without its size.
+    pub fn decode(frame: &Bytes) -> Result<Self, DecodeError> {
+        Self::read(&mut Reader::shared(frame, 0))
+    }
+
+    fn read(input: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(RequestPrefix {
+            api_key: header_field("requestApiKey", input)?,
+            version: header_field("requestApiVersion", input)?,
+            correlation_id: header_field("correlationId", input)?,
+        })
+    }
+
+    /// Decodes the whole request in this frame, for an API that is no [`Api`].
+    pub fn request<F: Described>(frame: &Bytes, layout: Layout) -> Result<F, DecodeError> {
+        let mut input = Reader::shared(frame, 0);
+        Self::read(&mut input)?;
+        header_field::<Option<String>>("clientId", &mut input)?;
+        read_unknown(layout.encoding, &mut input)?;
+        let root = Path::Root("request");
+        let form = F::read_fields(&root, layout, &mut input)?;
+        input.finish(&root)?;
+        Ok(form)
+    }
+
+    /// The frame of a response to this request, with its size, for a form that is no [`Message`].
+    pub fn response(
+        self,
+        form: &impl Described,
+        layout: Layout,
+    ) -> Result<Bytes, records::EncodeError> {
+        let mut out = begin();
+        out.extend_from_slice(&self.correlation_id.to_be_bytes());
+        if self.api_key != ApiKey::ApiVersions.code() {
+            write_tagged(&TaggedFields::new(), layout.encoding, &mut out);
+        }
+        form.write_fields(layout, &mut out)?;
+        let size = (out.len() - SIZE_BYTES) as u32;
+        out[..SIZE_BYTES].copy_from_slice(&size.to_be_bytes());
+        Ok(out.into())
     }
 }
 

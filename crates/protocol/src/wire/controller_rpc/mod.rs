@@ -9,6 +9,7 @@ mod broker_forms;
 mod content_forms;
 mod content_writing;
 mod reading;
+mod responding;
 mod writing;
 
 pub use admin_forms::*;
