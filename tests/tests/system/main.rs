@@ -55,6 +55,7 @@ mod rules_and_facts;
 mod scenario_pages;
 mod scenarios;
 mod secrets;
+mod served_rpcs;
 mod sharing;
 mod slips;
 mod step_by_step;

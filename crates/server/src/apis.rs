@@ -1,0 +1,76 @@
+//! The APIs that are served, and the response that lists them (`4.4:core/…/server/ControllerApis.scala`).
+
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use node::Node;
+use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors};
+use protocol::wire::Api;
+use protocol::wire::frame::{Frame, RequestHeader, RequestPrefix};
+use records::feature::KRAFT_VERSION;
+use records::wire::Layout;
+use releases::controller::KRaftVersionFeatureRecord;
+use releases::{Rules, controller_api_versions};
+
+use crate::io::Rejection;
+use crate::{cluster, envelope};
+
+/// Each API key that a release serves here, with its versions.
+pub fn served_apis(rules: &Rules) -> impl Iterator<Item = (i16, RangeInclusive<i16>)> {
+    let keys = Api::all()
+        .map(Api::code)
+        .chain([envelope::API_KEY, cluster::API_KEY]);
+    keys.filter_map(|key| Some((key, versions(rules, key)?)))
+}
+
+pub(crate) fn versions(rules: &Rules, api_key: i16) -> Option<RangeInclusive<i16>> {
+    let of_raft = rules.raft.api_versions.versions(api_key);
+    of_raft.or_else(|| controller_api_versions(rules.release.rule_set().line(), api_key))
+}
+
+pub(crate) fn check(rules: &Rules, prefix: RequestPrefix) -> Result<(), Rejection> {
+    let RequestPrefix {
+        api_key, version, ..
+    } = prefix;
+    match versions(rules, api_key) {
+        Some(versions) if versions.contains(&version) => Ok(()),
+        _ => Err(Rejection::NotServed { api_key, version }),
+    }
+}
+
+pub(crate) fn api_versions_layout(version: i16) -> Layout {
+    Layout::of(
+        version,
+        Api::Raft(ApiKey::ApiVersions).first_flexible_version(),
+    )
+}
+
+pub(crate) fn api_versions(
+    node: &Node,
+    prefix: RequestPrefix,
+    frame: &Bytes,
+) -> Result<Bytes, Rejection> {
+    let rules = node.rules();
+    if check(rules, prefix).is_err() {
+        // A newer client learns in version 0 which version it can try next (KIP-511).
+        let own = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);
+        let form = ApiVersionsResponseForm::new(Errors::UNSUPPORTED_VERSION, own);
+        return Ok(prefix.response(&form, api_versions_layout(0))?);
+    }
+    Frame::<RequestHeader>::decode(frame)?;
+    let supported = rules
+        .features
+        .supported_features(node.config().server().unstable_feature_versions);
+    let supported = supported
+        .iter()
+        .map(|(name, range)| (*name, range.min..=range.max));
+    let mut told = node.told_features();
+    if rules.controller.kraft_version_feature_record != KRaftVersionFeatureRecord::Stored {
+        told.levels
+            .insert(KRAFT_VERSION.to_owned(), node.replica().log_kraft_version());
+    }
+    let form = ApiVersionsResponseForm::new(Errors::NONE, served_apis(rules))
+        .supporting(supported, prefix.version)
+        .finalized(told.epoch, told.levels);
+    Ok(prefix.response(&form, api_versions_layout(prefix.version))?)
+}

@@ -1,0 +1,255 @@
+//! The node's own requests: connections, the choice of versions, and timeouts (`4.4:clients/…/clients/NetworkClient.java`).
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+use determinism::Time;
+use node::{Connection, Destination, Node, Payload, RequestId, Sender, Versions};
+use protocol::message::{ApiKey, ApiVersionForm, ApiVersionsResponseForm, Errors, Request};
+use protocol::wire::frame::{Frame, ResponseHeader};
+use protocol::wire::{Api, Message};
+use protocol::{Address, transit};
+use records::NodeId;
+use records::wire::{Described as _, Path, Reader, Wire as _};
+
+use crate::apis;
+use crate::io::{Output, Step};
+
+/// The version of `ApiVersions` that every release has.
+const HANDSHAKE_VERSION: i16 = 3;
+/// `4.4:core/…/server/ControllerServer.scala`.
+const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
+
+#[derive(Debug, Default)]
+pub(crate) struct Client {
+    links: BTreeMap<u64, Link>,
+    opened: u64,
+}
+
+/// Requests share a connection if this is the same. A registration has its own, so that it never delays a fetch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Target {
+    address: Address,
+    node: Option<NodeId>,
+    is_raft: bool,
+}
+
+#[derive(Debug)]
+struct Link {
+    target: Target,
+    /// What the other side serves; `None` until it has said so.
+    versions: Option<Vec<ApiVersionForm>>,
+    /// In the order of their responses.
+    requests: VecDeque<OpenRequest>,
+}
+
+#[derive(Debug)]
+struct OpenRequest {
+    id: RequestId,
+    payload: Payload,
+    deadline: Time,
+    /// The API, the version and the correlation id with which it was sent.
+    sent: Option<(Api, i16, i32)>,
+}
+
+impl Client {
+    pub(crate) fn next_timeout(&self) -> Time {
+        self.links
+            .values()
+            .map(Link::deadline)
+            .min()
+            .unwrap_or(Time::MAX)
+    }
+
+    pub(crate) fn send(
+        &mut self,
+        node: &mut Node,
+        now: Time,
+        to: &Destination,
+        payload: Payload,
+        step: &mut Step,
+    ) {
+        let Some(id) = payload.request_id() else {
+            return;
+        };
+        let Some(target) = target(node, to) else {
+            return node.request_failed(now, id, Errors::BROKER_NOT_AVAILABLE);
+        };
+        let timeout = if target.is_raft {
+            Time::from_millis(
+                node.config()
+                    .server()
+                    .quorum
+                    .request_timeout_ms
+                    .unsigned_abs()
+                    .into(),
+            )
+        } else {
+            REGISTRATION_TIMEOUT
+        };
+        let known = self
+            .links
+            .iter()
+            .find(|(_, link)| link.target == target)
+            .map(|(number, _)| *number);
+        let number = known.unwrap_or_else(|| self.connect(target, step));
+        let link = self.links.get_mut(&number).expect("it was found or opened");
+        link.requests.push_back(OpenRequest {
+            id,
+            payload,
+            deadline: now + timeout,
+            sent: None,
+        });
+        link.flush(node, now, number, step);
+    }
+
+    fn connect(&mut self, target: Target, step: &mut Step) -> u64 {
+        self.opened += 1;
+        let handshake = Message::Request(Request::ApiVersions);
+        let handshake =
+            transit::request_frame(ApiKey::ApiVersions.into(), HANDSHAKE_VERSION, 0, handshake);
+        step.outputs
+            .push(Output::Connect(self.opened, target.address.clone()));
+        step.outputs.push(Output::Send(
+            self.opened,
+            handshake.expect("it has only constants"),
+        ));
+        self.links.insert(
+            self.opened,
+            Link {
+                target,
+                versions: None,
+                requests: VecDeque::new(),
+            },
+        );
+        self.opened
+    }
+
+    /// A frame that is not the expected response closes its connection.
+    pub(crate) fn receive(
+        &mut self,
+        node: &mut Node,
+        now: Time,
+        number: u64,
+        frame: &Bytes,
+        step: &mut Step,
+    ) {
+        let Some(link) = self.links.get_mut(&number) else {
+            return;
+        };
+        if link.versions.is_none() {
+            link.versions = handshake_response(frame);
+            if link.versions.is_some() {
+                return link.flush(node, now, number, step);
+            }
+        } else if let Some((response, version)) = link.response(frame) {
+            step.received(link.target.node, response.kind());
+            let sender = Sender {
+                node: link.target.node.unwrap_or(NodeId(-1)),
+                versions: Versions::Exactly(version),
+                connection: Connection(number),
+            };
+            return node.deliver(now, sender, response);
+        }
+        self.close(node, now, number, step);
+    }
+
+    pub(crate) fn expire(&mut self, node: &mut Node, now: Time, step: &mut Step) {
+        while let Some((&number, _)) = self.links.iter().find(|(_, link)| link.deadline() <= now) {
+            self.close(node, now, number, step);
+        }
+    }
+
+    pub(crate) fn close(&mut self, node: &mut Node, now: Time, number: u64, step: &mut Step) {
+        let Some(link) = self.links.remove(&number) else {
+            return;
+        };
+        step.outputs.push(Output::Disconnect(number));
+        for request in link.requests {
+            node.request_failed(now, request.id, Errors::BROKER_NOT_AVAILABLE);
+        }
+    }
+}
+
+fn target(node: &Node, to: &Destination) -> Option<Target> {
+    match to {
+        Destination::Address { address, expected } => Some(Target {
+            address: address.clone(),
+            node: *expected,
+            is_raft: true,
+        }),
+        Destination::Node(id) => {
+            let listeners = node.replica().voters().listeners(*id);
+            let address = listeners
+                .address(&node.config().controller_listener())?
+                .clone();
+            Some(Target {
+                address,
+                node: Some(*id),
+                is_raft: false,
+            })
+        }
+        Destination::Answer { .. } => None,
+    }
+}
+
+fn handshake_response(frame: &Bytes) -> Option<Vec<ApiVersionForm>> {
+    let (root, layout) = (
+        Path::Root("response"),
+        apis::api_versions_layout(HANDSHAKE_VERSION),
+    );
+    let mut input = Reader::shared(frame, 0);
+    let correlation_id = i32::read(&root, layout, &mut input).ok()?;
+    let form = ApiVersionsResponseForm::read_fields(&root, layout, &mut input).ok()?;
+    (correlation_id == 0 && form.error_code == Errors::NONE).then_some(form.api_keys)
+}
+
+impl Link {
+    fn deadline(&self) -> Time {
+        self.requests
+            .front()
+            .map_or(Time::MAX, |request| request.deadline)
+    }
+
+    /// Sends the requests that wait, once the versions are known.
+    fn flush(&mut self, node: &mut Node, now: Time, number: u64, step: &mut Step) {
+        let Some(theirs) = &self.versions else { return };
+        self.requests.retain_mut(|request| {
+            if request.sent.is_none() {
+                match request.encode(node, theirs) {
+                    Some(frame) => {
+                        step.sent(self.target.node, request.payload.kind());
+                        step.outputs.push(Output::Send(number, frame));
+                    }
+                    None => node.request_failed(now, request.id, Errors::UNSUPPORTED_VERSION),
+                }
+            }
+            request.sent.is_some()
+        });
+    }
+
+    fn response(&mut self, frame: &Bytes) -> Option<(Payload, i16)> {
+        let (api, version, correlation_id) = self.requests.front()?.sent?;
+        let read = Frame::<ResponseHeader>::decode(api, version, frame).ok()?;
+        let response = transit::typed(correlation_id, read.message).ok();
+        let response = response.filter(|_| read.header.correlation_id == correlation_id)?;
+        self.requests.pop_front();
+        Some((response, version))
+    }
+}
+
+impl OpenRequest {
+    /// The frame in the newest version of both sides; `None` if there is none, or if it cannot express the request.
+    fn encode(&mut self, node: &Node, theirs: &[ApiVersionForm]) -> Option<Bytes> {
+        let (correlation_id, message) = transit::untyped(&self.payload)?;
+        let api = message.kind().api;
+        let own = apis::versions(node.rules(), api.code())?;
+        let theirs = theirs.iter().find(|one| one.api_key == api.code())?;
+        let version = own
+            .rev()
+            .find(|version| (theirs.min_version..=theirs.max_version).contains(version))?;
+        let frame = transit::request_frame(api, version, correlation_id, message).ok()?;
+        self.sent = Some((api, version, correlation_id));
+        Some(frame)
+    }
+}

@@ -1,0 +1,152 @@
+//! What passes between a server and its driver.
+
+use bytes::Bytes;
+use determinism::Digest;
+use node::{Ended, Thread};
+use protocol::Address;
+use protocol::wire::{DecodeError, EncodeError};
+use records::NodeId;
+
+/// Everything that can change a server. Frames come without their size.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Input {
+    /// A thread of the node handles one event.
+    Run(Thread),
+    /// The node's requests that are overdue fail.
+    Timeout,
+    /// A request, with a new number from the driver. Like Kafka, the driver reads no further request of that connection until it has
+    /// the [`Output::Respond`].
+    Request(u64, Bytes),
+    /// A frame on the connection of an [`Output::Connect`].
+    Response(u64, Bytes),
+    /// Such a connection was refused or lost.
+    Disconnected(u64),
+    /// Begins a clean shutdown.
+    Stop,
+}
+
+impl Input {
+    /// A name, a number and a frame, which [`Self::of_parts`] turns into the same input.
+    pub fn parts(&self) -> (&'static str, u64, &[u8]) {
+        match self {
+            Input::Run(thread) => (thread.name(), 0, &[]),
+            Input::Timeout => ("timeout", 0, &[]),
+            Input::Request(number, frame) => ("request", *number, frame),
+            Input::Response(connection, frame) => ("response", *connection, frame),
+            Input::Disconnected(connection) => ("disconnected", *connection, &[]),
+            Input::Stop => ("stop", 0, &[]),
+        }
+    }
+
+    /// `None` for a name that no input has.
+    pub fn of_parts(name: &str, number: u64, frame: Bytes) -> Option<Self> {
+        let others = [
+            Input::Timeout,
+            Input::Request(number, frame.clone()),
+            Input::Response(number, frame),
+            Input::Disconnected(number),
+            Input::Stop,
+        ];
+        let mut all = Thread::ALL.map(Input::Run).into_iter().chain(others);
+        all.find(|input| input.parts().0 == name)
+    }
+}
+
+/// What the driver must do. Frames come with their size.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Output {
+    /// Send the response to the request with this number, or else close its connection.
+    Respond(u64, Result<Bytes, Rejection>),
+    /// Open a connection, which has this number from now on.
+    Connect(u64, Address),
+    /// Send a request as soon as the connection is open.
+    Send(u64, Bytes),
+    Disconnect(u64),
+}
+
+impl Output {
+    pub(crate) fn digest(&self, digest: &mut Digest) {
+        let (kind, number, bytes): (u64, _, &[u8]) = match self {
+            Output::Respond(number, response) => {
+                (0, number, response.as_deref().unwrap_or_default())
+            }
+            Output::Connect(number, to) => (
+                4 << u16::BITS | u64::from(to.port),
+                number,
+                to.host.as_bytes(),
+            ),
+            Output::Send(number, frame) => (1, number, frame),
+            Output::Disconnect(number) => (2, number, &[]),
+        };
+        digest.write_u64(kind);
+        digest.write_u64(*number);
+        digest.write_bytes(bytes);
+    }
+}
+
+/// Why a request gets no response. Kafka closes the connection in these cases, too.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Rejection {
+    #[error("malformed request: {0}")]
+    Malformed(#[from] DecodeError),
+    #[error("version {version} of API {api_key} is not served")]
+    NotServed { api_key: i16, version: i16 },
+    #[error("the response does not fit the version of its request: {0}")]
+    Response(String),
+}
+
+impl From<EncodeError> for Rejection {
+    fn from(error: EncodeError) -> Self {
+        Rejection::Response(error.to_string())
+    }
+}
+
+impl From<records::EncodeError> for Rejection {
+    fn from(error: records::EncodeError) -> Self {
+        Rejection::Response(error.to_string())
+    }
+}
+
+/// A message that the node has received or sent, for traces.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Traffic {
+    pub is_received: bool,
+    /// `None` if the message does not name the other side.
+    pub peer: Option<NodeId>,
+    /// Its name in scenarios.
+    pub kind: &'static str,
+}
+
+/// The result of one [`Input`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Step {
+    pub outputs: Vec<Output>,
+    pub traffic: Vec<Traffic>,
+    /// Covers the outputs, the new state of the node, and the last batch of its log.
+    pub hash: u64,
+    /// The driver carries out the outputs, and then exits.
+    pub ended: Option<Ended>,
+}
+
+impl Step {
+    pub(crate) fn received(&mut self, peer: Option<NodeId>, kind: &'static str) {
+        self.traffic.push(Traffic {
+            is_received: true,
+            peer,
+            kind,
+        });
+    }
+
+    pub(crate) fn sent(&mut self, peer: Option<NodeId>, kind: &'static str) {
+        self.traffic.push(Traffic {
+            is_received: false,
+            peer,
+            kind,
+        });
+    }
+}

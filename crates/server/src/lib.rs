@@ -1,0 +1,17 @@
+//! A controller [`node::Node`] behind Kafka's wire protocol. It does what Kafka's `ControllerApis` and `NetworkClient` do around
+//! raft and the quorum controller, and no I/O: a driver passes in frames and the time, and gets frames back.
+//!
+//! Reading order: [`Input`] and [`Output`], [`Server`], `apis` (what is served), `requests` (from a frame to the node and back),
+//! `cluster` and `envelope` (two RPCs that never reach the node), `client` (the node's own requests).
+
+mod apis;
+mod client;
+mod cluster;
+mod envelope;
+mod io;
+mod requests;
+mod server;
+
+pub use apis::served_apis;
+pub use io::{Input, Output, Rejection, Step, Traffic};
+pub use server::Server;

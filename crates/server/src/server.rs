@@ -1,0 +1,84 @@
+//! [`Server`]: passes inputs to the node, and turns its messages into frames.
+
+use determinism::{Digest, Time};
+use disk::Disk;
+use node::{Destination, Ended, Lifecycle, Node, RaftEvent, Thread};
+
+use crate::client::Client;
+use crate::io::{Input, Step};
+use crate::requests::Requests;
+
+/// The connections and open requests of one node. The node itself belongs to the caller, so that an observer can own it.
+#[derive(Debug, Default)]
+pub struct Server {
+    requests: Requests,
+    client: Client,
+    /// The index of the thread after the one that ran last.
+    turn: usize,
+}
+
+impl Server {
+    /// The next input that only time causes, and its time. Threads that are due take turns, so that none starves.
+    pub fn next_due(&self, node: &Node, now: Time) -> (Time, Input) {
+        let threads = Thread::ALL
+            .into_iter()
+            .cycle()
+            .skip(self.turn)
+            .take(Thread::ALL.len());
+        let timeout = (self.client.next_timeout(), Input::Timeout);
+        let runs = threads.map(|thread| (node.next_at(thread), Input::Run(thread)));
+        let all = std::iter::once(timeout).chain(runs);
+        all.min_by_key(|(at, _)| now.max(*at))
+            .expect("a node has threads")
+    }
+
+    /// Handles an input. The same inputs at the same times give the same steps.
+    pub fn handle(
+        &mut self,
+        node: &mut Node,
+        now: Time,
+        input: &Input,
+        disk: &mut impl Disk,
+    ) -> Step {
+        let mut step = Step::default();
+        match input {
+            Input::Run(thread) => {
+                self.turn = *thread as usize + 1;
+                step.ended = node
+                    .run(*thread, RaftEvent::BetweenWaits, now, disk, &mut ())
+                    .err();
+            }
+            Input::Timeout => self.client.expire(node, now, &mut step),
+            Input::Request(number, frame) => {
+                self.requests.receive(node, now, *number, frame, &mut step);
+            }
+            Input::Response(connection, frame) => {
+                self.client
+                    .receive(node, now, *connection, frame, &mut step);
+            }
+            Input::Disconnected(connection) => self.client.close(node, now, *connection, &mut step),
+            Input::Stop => node.begin_stop(now),
+        }
+        while let Some((destination, payload)) = node.poll_send() {
+            match destination {
+                Destination::Answer { connection, .. } => {
+                    self.requests.respond(connection.0, &payload, &mut step);
+                }
+                to => self.client.send(node, now, &to, payload, &mut step),
+            }
+        }
+        if node.lifecycle() == Lifecycle::Stopped {
+            step.ended.get_or_insert(Ended::Stopped);
+        }
+        let mut digest = Digest::new();
+        node.digest(&mut digest);
+        // A sole voter sends no frame that shows what it has written.
+        let last_batch = node.replica().log().batches().next_back();
+        digest.write_u64(last_batch.map_or(0, |batch| batch.stored_checksum().into()));
+        for output in &step.outputs {
+            output.digest(&mut digest);
+        }
+        step.hash = digest.value();
+        step
+    }
+}

@@ -1,0 +1,391 @@
+//! The frames of a live node, without sockets: the kafka-protocol crate as an independent client, and fuzzing.
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use bytes::{Bytes, BytesMut};
+use config::ServerConfig;
+use determinism::Time;
+use disk::{Disk as _, MemDisk};
+use kafka_protocol::messages::{self as theirs, ApiKey, RequestHeader, ResponseHeader};
+use kafka_protocol::protocol::{
+    Decodable as _, Encodable as _, HeaderVersion as _, Request, StrBytes,
+};
+use kraftsim_tests::hostile::Dice;
+use live::recording::Start;
+use node::Node;
+use protocol::wire::frame::FrameLimit;
+use releases::Release;
+use server::{Input, Output, Rejection, Server, served_apis};
+
+const CLUSTER_ID: &str = "a3JhZnRzaW0tdGVzdHMtMQ";
+
+#[derive(Clone)]
+struct Bench {
+    node: Node,
+    disk: MemDisk,
+    now: Time,
+}
+
+impl Bench {
+    /// A sole voter is active after a second; a voter with absent peers never is.
+    fn of(voters: &str) -> Self {
+        let mut disk = MemDisk::new();
+        disk.create_dir_all("/data").unwrap();
+        disk.create("/data/meta.properties").unwrap();
+        disk.append(
+            "/data/meta.properties",
+            &format!("version=1\ncluster.id={CLUSTER_ID}\nnode.id=1\n").into(),
+        )
+        .unwrap();
+        let properties = [
+            ("process.roles", "controller"),
+            ("node.id", "1"),
+            ("controller.quorum.voters", voters),
+            ("controller.listener.names", "CONTROLLER"),
+            ("listeners", "CONTROLLER://localhost:9093"),
+            ("log.dirs", "/data"),
+        ];
+        let rules = Release::V4_4_0.rules();
+        let start = Start::default().node(ServerConfig::parse(&rules, properties).unwrap(), rules);
+        let node = Node::start(start, Time::ZERO, &mut disk).unwrap();
+        let mut bench = Bench {
+            node,
+            disk,
+            now: Time::ZERO,
+        };
+        bench.run(&mut Server::default(), Vec::new(), Time::from_secs(1));
+        bench
+    }
+
+    fn leader() -> Self {
+        Bench::of("1@localhost:9093")
+    }
+
+    /// Returns the responses. The node's own requests come back to it, with the number of their connection.
+    fn run(
+        &mut self,
+        server: &mut Server,
+        mut inputs: Vec<Input>,
+        length: Time,
+    ) -> Vec<Result<Bytes, Rejection>> {
+        let (end, mut responses) = (self.now + length, Vec::new());
+        loop {
+            let (at, input) = match inputs.pop() {
+                Some(input) => (self.now, input),
+                None => server.next_due(&self.node, self.now),
+            };
+            if at > end {
+                return responses;
+            }
+            self.now = at.max(self.now + Time::from_micros(10));
+            let step = server.handle(&mut self.node, self.now, &input, &mut self.disk);
+            if step.ended.is_some() {
+                return responses;
+            }
+            for output in step.outputs {
+                match output {
+                    Output::Respond(0, response) => responses.push(response),
+                    Output::Respond(number, response) => {
+                        inputs.push(Input::Response(number, response.unwrap().slice(4..)));
+                    }
+                    Output::Send(number, frame) if self.node.is_active() => {
+                        inputs.push(Input::Request(number, frame.slice(4..)));
+                    }
+                    _ => {}
+                }
+            }
+        }
+    }
+
+    fn exchange(&mut self, frame: Bytes) -> Result<Bytes, Rejection> {
+        let mut responses = self.run(
+            &mut Server::default(),
+            vec![Input::Request(0, frame)],
+            Time::from_secs(1),
+        );
+        assert_eq!(responses.len(), 1);
+        responses.remove(0).map(|frame| frame.slice(4..))
+    }
+
+    fn ask<R: Request>(&mut self, request: &R, version: i16) -> R::Response {
+        decoded::<R>(self.exchange(frame(request, version)).unwrap(), version)
+    }
+}
+
+fn frame<R: Request>(request: &R, version: i16) -> Bytes {
+    let header = RequestHeader::default()
+        .with_request_api_key(R::KEY)
+        .with_request_api_version(version)
+        .with_correlation_id(7);
+    let mut out = BytesMut::new();
+    header.encode(&mut out, R::header_version(version)).unwrap();
+    request.encode(&mut out, version).unwrap();
+    out.freeze()
+}
+
+fn decoded<R: Request>(mut frame: Bytes, version: i16) -> R::Response {
+    let header = ResponseHeader::decode(&mut frame, R::Response::header_version(version)).unwrap();
+    let response = R::Response::decode(&mut frame, version).unwrap();
+    assert_eq!((header.correlation_id, frame.len()), (7, 0));
+    response
+}
+
+fn text(text: &'static str) -> StrBytes {
+    StrBytes::from_static_str(text)
+}
+
+fn create_topic() -> theirs::CreateTopicsRequest {
+    let topic =
+        theirs::create_topics_request::CreatableTopic::default().with_name(text("orders").into());
+    theirs::CreateTopicsRequest::default().with_topics(vec![
+        topic.with_num_partitions(2).with_replication_factor(1),
+    ])
+}
+
+fn envelope(inner: Bytes) -> theirs::EnvelopeRequest {
+    theirs::EnvelopeRequest::default().with_request_data(inner)
+}
+
+#[test]
+fn api_versions_lists_exactly_what_is_served() {
+    let bench = Bench::leader();
+    let listed = bench.clone().ask(&theirs::ApiVersionsRequest::default(), 4);
+    for (key, version) in
+        (0..100_i16).flat_map(|key| (0..20_i16).map(move |version| (key, version)))
+    {
+        let prefix = [key.to_be_bytes(), version.to_be_bytes(), [0; 2], [0; 2]].concat();
+        let is_served = !matches!(
+            bench.clone().exchange(prefix.into()),
+            Err(Rejection::NotServed { .. })
+        );
+        let is_listed = listed.api_keys.iter().any(|api| {
+            api.api_key == key && (api.min_version..=api.max_version).contains(&version)
+        });
+        assert_eq!(
+            is_served,
+            is_listed || key == ApiKey::ApiVersions as i16,
+            "{key} {version}"
+        );
+    }
+    assert_eq!(
+        listed.api_keys.len(),
+        served_apis(bench.node.rules()).count()
+    );
+    assert!(
+        listed
+            .finalized_features
+            .iter()
+            .any(|one| &*one.name == "metadata.version")
+    );
+    let has_kraft_version = |features: theirs::ApiVersionsResponse| {
+        features
+            .supported_features
+            .iter()
+            .any(|one| &*one.name == "kraft.version")
+    };
+    assert!(
+        has_kraft_version(listed)
+            && !has_kraft_version(bench.clone().ask(&theirs::ApiVersionsRequest::default(), 3))
+    );
+    let too_new = bench
+        .clone()
+        .exchange(Bytes::from_static(b"\0\x12\0\x63\0\0\0\x07"))
+        .unwrap();
+    let too_new = decoded::<theirs::ApiVersionsRequest>(too_new, 0);
+    assert_eq!((too_new.error_code, too_new.api_keys.len()), (35, 1));
+}
+
+#[test]
+fn tools_find_the_leader_and_brokers_forward_to_it() {
+    let (mut leader, mut standby) = (
+        Bench::leader(),
+        Bench::of("1@localhost:9093,2@localhost:9094,3@localhost:9095"),
+    );
+    let cluster = leader.ask(
+        &theirs::DescribeClusterRequest::default().with_endpoint_type(2),
+        2,
+    );
+    assert_eq!(
+        (
+            *cluster.controller_id,
+            &*cluster.cluster_id,
+            cluster.brokers[0].port
+        ),
+        (1, CLUSTER_ID, 9093)
+    );
+    assert_eq!(
+        leader
+            .ask(&theirs::DescribeClusterRequest::default(), 1)
+            .error_code,
+        114
+    );
+    let forwarded = envelope(frame(&create_topic(), 7));
+    let inner = leader.ask(&forwarded, 0).response_data.unwrap();
+    assert_eq!(
+        decoded::<theirs::CreateTopicsRequest>(inner, 7).topics[0].error_code,
+        38,
+        "there is no broker"
+    );
+    assert_eq!(
+        standby.ask(&forwarded, 0).error_code,
+        41,
+        "the broker must try another controller"
+    );
+    assert_eq!(standby.ask(&create_topic(), 7).topics[0].error_code, 41);
+    for inner in [
+        frame(&theirs::BrokerHeartbeatRequest::default(), 0),
+        frame(&create_topic(), 7).slice(..14),
+        Bytes::new(),
+    ] {
+        assert_eq!(leader.ask(&envelope(inner), 0).error_code, 42);
+    }
+}
+
+#[test]
+fn a_broker_gets_the_results_of_its_requests() {
+    let mut leader = Bench::leader();
+    let listed = leader
+        .ask(&theirs::ApiVersionsRequest::default(), 4)
+        .supported_features;
+    let features = listed.into_iter().map(|one| {
+        let feature = theirs::broker_registration_request::Feature::default().with_name(one.name);
+        feature
+            .with_min_supported_version(one.min_version)
+            .with_max_supported_version(one.max_version)
+    });
+    let registration = theirs::BrokerRegistrationRequest::default()
+        .with_broker_id(11.into())
+        .with_rack(None);
+    let registration = registration
+        .with_features(features.collect())
+        .with_log_dirs(vec![
+            "01234567-89ab-cdef-0123-456789abcdef".parse().unwrap(),
+        ]);
+    assert_eq!(
+        leader.ask(&registration, 4).error_code,
+        104,
+        "another cluster id"
+    );
+    let registration = registration.with_cluster_id(text(CLUSTER_ID));
+    assert_eq!(
+        leader
+            .ask(&registration.clone().with_rack(Some(text("a"))), 4)
+            .error_code,
+        42,
+        "racks are not modelled"
+    );
+    let epoch = leader.ask(&registration, 4).broker_epoch;
+    let heartbeat = theirs::BrokerHeartbeatRequest::default()
+        .with_broker_id(11.into())
+        .with_current_metadata_offset(epoch);
+    assert_eq!(leader.ask(&heartbeat, 1).error_code, 77, "a stale epoch");
+    assert!(!leader.ask(&heartbeat.with_broker_epoch(epoch), 1).is_fenced);
+    let created = leader.ask(&create_topic(), 7).topics.remove(0);
+    assert_eq!(
+        (
+            created.error_code,
+            created.num_partitions,
+            created.replication_factor
+        ),
+        (0, 2, 1)
+    );
+    assert!(
+        created
+            .configs
+            .unwrap()
+            .iter()
+            .any(|one| &*one.name == "retention.ms" && one.config_source == 5)
+    );
+    let ids = theirs::AllocateProducerIdsRequest::default()
+        .with_broker_id(11.into())
+        .with_broker_epoch(epoch);
+    assert_eq!(leader.ask(&ids, 0).producer_id_len, 1_000);
+    let delete = theirs::DeleteTopicsRequest::default()
+        .with_topic_names(vec![text("orders").into(), text("absent").into()]);
+    let mut errors: Vec<i16> = leader
+        .ask(&delete, 5)
+        .responses
+        .iter()
+        .map(|one| one.error_code)
+        .collect();
+    errors.sort_unstable();
+    assert_eq!(errors, [0, 3]);
+}
+
+/// A request of each API that the crate can write without arguments, in the newest version that both sides have.
+fn valid_frames() -> Vec<Bytes> {
+    macro_rules! defaults {
+        ($($request:ident)*) => { vec![$(frame(&theirs::$request::default(), <theirs::$request as kafka_protocol::protocol::Message>::VERSIONS.max)),*] };
+    }
+    let mut frames = defaults! {
+        ApiVersionsRequest DescribeClusterRequest DeleteTopicsRequest CreateAclsRequest DeleteAclsRequest CreatePartitionsRequest
+        ElectLeadersRequest IncrementalAlterConfigsRequest AlterPartitionReassignmentsRequest AlterClientQuotasRequest
+        AlterUserScramCredentialsRequest AlterPartitionRequest UpdateFeaturesRequest BrokerRegistrationRequest BrokerHeartbeatRequest
+        UnregisterBrokerRequest AllocateProducerIdsRequest AssignReplicasToDirsRequest ControllerRegistrationRequest AddRaftVoterRequest
+        RemoveRaftVoterRequest UpdateRaftVoterRequest
+    };
+    frames.extend([
+        frame(&create_topic(), 7),
+        frame(&create_topic(), 2),
+        frame(&envelope(frame(&create_topic(), 7)), 0),
+    ]);
+    frames
+}
+
+#[test]
+fn every_valid_request_gets_a_response_from_the_leader_and_from_a_standby() {
+    for bench in [
+        Bench::leader(),
+        Bench::of("1@localhost:9093,2@localhost:9094"),
+    ] {
+        for frame in valid_frames() {
+            assert!(bench.clone().exchange(frame.clone()).is_ok(), "{frame:?}");
+        }
+    }
+}
+
+/// Whatever a connection sends, each of its frames gets one response or is rejected, and a rejected one changes nothing.
+#[test]
+fn fuzzed_streams() {
+    let (bench, valid) = (
+        std::panic::AssertUnwindSafe(Bench::leader()),
+        valid_frames(),
+    );
+    bolero::check!()
+        .with_iterations(3_000)
+        .for_each(|bytes: &[u8]| {
+            let mut dice = Dice::new(bytes);
+            let frame = dice.one(&valid);
+            let mut stream = BytesMut::from(&(frame.len() as u32).to_be_bytes()[..]);
+            stream.extend_from_slice(frame);
+            for _ in 0..dice.below(4) {
+                let at = dice.below(stream.len());
+                stream[at] = dice.below(256) as u8;
+            }
+            stream.extend_from_slice(dice.raw(64));
+            let mut bench = bench.clone();
+            while let Ok(Some(frame)) =
+                FrameLimit(live::limits::MAX_REQUEST_BYTES).next_frame(&mut stream)
+            {
+                let (mut server, waiting) = (Server::default(), bench.node.inbox_length());
+                let step = server.handle(
+                    &mut bench.node,
+                    bench.now,
+                    &Input::Request(0, frame),
+                    &mut bench.disk,
+                );
+                match &step.outputs[..] {
+                    [Output::Respond(0, Err(_))] => {
+                        return assert_eq!(bench.node.inbox_length(), waiting);
+                    }
+                    [Output::Respond(0, Ok(_))] => {}
+                    _ => assert_eq!(
+                        bench
+                            .run(&mut server, Vec::new(), Time::from_secs(40))
+                            .len(),
+                        1
+                    ),
+                }
+            }
+        });
+}
