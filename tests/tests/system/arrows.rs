@@ -16,8 +16,8 @@ const LAYERS: &[&[&str]] = &[
     &["image", "raft", "storage-tool"],
     &["quorum-controller"],
     &["node"],
-    &["world", "invariants"],
-    &["scenario"],
+    &["world", "invariants", "server"],
+    &["scenario", "live"],
     &["engine"],
     &["search", "terminal"],
     &["rehearse", "viewer"],
@@ -54,6 +54,11 @@ const ALLOWED: &[(&str, &str)] = &[
         "node",
         "config determinism disk image listener protocol quorum-controller raft raft-log records releases",
     ),
+    ("server", "determinism disk node protocol records releases"),
+    (
+        "live",
+        "config determinism disk node protocol raft raft-log releases server",
+    ),
     (
         "world",
         "config determinism disk image node protocol quorum-controller raft raft-log records releases",
@@ -77,13 +82,18 @@ const EDGE: &[(&str, &[&str])] = &[
     ("clap", &["files", "cli"]),
     ("comfy-table", &["cli"]),
     ("ratatui", &["tui"]),
-    ("serde", &["raft-log", "viewer", "files", "campaign", "cli"]),
+    (
+        "serde",
+        &["raft-log", "viewer", "files", "campaign", "cli", "live"],
+    ),
     (
         "serde_json",
-        &["raft-log", "viewer", "files", "drive", "campaign", "cli"],
+        &[
+            "raft-log", "viewer", "files", "drive", "campaign", "cli", "live",
+        ],
     ),
     ("rayon", &["campaign", "cli"]),
-    ("tokio", &[]),
+    ("tokio", &["live"]),
 ];
 
 struct Package {

@@ -1,0 +1,160 @@
+//! The metadata log directory of a live node: Kafka's lock, and a mark of how far live nodes have written the log.
+
+use std::fs::{File, OpenOptions};
+use std::io::{self, Seek as _, Write as _};
+
+use bytes::Bytes;
+use disk::{Disk, DiskError, Entry, EntryKind, Operation, StdDisk, path};
+use raft_log::FileKind;
+use raft_log::file::read_if_exists;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use rustix::fs::{FlockOperation, fcntl_lock};
+
+use crate::error::LiveError;
+
+pub(crate) const LOCK: &str = ".lock";
+/// It is inside the folder of the log, so that it is copied and removed with it. Kafka ignores it.
+const MARK: &str = "kraftsim-live";
+
+/// The real disk, for the one process that has the lock.
+pub(crate) struct Directory {
+    disk: StdDisk,
+    _lock: File,
+    mark_path: String,
+    mark: Option<File>,
+}
+
+/// Java locks files with `fcntl`, which does not see the `flock` of the standard library.
+fn try_lock(file: &File) -> io::Result<()> {
+    fcntl_lock(file, FlockOperation::NonBlockingLockExclusive).map_err(|error| match error {
+        rustix::io::Errno::AGAIN | rustix::io::Errno::ACCESS => {
+            io::Error::other("another process holds it")
+        }
+        other => other.into(),
+    })
+}
+
+/// The name of the last segment that is not empty, with its size; `None` if there is none.
+fn log_end(entries: &[Entry]) -> Option<String> {
+    entries
+        .iter()
+        .rev()
+        .find_map(|entry| match (FileKind::of_name(&entry.name), entry.kind) {
+            (FileKind::Segment, EntryKind::File { size: size @ 1.. }) => {
+                Some(position(&entry.name, size))
+            }
+            _ => None,
+        })
+}
+
+/// All positions have the same length, and their order as text is that of the log.
+fn position(segment: &str, size: u64) -> String {
+    format!("{segment} {size:020}\n")
+}
+
+fn is_snapshot(entry: &Entry) -> bool {
+    raft_log::checkpoint::parse_name(&entry.name)
+        .is_ok_and(|name| name.is_some_and(|name| name.id.offset > 0))
+}
+
+impl Directory {
+    pub(crate) fn open(dir: &str, allows_foreign_log: bool) -> Result<Self, LiveError> {
+        let mut disk = StdDisk::new();
+        if disk
+            .size(&path::join(dir, config::meta_properties::FILE_NAME))?
+            .is_none()
+        {
+            return Err(LiveError::NotFormatted {
+                dir: dir.to_owned(),
+            });
+        }
+        let path = path::join(dir, LOCK);
+        let lock = open(&path).and_then(|file| try_lock(&file).map(|()| file));
+        let lock = lock.map_err(|error| LiveError::Lock { path, error })?;
+        let log_dir = path::join(dir, METADATA_LOG_DIR_NAME);
+        let mut directory = Directory {
+            disk,
+            _lock: lock,
+            mark_path: path::join(&log_dir, MARK),
+            mark: None,
+        };
+        let entries = match disk.list(&log_dir) {
+            Err(DiskError::NotFound { .. }) => Vec::new(),
+            entries => entries?,
+        };
+        let is_used = log_end(&entries).is_some() || entries.iter().any(is_snapshot);
+        let end = log_end(&entries).unwrap_or_else(|| position(&format!("{:020}.log", 0), 0));
+        let mark = read_if_exists(&mut disk, &directory.mark_path)?;
+        let is_own =
+            mark.is_some_and(|mark| mark.len() == end.len() && end.as_bytes() <= &mark[..]);
+        if is_used && !is_own && !allows_foreign_log {
+            return Err(LiveError::ForeignLog {
+                dir: dir.to_owned(),
+            });
+        }
+        disk.create_dir_all(&log_dir)?;
+        directory.write_mark(&end)?;
+        Ok(directory)
+    }
+
+    /// The mark is written before the log grows, so that `kill -9` cannot leave more log than mark. It is not synced: after a power
+    /// loss, the log may count as foreign.
+    fn write_mark(&mut self, position: &str) -> disk::Result<()> {
+        let mut write = || -> io::Result<()> {
+            let file = match &mut self.mark {
+                Some(file) => file,
+                None => self.mark.insert(open(&self.mark_path)?),
+            };
+            file.rewind()?;
+            file.write_all(position.as_bytes())?;
+            file.set_len(position.len() as u64)
+        };
+        write().map_err(|error| DiskError::Failed {
+            operation: Operation::Append,
+            path: self.mark_path.clone(),
+            reason: error.to_string(),
+        })
+    }
+}
+
+fn open(path: &str) -> io::Result<File> {
+    OpenOptions::new()
+        .create(true)
+        .truncate(false)
+        .write(true)
+        .open(path)
+}
+
+macro_rules! delegate {
+    ($($name:ident($($argument:ident: $kind:ty),*) -> $result:ty;)*) => {$(
+        fn $name(&mut self, $($argument: $kind),*) -> disk::Result<$result> {
+            self.disk.$name($($argument),*)
+        }
+    )*};
+}
+
+impl Disk for Directory {
+    fn append(&mut self, file: &str, bytes: &Bytes) -> disk::Result<()> {
+        if FileKind::of_name(path::file_name(file)) == FileKind::Segment {
+            let size = self.disk.size(file)?.unwrap_or(0) + bytes.len() as u64;
+            self.write_mark(&position(path::file_name(file), size))?;
+        }
+        self.disk.append(file, bytes)
+    }
+
+    delegate! {
+        list(dir: &str) -> Vec<Entry>;
+        create_dir_all(dir: &str) -> ();
+        create(path: &str) -> ();
+        sync(path: &str) -> ();
+        rename(from: &str, to: &str) -> ();
+        sync_dir(dir: &str) -> ();
+        truncate(path: &str, size: u64) -> ();
+        remove(path: &str) -> ();
+        remove_dir(dir: &str) -> ();
+        read(path: &str) -> Bytes;
+        read_at(path: &str, at: u64, length: u64) -> Bytes;
+        size(path: &str) -> Option<u64>;
+        set_read_only(path: &str) -> ();
+    }
+}

@@ -1,0 +1,273 @@
+//! The start of a live node, and its loop.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io;
+use std::time::{Duration, SystemTime};
+
+use bytes::Bytes;
+use config::ServerConfig;
+use determinism::Time;
+use disk::DiskError;
+use node::{Ended, Node, StartError};
+use releases::Rules;
+use server::{Input, Output, Server};
+use tokio::net::TcpListener;
+use tokio::runtime::{Builder, Runtime};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::mpsc;
+use tokio::task::AbortHandle;
+use tokio::time::{Instant, sleep, sleep_until};
+use tracing::{debug, info, trace};
+
+use crate::directory::Directory;
+use crate::error::LiveError;
+use crate::limits::MAX_CONNECTIONS;
+use crate::network::Network;
+use crate::recording::{Start, Writer};
+use crate::sockets::{self, Event, Outgoing, Responder};
+
+/// Time for the last messages of a process to reach their sockets.
+const LINGER: Duration = Duration::from_millis(50);
+/// `Time::MAX` is no instant.
+const MAX_SLEEP: Time = Time::from_secs(3_600);
+
+/// The guards that a user can turn off.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Options {
+    /// Listen on and connect to other addresses than loopback.
+    pub allow_remote: bool,
+    /// Start on a log that Kafka has written.
+    pub allow_foreign_log: bool,
+}
+
+/// A node that has its port and its directory, and has not started yet.
+pub struct LiveNode {
+    config: ServerConfig,
+    runtime: Runtime,
+    network: Network,
+    listener: TcpListener,
+    directory: Directory,
+}
+
+impl LiveNode {
+    /// Checks the configuration, binds the listener, and locks the directory.
+    pub fn open(config: ServerConfig, options: Options) -> Result<Self, LiveError> {
+        let network = if options.allow_remote {
+            Network::Any
+        } else {
+            Network::Loopback
+        };
+        let address = network.listener(&config)?;
+        let directory = Directory::open(&config.metadata_log_dir, options.allow_foreign_log)?;
+        let runtime = Builder::new_current_thread()
+            .enable_all()
+            .build()
+            .map_err(LiveError::Runtime)?;
+        // Only the first address counts: with another one of `localhost`, a port that is in use would go unnoticed.
+        let bind = async {
+            TcpListener::bind(
+                network
+                    .resolve(&address)
+                    .await?
+                    .get(..1)
+                    .unwrap_or_default(),
+            )
+            .await
+        };
+        let listener = runtime.block_on(bind).map_err(|error| LiveError::Listen {
+            address: address.to_string(),
+            error,
+        })?;
+        Ok(LiveNode {
+            config,
+            runtime,
+            network,
+            listener,
+            directory,
+        })
+    }
+
+    /// Runs until the node has a fatal fault, or has stopped after SIGTERM or SIGINT. `start` gets its wall clock here.
+    pub fn run(
+        mut self,
+        rules: Rules,
+        mut start: Start,
+        record: Option<File>,
+    ) -> Result<Ended, LiveError> {
+        let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        (start.wall_clock_ms, start.properties) =
+            (since_1970.as_millis() as i64, self.config.lines.clone());
+        let began = Instant::now();
+        let node_start = start.node(self.config.clone(), rules);
+        let recording = record
+            .map(|file| Writer::begin(file, start, &self.config, &mut self.directory))
+            .transpose()?;
+        self.runtime.block_on(async {
+            let (events, inbox) = mpsc::channel(MAX_CONNECTIONS);
+            stop_at_signals(&events).map_err(LiveError::Runtime)?;
+            let node =
+                Node::start(node_start, Time::ZERO, &mut self.directory).map_err(|error| {
+                    match error {
+                        StartError::Refused(refusal) => refusal.into(),
+                        StartError::Hangs(reason) => LiveError::Hangs(reason),
+                        StartError::Crashed => DiskError::Crash.into(),
+                    }
+                })?;
+            info!(address = %self.listener.local_addr().map_err(LiveError::Runtime)?, "listens");
+            tokio::spawn(sockets::accept(self.listener, events.clone()));
+            let driver = Driver {
+                node,
+                server: Server::default(),
+                directory: self.directory,
+                recording,
+                began,
+                network: self.network,
+                events,
+                requests: 0,
+                responders: BTreeMap::new(),
+                connections: BTreeMap::new(),
+            };
+            driver.run(inbox).await
+        })
+    }
+}
+
+fn stop_at_signals(events: &mpsc::Sender<Event>) -> io::Result<()> {
+    for kind in [SignalKind::terminate(), SignalKind::interrupt()] {
+        let mut signal = signal(kind)?;
+        let events = events.clone();
+        tokio::spawn(async move {
+            signal.recv().await;
+            info!("shuts down; a leader waits up to 5 s for its successor");
+            events.send(Event::Input(Input::Stop)).await.is_ok()
+        });
+    }
+    Ok(())
+}
+
+struct Driver {
+    node: Node,
+    server: Server,
+    directory: Directory,
+    recording: Option<Writer>,
+    began: Instant,
+    network: Network,
+    events: mpsc::Sender<Event>,
+    requests: u64,
+    responders: BTreeMap<u64, Responder>,
+    connections: BTreeMap<u64, (mpsc::UnboundedSender<Bytes>, AbortHandle)>,
+}
+
+impl Driver {
+    fn now(&self) -> Time {
+        Time::from_micros(self.began.elapsed().as_micros() as u64)
+    }
+
+    /// The node and its disk operations run on the one thread of the runtime. Sockets get their turn between two steps.
+    async fn run(mut self, mut inbox: mpsc::Receiver<Event>) -> Result<Ended, LiveError> {
+        loop {
+            let now = self.now();
+            let (at, _) = self.server.next_due(&self.node, now);
+            let wait = async {
+                if at <= now {
+                    tokio::task::yield_now().await;
+                } else {
+                    sleep_until(
+                        self.began + Duration::from_micros(at.min(now + MAX_SLEEP).as_micros()),
+                    )
+                    .await;
+                }
+            };
+            let event = tokio::select! {
+                event = inbox.recv() => event,
+                () = wait => None,
+            };
+            let mut ended = event
+                .map(|event| self.receive(event))
+                .transpose()?
+                .flatten();
+            let now = self.now();
+            let (at, due) = self.server.next_due(&self.node, now);
+            if ended.is_none() && at <= now {
+                ended = self.step(&due)?;
+            }
+            if let Some(ended) = ended {
+                sleep(LINGER).await;
+                return Ok(ended);
+            }
+        }
+    }
+
+    fn receive(&mut self, event: Event) -> Result<Option<Ended>, LiveError> {
+        match event {
+            Event::Input(input) => self.step(&input),
+            Event::Request(frame, responder) => {
+                self.requests += 1;
+                self.responders.insert(self.requests, responder);
+                self.step(&Input::Request(self.requests, frame))
+            }
+        }
+    }
+
+    fn step(&mut self, input: &Input) -> Result<Option<Ended>, LiveError> {
+        let now = self.now();
+        let step = self
+            .server
+            .handle(&mut self.node, now, input, &mut self.directory);
+        if let Some(recording) = &mut self.recording {
+            recording.step(now, input, step.hash)?;
+        }
+        for message in &step.traffic {
+            let verb = if message.is_received {
+                "receives"
+            } else {
+                "sends"
+            };
+            trace!(
+                peer = message.peer.map(|id| id.0),
+                "{verb} {}", message.kind
+            );
+        }
+        for output in step.outputs {
+            self.carry_out(output);
+        }
+        Ok(step.ended)
+    }
+
+    /// A channel without a receiver belongs to a connection that has ended, so its frames are dropped.
+    fn carry_out(&mut self, output: Output) {
+        match output {
+            Output::Respond(number, response) => {
+                drop(
+                    self.responders
+                        .remove(&number)
+                        .map(|responder| responder.send(response)),
+                );
+            }
+            Output::Connect(number, to) => {
+                let (sender, requests) = mpsc::unbounded_channel();
+                let connection = Outgoing {
+                    number,
+                    requests,
+                    events: self.events.clone(),
+                };
+                let task = tokio::spawn(connection.run(self.network, to));
+                self.connections
+                    .insert(number, (sender, task.abort_handle()));
+            }
+            Output::Send(number, frame) => drop(
+                self.connections
+                    .get(&number)
+                    .map(|(sender, _)| sender.send(frame)),
+            ),
+            Output::Disconnect(number) => {
+                if let Some((_, task)) = self.connections.remove(&number) {
+                    task.abort();
+                }
+            }
+            other => debug!(?other, "ignores an unknown output"),
+        }
+    }
+}

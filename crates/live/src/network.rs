@@ -1,0 +1,146 @@
+//! Which addresses a live node may use.
+
+use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use config::{ProcessRole, ServerConfig};
+use protocol::Address;
+
+use crate::error::LiveError;
+
+const PLUG_INS: [&str; 3] = [
+    "authorizer.class.name",
+    "create.topic.policy.class.name",
+    "alter.config.policy.class.name",
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Network {
+    Loopback,
+    Any,
+}
+
+/// Decides without DNS, because a query would already leave the machine.
+fn loopback_addresses(host: &str) -> Vec<IpAddr> {
+    if host.eq_ignore_ascii_case("localhost") {
+        return vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
+    }
+    host.parse()
+        .into_iter()
+        .filter(IpAddr::is_loopback)
+        .collect()
+}
+
+impl Network {
+    /// The socket addresses to try. Peers can name any address, so each connection asks again.
+    pub(crate) async fn resolve(
+        self,
+        Address { host, port }: &Address,
+    ) -> io::Result<Vec<SocketAddr>> {
+        let loopback = loopback_addresses(host);
+        match self {
+            _ if !loopback.is_empty() => Ok(loopback
+                .into_iter()
+                .map(|ip| SocketAddr::new(ip, *port))
+                .collect()),
+            Network::Any => Ok(tokio::net::lookup_host((&**host, *port)).await?.collect()),
+            Network::Loopback => Err(io::Error::new(
+                io::ErrorKind::PermissionDenied,
+                "it is no loopback address; see --allow-remote",
+            )),
+        }
+    }
+
+    /// Refuses what a live node would silently not do. Returns the address of its listener.
+    pub(crate) fn listener(self, config: &ServerConfig) -> Result<Address, LiveError> {
+        let unsupported = |key, supported| Err(LiveError::Unsupported { key, supported });
+        if config.has_role(ProcessRole::Broker) {
+            return unsupported("process.roles", "the role controller");
+        }
+        let is_set = |key: &&str| {
+            config
+                .lines
+                .get(*key)
+                .is_some_and(|name| !name.trim().is_empty())
+        };
+        if let Some(key) = PLUG_INS.into_iter().find(is_set) {
+            return unsupported(key, "clusters without an authorizer or a policy");
+        }
+        let [listener] = config.controller_listeners().collect::<Vec<_>>()[..] else {
+            return unsupported("listeners", "one controller listener");
+        };
+        if listener.security_protocol != "PLAINTEXT" {
+            return unsupported("listener.security.protocol.map", "PLAINTEXT");
+        }
+        let Ok(port @ 1..) = u16::try_from(listener.port) else {
+            return unsupported("listeners", "the ports 1 to 65535");
+        };
+        let host = match listener.host.as_deref() {
+            _ if self == Network::Loopback && listener.binds_everywhere() => "127.0.0.1",
+            host => host.unwrap_or("0.0.0.0"),
+        };
+        let voters = config
+            .quorum_voters
+            .iter()
+            .map(|(_, at)| ("controller.quorum.voters", &*at.host));
+        let servers = config
+            .quorum_bootstrap_servers
+            .iter()
+            .map(|at| ("controller.quorum.bootstrap.servers", &*at.host));
+        let advertised = config.advertised_listeners.iter().flatten();
+        let advertised =
+            advertised.filter_map(|one| Some(("advertised.listeners", one.host.as_deref()?)));
+        let mut hosts = [("listeners", host)]
+            .into_iter()
+            .chain(advertised)
+            .chain(voters)
+            .chain(servers);
+        match hosts
+            .find(|(_, host)| self == Network::Loopback && loopback_addresses(host).is_empty())
+        {
+            Some((key, host)) => Err(LiveError::NotLoopback {
+                key,
+                host: host.escape_debug().to_string(),
+            }),
+            None => Ok(Address::new(host, port)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_loopback_is_resolved_without_the_flag() {
+        for host in ["127.0.0.1", "127.9.9.9", "::1", "LocalHost"] {
+            let found = Network::Loopback
+                .resolve(&Address::new(host, 9))
+                .await
+                .unwrap();
+            assert!(
+                !found.is_empty() && found.iter().all(|at| at.ip().is_loopback()),
+                "{host}"
+            );
+        }
+        for host in [
+            "192.0.2.1",
+            "0.0.0.0",
+            "::",
+            "localhost.invalid",
+            "127.0.0.1.invalid",
+            "",
+        ] {
+            let refused = Network::Loopback
+                .resolve(&Address::new(host, 9))
+                .await
+                .unwrap_err();
+            assert_eq!(refused.kind(), io::ErrorKind::PermissionDenied, "{host}");
+        }
+        let allowed = Network::Any
+            .resolve(&Address::new("192.0.2.1", 9))
+            .await
+            .unwrap();
+        assert_eq!(allowed, ["192.0.2.1:9".parse().unwrap()]);
+    }
+}

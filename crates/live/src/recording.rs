@@ -1,0 +1,234 @@
+//! The inputs of a live node as JSON lines: first a [`Start`], then one line for each step.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, Read as _, Write as _};
+use std::sync::Arc;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use bytes::Bytes;
+use config::ServerConfig;
+use determinism::{Rng, Time};
+use disk::{Disk, EntryKind, path};
+use node::{NodeConfig, NodeRng, NodeStart, Parts};
+use raft_log::FileKind;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use releases::Rules;
+use serde::{Deserialize, Serialize};
+use server::Input;
+
+use crate::directory::LOCK;
+use crate::error::LiveError;
+use crate::limits::MAX_RECORDED_FILE_BYTES;
+
+const VERSION: u64 = 1;
+/// The first line is the longest: its files in base64, and the configuration.
+const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
+
+/// All that decides how a node starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Start {
+    #[serde(rename = "kraftsim-live")]
+    version: u64,
+    /// The name of the release.
+    pub kafka: String,
+    /// The known bugs that were added.
+    pub with: Vec<String>,
+    /// The known bugs that were removed.
+    pub without: Vec<String>,
+    /// The content of `server.properties`.
+    pub properties: BTreeMap<String, String>,
+    pub seed: u64,
+    /// The wall clock at time zero, in ms since 1970.
+    pub wall_clock_ms: i64,
+    /// Paths with their contents in base64.
+    files: BTreeMap<String, String>,
+}
+
+impl Start {
+    /// The start of a node with this configuration and these rules.
+    pub fn node(&self, config: ServerConfig, rules: Rules) -> NodeStart {
+        NodeStart {
+            config: Arc::new(NodeConfig::new(config)),
+            rules: Arc::new(rules),
+            // Only with these parts do the sessions of brokers expire.
+            parts: Parts::AllRoles,
+            chance: NodeRng::from_rng(Rng::from_seed(self.seed)),
+            wall_clock: raft::WallClock::starting_at(self.wall_clock_ms),
+        }
+    }
+
+    /// The files that the node found, by their paths.
+    pub fn files(&self) -> Result<Vec<(String, Bytes)>, RecordingError> {
+        let files = self
+            .files
+            .iter()
+            .map(|(path, content)| Ok((path.clone(), decoded(content, 1)?)));
+        files.collect()
+    }
+
+    fn read_files(&mut self, config: &ServerConfig, disk: &mut impl Disk) -> Result<(), LiveError> {
+        let dir = &config.metadata_log_dir;
+        let mut bytes = 0;
+        for folder in config
+            .all_directories()
+            .into_iter()
+            .chain([path::join(dir, METADATA_LOG_DIR_NAME)])
+        {
+            for entry in disk.list(&folder)? {
+                // Closing any handle of the lock file would release the lock. Indexes are large, and only their names are read.
+                let EntryKind::File { size } = entry.kind else {
+                    continue;
+                };
+                let file = path::join(&folder, &entry.name);
+                let content =
+                    if entry.name == LOCK || FileKind::of_name(&entry.name) == FileKind::Index {
+                        Bytes::new()
+                    } else if bytes + size > MAX_RECORDED_FILE_BYTES {
+                        return Err(LiveError::TooLargeToRecord { dir: dir.clone() });
+                    } else {
+                        disk.read(&file)?
+                    };
+                bytes += content.len() as u64;
+                self.files.insert(file, BASE64_STANDARD.encode(content));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// An input with its time, and the hash of the step that it caused.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct RecordedStep {
+    pub at: Time,
+    pub input: Input,
+    pub hash: u64,
+}
+
+pub(crate) struct Writer(File);
+
+impl Writer {
+    pub(crate) fn begin(
+        file: File,
+        mut start: Start,
+        config: &ServerConfig,
+        disk: &mut impl Disk,
+    ) -> Result<Self, LiveError> {
+        start.version = VERSION;
+        start.read_files(config, disk)?;
+        let mut writer = Writer(file);
+        writer.line(&start)?;
+        Ok(writer)
+    }
+
+    pub(crate) fn step(&mut self, at: Time, input: &Input, hash: u64) -> Result<(), LiveError> {
+        let (name, number, frame) = input.parts();
+        self.line(&(
+            at.as_micros(),
+            name,
+            number,
+            BASE64_STANDARD.encode(frame),
+            hash,
+        ))
+    }
+
+    /// There is no buffer, so that `kill -9` loses no step whose outputs were sent.
+    fn line(&mut self, value: &impl Serialize) -> Result<(), LiveError> {
+        let mut line = serde_json::to_vec(value).expect("all keys are strings");
+        line.push(b'\n');
+        self.0.write_all(&line).map_err(LiveError::Record)
+    }
+}
+
+/// Why a recording cannot be read.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RecordingError {
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    #[error("line {line}: {problem}")]
+    Malformed { line: u64, problem: &'static str },
+    #[error("version {0}, which a newer kraftsim wrote")]
+    Version(u64),
+}
+
+fn decoded(text: &str, line: u64) -> Result<Bytes, RecordingError> {
+    let problem = "content that is not base64";
+    BASE64_STANDARD
+        .decode(text)
+        .map(Bytes::from)
+        .map_err(|_| RecordingError::Malformed { line, problem })
+}
+
+/// Reads a recording step by step. A last line without its end is what `kill -9` leaves, and is ignored.
+#[derive(Debug)]
+pub struct Reader<R> {
+    input: R,
+    line: u64,
+    at: Time,
+}
+
+impl<R: BufRead> Reader<R> {
+    /// Reads the first line.
+    pub fn open(input: R) -> Result<(Start, Self), RecordingError> {
+        let mut reader = Reader {
+            input,
+            line: 0,
+            at: Time::ZERO,
+        };
+        let first = reader.read_line()?.unwrap_or_default();
+        let no_start = |_| reader.malformed("not the start of a node");
+        let fields: serde_json::Value = serde_json::from_slice(&first).map_err(no_start)?;
+        if let Some(version) = fields["kraftsim-live"]
+            .as_u64()
+            .filter(|version| *version > VERSION)
+        {
+            return Err(RecordingError::Version(version));
+        }
+        Ok((serde_json::from_value(fields).map_err(no_start)?, reader))
+    }
+
+    /// The number of the line that was read last.
+    pub fn line(&self) -> u64 {
+        self.line
+    }
+
+    /// The next step; `None` at the end.
+    pub fn next_step(&mut self) -> Result<Option<RecordedStep>, RecordingError> {
+        let Some(line) = self.read_line()? else {
+            return Ok(None);
+        };
+        let (micros, name, number, frame, hash): (u64, String, u64, String, u64) =
+            serde_json::from_slice(&line).map_err(|_| self.malformed("not a step"))?;
+        let input = Input::of_parts(&name, number, decoded(&frame, self.line)?)
+            .ok_or_else(|| self.malformed("an unknown input"))?;
+        let at = Time::from_micros(micros);
+        if at < std::mem::replace(&mut self.at, at) {
+            return Err(self.malformed("a time before that of the last step"));
+        }
+        Ok(Some(RecordedStep { at, input, hash }))
+    }
+
+    fn read_line(&mut self) -> Result<Option<Vec<u8>>, RecordingError> {
+        let mut line = Vec::new();
+        self.line += 1;
+        if (&mut self.input)
+            .take(MAX_LINE_BYTES)
+            .read_until(b'\n', &mut line)? as u64
+            == MAX_LINE_BYTES
+        {
+            return Err(self.malformed("a line that is too long"));
+        }
+        Ok(line.ends_with(b"\n").then_some(line))
+    }
+
+    fn malformed(&self, problem: &'static str) -> RecordingError {
+        RecordingError::Malformed {
+            line: self.line,
+            problem,
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! One task for each connection. They pass frames to the loop of the node and back.
+
+use std::io;
+use std::sync::Arc;
+
+use bytes::{Bytes, BytesMut};
+use protocol::Address;
+use protocol::wire::frame::FrameLimit;
+use server::{Input, Rejection};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{Semaphore, mpsc, oneshot};
+use tokio::time::{Duration, sleep, timeout};
+use tracing::{debug, warn};
+
+use crate::limits::{MAX_CONNECTIONS, MAX_IDLE, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES};
+use crate::network::Network;
+
+/// `accept` fails again at once while the process has too many open files.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
+
+pub(crate) type Responder = oneshot::Sender<Result<Bytes, Rejection>>;
+
+pub(crate) enum Event {
+    Request(Bytes, Responder),
+    Input(Input),
+}
+
+/// The next frame; `None` at the end of the stream. The buffer grows with the bytes that arrive, not with the size that is claimed.
+/// No byte is lost if the future is dropped.
+async fn read_frame(
+    stream: &mut (impl AsyncRead + Unpin),
+    buffer: &mut BytesMut,
+    limit: usize,
+) -> io::Result<Option<Bytes>> {
+    loop {
+        let frame = FrameLimit(limit).next_frame(buffer);
+        if let Some(frame) =
+            frame.map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))?
+        {
+            return Ok(Some(frame));
+        }
+        buffer.reserve(4096);
+        if stream.read_buf(buffer).await? == 0 {
+            return Ok(None);
+        }
+    }
+}
+
+pub(crate) async fn accept(listener: TcpListener, events: mpsc::Sender<Event>) {
+    let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    loop {
+        let (stream, from) = match listener.accept().await {
+            Ok(accepted) => accepted,
+            Err(error) => {
+                warn!(%error, "cannot accept a connection");
+                sleep(ACCEPT_BACKOFF).await;
+                continue;
+            }
+        };
+        let Ok(slot) = slots.clone().try_acquire_owned() else {
+            warn!(%from, "closes a connection: {MAX_CONNECTIONS} are open");
+            continue;
+        };
+        let events = events.clone();
+        tokio::spawn(async move {
+            match serve(stream, &events).await {
+                Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                    warn!(%from, "closes a connection: {}", error.to_string().escape_debug());
+                }
+                Err(error) => debug!(%from, %error, "a connection has ended"),
+                Ok(()) => {}
+            }
+            drop(slot);
+        });
+    }
+}
+
+async fn serve(mut stream: TcpStream, events: &mpsc::Sender<Event>) -> io::Result<()> {
+    stream.set_nodelay(true)?;
+    let mut buffer = BytesMut::new();
+    while timeout(MAX_IDLE, serve_one(&mut stream, &mut buffer, events)).await?? {}
+    Ok(())
+}
+
+/// Returns whether there was a request.
+async fn serve_one(
+    stream: &mut TcpStream,
+    buffer: &mut BytesMut,
+    events: &mpsc::Sender<Event>,
+) -> io::Result<bool> {
+    let Some(request) = read_frame(stream, buffer, MAX_REQUEST_BYTES).await? else {
+        return Ok(false);
+    };
+    let (responder, response) = oneshot::channel();
+    events
+        .send(Event::Request(request, responder))
+        .await
+        .map_err(|_| io::ErrorKind::BrokenPipe)?;
+    let response = response.await.map_err(|_| io::ErrorKind::BrokenPipe)?;
+    let response =
+        response.map_err(|rejection| io::Error::new(io::ErrorKind::InvalidData, rejection))?;
+    stream.write_all(&response).await?;
+    Ok(true)
+}
+
+/// A connection of the node to another one.
+pub(crate) struct Outgoing {
+    pub(crate) number: u64,
+    pub(crate) requests: mpsc::UnboundedReceiver<Bytes>,
+    pub(crate) events: mpsc::Sender<Event>,
+}
+
+impl Outgoing {
+    pub(crate) async fn run(mut self, network: Network, to: Address) {
+        let place = to.to_string();
+        match self.exchange(network, &to).await {
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidData
+                ) =>
+            {
+                warn!("no connection to {}: {error}", place.escape_debug());
+                // Raft would try again, and so warn, every 20 ms.
+                sleep(Duration::from_secs(1)).await;
+            }
+            Err(error) => debug!("no connection to {}: {error}", place.escape_debug()),
+            Ok(()) => {}
+        }
+        // If the node has ended, nobody waits for this.
+        let _ = self
+            .events
+            .send(Event::Input(Input::Disconnected(self.number)))
+            .await;
+    }
+
+    async fn exchange(&mut self, network: Network, to: &Address) -> io::Result<()> {
+        let mut stream = TcpStream::connect(&network.resolve(to).await?[..]).await?;
+        stream.set_nodelay(true)?;
+        let mut buffer = BytesMut::new();
+        loop {
+            tokio::select! {
+                request = self.requests.recv() => match request {
+                    Some(frame) => stream.write_all(&frame).await?,
+                    None => return Ok(()),
+                },
+                response = read_frame(&mut stream, &mut buffer, MAX_RESPONSE_BYTES) => {
+                    let frame = response?.ok_or(io::ErrorKind::UnexpectedEof)?;
+                    let event = Event::Input(Input::Response(self.number, frame));
+                    self.events.send(event).await.map_err(|_| io::ErrorKind::BrokenPipe)?;
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use determinism::Rng;
+
+    use super::*;
+
+    const LIMIT: usize = 40;
+
+    /// The frames of a stream, and whether a bad size ends it.
+    fn expected(mut bytes: &[u8]) -> (Vec<Bytes>, bool) {
+        let mut frames = Vec::new();
+        while let Some((size, rest)) = bytes.split_first_chunk() {
+            let size = u32::from_be_bytes(*size) as usize;
+            let Some((frame, rest)) = rest.split_at_checked(size).filter(|_| size <= LIMIT) else {
+                return (frames, size > LIMIT);
+            };
+            frames.push(Bytes::copy_from_slice(frame));
+            bytes = rest;
+        }
+        (frames, false)
+    }
+
+    #[tokio::test]
+    async fn any_stream_in_any_pieces_gives_the_same_frames() {
+        let mut rng = Rng::from_seed(1);
+        let mut ends = [0, 0];
+        for _ in 0..2_000 {
+            let mut bytes = Vec::new();
+            for _ in 0..rng.below(6) {
+                let size = rng.below(LIMIT as u64 + 3);
+                bytes.extend((size as u32).to_be_bytes());
+                bytes.extend((0..size + rng.below(12) / 11).map(|_| rng.below(256) as u8));
+            }
+            bytes.truncate(bytes.len().saturating_sub(rng.below(3) as usize));
+            let (mut writer, mut reader) = tokio::io::duplex(rng.range(1, 9) as usize);
+            let sent = bytes.clone();
+            tokio::spawn(async move { writer.write_all(&sent).await });
+            let (mut frames, mut buffer) = (Vec::new(), BytesMut::new());
+            let is_refused = loop {
+                match read_frame(&mut reader, &mut buffer, LIMIT).await {
+                    Ok(Some(frame)) => frames.push(frame),
+                    end => break end.is_err(),
+                }
+            };
+            ends[usize::from(is_refused)] += 1;
+            assert_eq!((frames, is_refused), expected(&bytes), "{bytes:?}");
+        }
+        assert!(ends.iter().all(|count| *count > 100), "{ends:?}");
+    }
+}
