@@ -4,8 +4,8 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::command::{
     bench, completions, diagnose, drive, examples, exhaust, explain, explore, feature_dependencies,
-    format, info, inspect, man, matrix, migrate, playground, random_uuid, rehearse, replay, run,
-    shrink, step, sweep, version_mapping,
+    format, info, inspect, live, man, matrix, migrate, playground, random_uuid, rehearse, replay,
+    run, shrink, step, sweep, version_mapping,
 };
 use terminal::{CommandError, Console, Exit};
 
@@ -59,6 +59,8 @@ pub enum CliCommand {
     Playground(playground::PlaygroundArgs),
     /// Control replicas and controllers step by step with a schedule of JSON lines
     Drive(drive::DriveArgs),
+    /// Run one controller on real sockets and a real disk, as a voter among real Kafka controllers; for laboratories only
+    Live(live::LiveArgs),
     /// Show which bootstrap records are written, for every formatter, server release and kind of quorum
     Matrix(matrix::MatrixArgs),
     /// Show the content of a metadata directory, of a file in it, or of an archive
@@ -101,6 +103,7 @@ impl CliCommand {
             CliCommand::Step(args) => step::run(args, console),
             CliCommand::Playground(args) => playground::run(args, console),
             CliCommand::Drive(args) => drive::run(args, console),
+            CliCommand::Live(args) => live::run(args, console),
             CliCommand::Matrix(args) => matrix::run(args, console),
             CliCommand::Inspect(args) => inspect::run(args, console),
             CliCommand::Format(args) => format::run(args, console),

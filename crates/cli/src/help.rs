@@ -15,7 +15,10 @@ const GROUPS: [(&str, &[&str]); 7] = [
         "Search for bugs",
         &["explore", "merge", "exhaust", "shrink", "sweep"],
     ),
-    ("Compare releases", &["matrix", "drive"]),
+    (
+        "Compare releases, and with real Kafka",
+        &["matrix", "drive", "live"],
+    ),
     (
         "Do what kafka-storage does",
         &[

@@ -2,7 +2,7 @@
 
 // What the table says of a node: its state by the events, and by the recorded changes.
 const FACTS = [
-  ["process", (node) => (node.up ? node.release : node.why ? `down: ${node.why}` : "down")],
+  ["process", (node) => (node.up ? node.release : node.isUnobserved ? "not recorded" : node.why ? `down: ${node.why}` : "down")],
   ["role", (node) => node.role || "–"],
   ["epoch", (node) => node.epoch ?? "–"],
   ["high watermark", (node) => node.committed ?? "unknown"],
@@ -38,7 +38,7 @@ function showGlance(run, before, after) {
   const workOf = (node) => (node.isOnlyBroker ? `broker ${node.broker}` : `${node.active === null ? "standby" : "active"} controller`);
   const linesOf = (node) => (node.up
     ? [node.role ? `${node.role}, epoch ${node.epoch}` : "starts", `${workOf(node)}, ${node.release}`, `high watermark ${node.committed ?? "unknown"}`]
-    : ["down", node.why]);
+    : [node.isUnobserved ? "not recorded" : "down", node.why]);
   by("glance").style.setProperty("--lane", `${LANE}px`);
   by("glance").replaceChildren(element("p", "After the selected event", "soft"), ...run.nodes.map((id) => {
     const lane = element("div"), old = linesOf(before.get(id));

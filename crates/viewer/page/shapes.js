@@ -134,7 +134,9 @@ function messagesOf(run, least = 0) {
     const event = run.events[at], kind = event[2];
     if (kind !== "send" && kind !== "receive" && kind !== "lose" && kind !== "start") continue;
     const { 0: time, 1: id, 3: other, 4: name, 5: arrives } = event;
-    if (kind === "send") {
+    // Only one end of such a message is recorded.
+    if (run.unobserved?.includes(other)) messages.push({ from: kind === "send" ? id : other, to: kind === "send" ? other : id, kind: name, left: at, came: at, arrives: time });
+    else if (kind === "send") {
       const message = { from: id, to: other, kind: name, left: at, came: null, arrives };
       messages.push(message);
       queue(name, id, other).push(message);

@@ -8,7 +8,7 @@ class States {
   constructor(run) {
     this.run = run;
     this.distance = Math.max(500, Math.ceil(run.events.length / 64));
-    this.kept = [new Map(run.nodes.map((id) => [id, freshNode()]))];
+    this.kept = [new Map(run.nodes.map((id) => [id, { ...freshNode(), isUnobserved: run.unobserved?.includes(id) }]))];
   }
 
   // The nodes after the event with this index; -1 means before the first event. States are stored when they are first passed.

@@ -28,6 +28,7 @@ const OBSTACLES = {
 
 // Why the page offers no scenario file, and what to do instead.
 function adviceOf(run) {
+  if (savedOf(run).obstacle === "no-scenario") return ["This run has no scenario that could be saved or changed."];
   const why = `This scenario cannot be saved from the page: ${OBSTACLES[savedOf(run).obstacle]}. `, code = (text) => element("code", text);
   if (run.request) return [why, "Copy link keeps this run. For the command line, make the same changes to the original scenario, and run it with ", code("--bless"), " once."];
   if (by("result") && ABOUT.made_by) return [why, "To get it with its files, run ", code(`${ABOUT.made_by} --write DIR`), ", then ", code(`kraftsim run ${shellWord(`DIR/${run.file}`)}`), "."];

@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::playback::{
-    Changed, Files, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
+    Changed, Files, Left, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
 };
 use releases::Release;
 use scenario::{Place, Scenario};
@@ -97,7 +97,10 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("file", file)?;
         map.serialize_entry("title", &outcome.title)?;
         map.serialize_entry("text", text)?;
-        let saved = if loaded.is_empty() {
+        let has_scenario = !scenario.lines.is_empty() || loaded.is_empty();
+        let saved = if !has_scenario {
+            Saved::Obstacle(Obstacle::NoScenario)
+        } else if loaded.is_empty() {
             Saved::of(text, scenario, options, outcome, self.embedding)
         } else {
             Saved::Obstacle(Obstacle::LoadsFiles)
@@ -107,17 +110,7 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("held", &self.held)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
-        let nodes: Vec<i32> = outcome.left.iter().map(|left| left.node.0).collect();
-        map.serialize_entry("nodes", &nodes)?;
-        let only_brokers = outcome.left.iter().filter(|left| {
-            left.properties
-                .get("process.roles")
-                .is_some_and(|roles| roles.trim() == "broker")
-        });
-        let only_brokers: Vec<i32> = only_brokers.map(|left| left.node.0).collect();
-        if !only_brokers.is_empty() {
-            map.serialize_entry("onlyBrokers", &only_brokers)?;
-        }
+        nodes(&mut map, outcome)?;
         let commands = scenario
             .statements()
             .zip(&outcome.began)
@@ -128,7 +121,7 @@ impl Serialize for PageRun<'_> {
         });
         let max_bytes = self.budget.map_or(0, |budget| budget.file_bytes);
         let files = self.embedding.encode(loaded, max_bytes);
-        map.serialize_entry("files", &files.as_ref().ok())?;
+        map.serialize_entry("files", &files.as_ref().ok().filter(|_| has_scenario))?;
         map.serialize_entry("commands", &commands.collect::<Vec<_>>())?;
         let failures = outcome
             .failures
@@ -142,7 +135,12 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("cause", &cause)?;
         let mut omissions = self.history(&mut map, &selection)?;
         let is_masked = self.embedding == Embedding::Redacted && !loaded.is_empty();
-        omissions.extend(files.err().or(is_masked.then_some(Omission::Secrets)));
+        omissions.extend(
+            files
+                .err()
+                .or(is_masked.then_some(Omission::Secrets))
+                .filter(|_| has_scenario),
+        );
         let omissions: Vec<String> = omissions.into_iter().map(Omission::text).collect();
         map.serialize_entry("omissions", &omissions)?;
         map.end()
@@ -205,6 +203,33 @@ impl PageRun<'_> {
         map.serialize_entry("bytes", &batches.bytes())?;
         Ok(omissions)
     }
+}
+
+/// All nodes, those with only the broker role, and those of which a live node has seen only messages.
+fn nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
+    let ids = |is_wanted: fn(&Left) -> bool| -> Vec<i32> {
+        outcome
+            .left
+            .iter()
+            .filter(|left| is_wanted(left))
+            .map(|left| left.node.0)
+            .collect()
+    };
+    map.serialize_entry("nodes", &ids(|_| true))?;
+    let only_brokers = ids(|left| {
+        left.properties
+            .get("process.roles")
+            .is_some_and(|roles| roles.trim() == "broker")
+    });
+    for (key, ids) in [
+        ("onlyBrokers", only_brokers),
+        ("unobserved", ids(|left| left.properties.is_empty())),
+    ] {
+        if !ids.is_empty() {
+            map.serialize_entry(key, &ids)?;
+        }
+    }
+    Ok(())
 }
 
 /// The options in the form of a request to the simulator.

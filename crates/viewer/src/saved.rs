@@ -23,6 +23,8 @@ pub(crate) enum Saved {
 pub(crate) enum Obstacle {
     /// The scenario reads files, which an empty folder does not have.
     LoadsFiles,
+    /// The run is that of a live node.
+    NoScenario,
     /// The masked text does not repeat the run.
     Secrets,
     /// The run depends on options that no scenario can express.

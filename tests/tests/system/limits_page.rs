@@ -14,6 +14,25 @@ fn constants() -> BTreeMap<&'static str, u64> {
     input_limits()
         .into_iter()
         .chain(scenario_limits())
+        .chain([
+            (
+                "live::limits::MAX_REQUEST_BYTES",
+                live::limits::MAX_REQUEST_BYTES as u64,
+            ),
+            (
+                "live::limits::MAX_RESPONSE_BYTES",
+                live::limits::MAX_RESPONSE_BYTES as u64,
+            ),
+            (
+                "live::limits::MAX_CONNECTIONS",
+                live::limits::MAX_CONNECTIONS as u64,
+            ),
+            ("live::limits::MAX_IDLE", live::limits::MAX_IDLE.as_secs()),
+            (
+                "live::limits::MAX_RECORDED_FILE_BYTES",
+                live::limits::MAX_RECORDED_FILE_BYTES,
+            ),
+        ])
         .collect()
 }
 
@@ -168,6 +187,7 @@ fn every_constant_is_in_the_list() {
     let mut count = 0;
     for file in [
         "crates/files/src/limits.rs",
+        "crates/live/src/limits.rs",
         "crates/terminal/src/diagnosis.rs",
         "crates/scenario/src/limits.rs",
         "crates/disk/src/path.rs",

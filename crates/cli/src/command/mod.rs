@@ -17,6 +17,7 @@ pub mod feature_dependencies;
 pub mod format;
 pub mod info;
 pub mod inspect;
+pub mod live;
 pub mod man;
 pub mod matrix;
 pub mod migrate;

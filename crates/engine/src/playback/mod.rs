@@ -7,6 +7,7 @@
 //! output), [`ScenarioOutcome`]; `keeper` and [`History`] (going back in a run); `recorder` (files and metadata for pages); [`Session`] (a scenario that is made while it runs).
 
 mod executor;
+mod external;
 mod history;
 mod keeper;
 #[cfg(test)]
@@ -25,6 +26,7 @@ pub mod trial;
 mod write;
 
 pub use executor::{LoadFiles, Options, States, run, run_with_shared_files};
+pub use external::ExternalRun;
 pub use history::History;
 pub use keeper::Stop;
 pub use looking::look;

@@ -7,4 +7,5 @@ mod campaigns;
 mod compat;
 mod examples;
 mod inputs;
+mod live_nodes;
 mod terminal_and_signals;

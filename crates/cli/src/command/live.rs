@@ -1,0 +1,91 @@
+//! `kraftsim live`: one controller on real sockets.
+
+mod args;
+mod replay;
+
+use std::io;
+use std::path::Path;
+
+use files::config_file::read_config;
+use files::new_folder::{Access, check_new_file};
+use files::system_draws::random_uuid;
+use live::recording::Start;
+use live::{LiveError, LiveNode, Options};
+use node::Ended;
+use releases::Release;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+use tracing::level_filters::LevelFilter;
+
+pub use self::args::LiveArgs;
+
+const WARNING: &str = "kraftsim live is a laboratory tool: it has no TLS, authentication or authorization, and serves only a part \
+    of Kafka's requests. Do not let it join a cluster whose data matters.";
+
+/// Runs the command.
+pub fn run(args: &LiveArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let default = if args.replay.is_some() {
+        LevelFilter::OFF
+    } else {
+        LevelFilter::INFO
+    };
+    let log = tracing_subscriber::fmt()
+        .with_writer(io::stderr)
+        .log_internal_errors(false);
+    let _log = tracing::subscriber::set_default(
+        log.with_max_level(args.log_level.unwrap_or(default))
+            .finish(),
+    );
+    match (&args.replay, &args.config, args.kafka) {
+        (Some(recording), ..) => replay::run(args, recording, console),
+        (None, Some(config), Some(release)) => serve(args, config, release, console),
+        _ => Err(Diagnosis::new("a live node needs --config and --kafka").into()),
+    }
+}
+
+fn serve(
+    args: &LiveArgs,
+    path: &Path,
+    release: Release,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let at = |diagnosis: Diagnosis| diagnosis.at(path.display().to_string());
+    let refused = |error: LiveError| {
+        let place = match (&error, &args.record) {
+            (LiveError::Record(_), Some(recording)) => recording,
+            _ => path,
+        };
+        Diagnosis::new(error.to_string())
+            .at(place.display().to_string())
+            .advice(error.advice())
+    };
+    let quirks = args.quirks.quirks()?;
+    let rules = quirks
+        .rules(release)
+        .map_err(|error| Diagnosis::new(error.to_string()))?;
+    let config = read_config(&rules, path)?.map_err(|error| {
+        at(Diagnosis::new(error.to_string())).advice("correct the property; Kafka refuses it, too")
+    })?;
+    args.record
+        .iter()
+        .try_for_each(|file| check_new_file(file, "--record"))?;
+    let mut options = Options::default();
+    (options.allow_remote, options.allow_foreign_log) = (args.allow_remote, args.allow_foreign_log);
+    let node = LiveNode::open(config, options).map_err(refused)?;
+    let record = args
+        .record
+        .as_ref()
+        .map(|file| Access::OwnerOnly.new_file(file, "--record"))
+        .transpose()?;
+    let mut start = Start::default();
+    (start.kafka, start.with, start.without) =
+        (release.name().to_owned(), quirks.with, quirks.without);
+    start.seed = u128::from_be_bytes(*random_uuid().as_bytes()) as u64;
+    writeln!(console.err, "{WARNING}")?;
+    if let Some(file) = &args.record {
+        Access::OwnerOnly.warn(file, console);
+    }
+    console.err.flush()?;
+    let ended = node.run(rules, start, record).map_err(refused)?;
+    writeln!(console.err, "{ended}")?;
+    Ok(Exit::failed_if((ended != Ended::Stopped).into()))
+}

@@ -1,0 +1,201 @@
+//! `kraftsim live --replay`: the inputs of a live node again, on a simulated disk.
+
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader, BufWriter, Write as _};
+use std::path::Path;
+
+use config::ServerConfig;
+use determinism::Digest;
+use engine::describe::{counted, visible};
+use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
+use engine::run::Quirks;
+use files::new_folder::{check_new_file, new_file, not_completed};
+use live::recording::{Reader, RecordedStep, RecordingError, Start};
+use node::{Ended, NodeStart};
+use scenario::Scenario;
+use server::{Input, Server};
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+use viewer::{Recording, Report, Status, Verdict};
+
+use super::args::LiveArgs;
+
+const NOT_CHECKED: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
+
+#[derive(Default)]
+struct Replayed {
+    steps: u64,
+    hash: Digest,
+    ended: Option<Ended>,
+    /// The first step with another result, and its line.
+    difference: Option<(u64, RecordedStep)>,
+}
+
+pub(super) fn run(
+    args: &LiveArgs,
+    path: &Path,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let unreadable = |found: String| {
+        Diagnosis::new("the recording cannot be read")
+            .at(path.display().to_string())
+            .expected("a file that `kraftsim live --record` wrote")
+            .found(visible(&found))
+    };
+    let damaged = |error: RecordingError| unreadable(error.to_string());
+    args.report
+        .iter()
+        .try_for_each(|file| check_new_file(file, "--report"))?;
+    let file = disk::regular::open(path)
+        .map_err(|error| unreadable(error.to_string()))?
+        .file;
+    let (start, mut reader) = Reader::open(BufReader::new(file)).map_err(damaged)?;
+    let files = start.files().map_err(damaged)?;
+    let node = node_start(args, &args.quirks.quirks()?, &start).map_err(unreadable)?;
+    let (id, release) = (node.config.node_id(), node.rules.release);
+    let mut run = ExternalRun::start(node, &files);
+    let replayed = replay(&mut run, &mut reader, args.report.is_some()).map_err(damaged)?;
+    if replayed.steps == 0 && replayed.difference.is_none() {
+        let why = run
+            .machine()
+            .down()
+            .map(|down| format!(", because the node does not start: {down}"));
+        return Err(unreadable(format!("no step{}", why.unwrap_or_default())).into());
+    }
+    let mut outcome = run.finish(
+        replayed.ended.as_ref(),
+        replayed.hash.value(),
+        replayed.steps,
+    );
+    outcome.title = Some(format!("Live node {id} on {release}"));
+    let steps = counted(replayed.steps, "step");
+    let (tone, status, headline) = match &replayed.difference {
+        None => (
+            Tone::Good,
+            Status::Passed,
+            format!(
+                "the same outputs: {steps} in {}, hash {:016x}",
+                outcome.simulated, outcome.hash
+            ),
+        ),
+        Some((line, RecordedStep { at, input, .. })) => {
+            let text = format!(
+                "other outputs at line {line} (`{}` at {at}), after {steps} with the same",
+                input.parts().0
+            );
+            (Tone::Bad, Status::Failed, text)
+        }
+    };
+    let end = match (&replayed.ended, &replayed.difference) {
+        (Some(ended), _) => Some(format!("node {id} ends: {}", visible(&ended.to_string()))),
+        (None, None) => Some(format!(
+            "node {id} has not ended: it was killed or still runs, or the recording was cut"
+        )),
+        (None, Some(_)) => None,
+    };
+    writeln!(console.out, "{}", console.paint(tone, &headline))?;
+    end.iter()
+        .try_for_each(|line| writeln!(console.out, "{line}"))?;
+    if let Some(page) = &args.report {
+        let verdict = Verdict::new(status, headline)
+            .details(end)
+            .not_checked([NOT_CHECKED.to_owned()]);
+        write_report(page, path, &verdict, &outcome, files)?;
+        writeln!(console.err, "wrote {}", page.display())?;
+    }
+    Ok(Exit::failed_if(replayed.difference.is_some().into()))
+}
+
+/// The options of the command line replace those of the recording.
+fn node_start(args: &LiveArgs, given: &Quirks, start: &Start) -> Result<NodeStart, String> {
+    let release = args
+        .kafka
+        .map_or_else(|| start.kafka.parse(), Ok)
+        .map_err(|error| error.to_string())?;
+    let merged = |recorded: &[String], same: &[String], opposite: &[String]| {
+        recorded
+            .iter()
+            .filter(|id| !opposite.contains(id))
+            .chain(same)
+            .cloned()
+            .collect()
+    };
+    let quirks = Quirks {
+        with: merged(&start.with, &given.with, &given.without),
+        without: merged(&start.without, &given.without, &given.with),
+    };
+    let rules = quirks.rules(release).map_err(|error| error.to_string())?;
+    let config =
+        ServerConfig::parse(&rules, start.properties.clone()).map_err(|error| error.to_string())?;
+    Ok(start.node(config, rules))
+}
+
+/// Ends at the first difference, because later inputs were reactions to the recorded outputs.
+fn replay(
+    run: &mut ExternalRun,
+    reader: &mut Reader<impl BufRead>,
+    is_observed: bool,
+) -> Result<Replayed, RecordingError> {
+    let (mut server, mut replayed) = (Server::default(), Replayed::default());
+    if is_observed {
+        run.look();
+    }
+    while let Some(recorded) = reader.next_step()? {
+        let step = match replayed.ended {
+            None => run.with_node(recorded.at, |node, disk| {
+                server.handle(node, recorded.at, &recorded.input, disk)
+            }),
+            Some(_) => None,
+        };
+        if is_observed && let Some(step) = &step {
+            if matches!(recorded.input, Input::Run(_)) {
+                run.look();
+            }
+            for message in &step.traffic {
+                run.note_message(
+                    message.peer.unwrap_or(world::ADMINISTRATOR),
+                    message.kind,
+                    message.is_received,
+                );
+            }
+        }
+        let Some(step) = step.filter(|step| step.hash == recorded.hash) else {
+            replayed.difference = Some((reader.line(), recorded));
+            break;
+        };
+        replayed.steps += 1;
+        replayed.hash.write_u64(step.hash);
+        replayed.ended = step.ended;
+    }
+    Ok(replayed)
+}
+
+fn write_report(
+    page: &Path,
+    recording: &Path,
+    verdict: &Verdict,
+    outcome: &ScenarioOutcome,
+    files: Files,
+) -> Result<(), Diagnosis> {
+    let name = recording.display().to_string();
+    let made_by = format!(
+        "kraftsim live --replay {}",
+        engine::describe::shell::path(recording)
+    );
+    let run = Recording {
+        file: &name,
+        text: "# This is the recording of a live node. It has no scenario.\n",
+        scenario: &Scenario { lines: Vec::new() },
+        outcome,
+        options: &Options::default(),
+        // With loaded files, the page redacts secrets and bounds its size.
+        loaded: &BTreeMap::from([(name.clone(), files)]),
+    };
+    let mut report = Report::default();
+    (report.verdict, report.made_by) = (Some(verdict), Some(made_by.as_str()));
+    let mut out = BufWriter::new(new_file(page, "--report")?);
+    report
+        .write(&mut out, &[run])
+        .and_then(|()| out.flush())
+        .map_err(|error| not_completed(page, &error))
+}

@@ -1,0 +1,138 @@
+//! [`ExternalRun`]: the journal and the recorded states of a process whose inputs come from outside the simulation.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::Time;
+use node::{Ended, Node, NodeStart};
+use records::NodeId;
+use world::{Machine, SimDisk, TraceEvent, World};
+
+use super::keeper::Occasion;
+use super::outcome::{Left, ScenarioOutcome};
+use super::recorder::Recorder;
+use crate::observer::{JournalEntry, JournalEvent};
+use crate::run::{Files, Run, Setting};
+
+/// One process on a simulated disk, which the caller drives. Invariants need all nodes, so the outcome has no violations.
+#[derive(Debug)]
+pub struct ExternalRun {
+    run: Run,
+    id: NodeId,
+    recorder: Recorder,
+    peers: BTreeSet<NodeId>,
+}
+
+impl ExternalRun {
+    /// Starts the process at time zero, on a disk with these paths and contents.
+    pub fn start(start: NodeStart, files: &Files) -> Self {
+        let id = start.config.node_id();
+        let mut world = World::manual(0);
+        world.add((*start.config).clone(), (*start.rules).clone());
+        world.set_wall_clock(id, start.wall_clock.millis(Time::ZERO));
+        let disk = world.disk_mut(id).expect("the machine was added");
+        for (path, content) in files {
+            disk.put(path, content.clone());
+        }
+        world.start_manually(id, start.parts, start.chance);
+        let mut run = Run::over(world, Setting::default());
+        run.observer_mut().keep_progress();
+        ExternalRun {
+            run,
+            id,
+            recorder: Recorder::default(),
+            peers: BTreeSet::new(),
+        }
+    }
+
+    /// Calls a function with the process and its disk at this time; `None` if the process did not start.
+    pub fn with_node<T>(
+        &mut self,
+        now: Time,
+        act: impl FnOnce(&mut Node, &mut SimDisk) -> T,
+    ) -> Option<T> {
+        let world = self.run.world_mut();
+        world.set_clock(now);
+        world.with_node(self.id, |node, _, disk| act(node, disk))
+    }
+
+    pub fn machine(&self) -> &Machine {
+        self.run
+            .world()
+            .machine(self.id)
+            .expect("the machine was added")
+    }
+
+    /// Records what has changed. Call it after the start, and once after each event of a thread.
+    pub fn look(&mut self) {
+        self.run.look(self.id);
+        self.recorder.see(&self.run, Occasion::Turn);
+    }
+
+    /// Records a message of this kind from `peer`, or to it.
+    pub fn note_message(&mut self, peer: NodeId, kind: &'static str, is_received: bool) {
+        let arrives = self.run.now();
+        self.peers.insert(peer);
+        self.note(JournalEvent::Saw(if is_received {
+            TraceEvent::Arrived { from: peer, kind }
+        } else {
+            TraceEvent::Sent {
+                to: peer,
+                kind,
+                arrives,
+            }
+        }));
+    }
+
+    fn note(&mut self, what: JournalEvent) {
+        let now = self.run.now();
+        self.run.observer_mut().note(now, self.id, what);
+    }
+
+    /// The outcome, in which each peer is a node without events and properties. `hash` and `events` describe the caller's steps.
+    pub fn finish(mut self, ended: Option<&Ended>, hash: u64, events: u64) -> ScenarioOutcome {
+        if let Some(ended) = ended {
+            self.note(JournalEvent::Ended(ended.to_string()));
+        }
+        self.peers.insert(self.id);
+        self.peers.remove(&world::ADMINISTRATOR);
+        let properties = self.machine().config().server().lines.clone();
+        let left = self.peers.iter().map(|node| Left {
+            node: *node,
+            properties: if *node == self.id {
+                properties.clone()
+            } else {
+                BTreeMap::new()
+            },
+            directories: Vec::new(),
+            disk: SimDisk::new(),
+        });
+        let (activations, simulated) = (self.run.observer().activations().to_vec(), self.run.now());
+        let (mut journal, (mut changes, _)) = (self.run.into_journal(), self.recorder.finish());
+        let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
+        let dropped: Vec<usize> = (0..journal.len())
+            .filter(|at| is_violation(&journal[*at]))
+            .collect();
+        journal.retain(|entry| !is_violation(entry));
+        for change in &mut changes {
+            change.entries -= dropped.partition_point(|at| *at < change.entries);
+        }
+        ScenarioOutcome {
+            title: None,
+            printed: Vec::new(),
+            began: Vec::new(),
+            mismatches: Vec::new(),
+            failures: Vec::new(),
+            warnings: Vec::new(),
+            violations: Vec::new(),
+            expected_violations: Vec::new(),
+            activations,
+            journal,
+            hash,
+            events,
+            simulated,
+            left: left.collect(),
+            changes,
+            steps: Vec::new(),
+        }
+    }
+}

@@ -1,0 +1,229 @@
+//! Live nodes as processes in one folder, and a client for them.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{Read as _, Write as _};
+use std::net::{TcpListener, TcpStream};
+use std::path::PathBuf;
+use std::process::{Child, Command};
+use std::sync::atomic::{AtomicU8, Ordering};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use protocol::controller::{ConfigResource, ControllerRequest, ResourceKind, SetConfigs};
+use protocol::message::Errors;
+use protocol::transit::request_frame;
+use protocol::wire::Message;
+use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
+use protocol::wire::frame::{Frame, ResponseHeader};
+use tempfile::TempDir;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
+/// Only a failing test waits so long.
+const PATIENCE: Duration = Duration::from_mins(2);
+pub const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
+
+pub struct Lab {
+    folder: TempDir,
+    pub ports: BTreeMap<i32, u16>,
+    children: BTreeMap<i32, Child>,
+}
+
+pub fn wait_for<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
+    let began = Instant::now();
+    loop {
+        if let Some(found) = attempt() {
+            return found;
+        }
+        assert!(began.elapsed() < PATIENCE, "waited for {what}");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// Below the range of ephemeral ports, so that no connection of another test takes it before its node starts.
+fn free_port() -> u16 {
+    static NEXT: AtomicU8 = AtomicU8::new(0);
+    let first = 10_000 + (std::process::id() % 70) as u16 * 256;
+    wait_for("a port", || {
+        let port = first + u16::from(NEXT.fetch_add(1, Ordering::Relaxed));
+        TcpListener::bind(("127.0.0.1", port))
+            .is_ok()
+            .then_some(port)
+    })
+}
+
+impl Lab {
+    /// Formatted directories of a static quorum.
+    pub fn of(nodes: i32) -> Self {
+        let ports = (1..=nodes).map(|node| (node, free_port())).collect();
+        let lab = Lab {
+            folder: tempfile::tempdir().unwrap(),
+            ports,
+            children: BTreeMap::new(),
+        };
+        for node in 1..=nodes {
+            lab.configure(node, "");
+            assert_eq!(
+                lab.run(&format!(
+                    "format --kafka 4.4.0 -c {node}.properties -t a3JhZnRzaW0tdGVzdHMtMQ"
+                ))
+                .0,
+                0
+            );
+        }
+        lab
+    }
+
+    pub fn configure(&self, node: i32, last_lines: &str) {
+        let voters: Vec<String> = self
+            .ports
+            .iter()
+            .map(|(node, port)| format!("{node}@localhost:{port}"))
+            .collect();
+        let text = format!(
+            "process.roles=controller\nnode.id={node}\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://:{}\n\
+             controller.quorum.voters={}\nlog.dirs=data-{node}\n{last_lines}\n",
+            self.ports[&node],
+            voters.join(",")
+        );
+        fs::write(self.path(&format!("{node}.properties")), text).unwrap();
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    pub fn log(&self, node: i32) -> Vec<u8> {
+        fs::read(self.path(&format!("data-{node}/{LOG}"))).unwrap_or_default()
+    }
+
+    fn spawn(&self, line: &str, output: &str) -> Child {
+        let output = File::create(self.path(output)).unwrap();
+        let mut command = Command::new(PROGRAM);
+        command
+            .current_dir(&self.folder)
+            .args(line.split_whitespace());
+        command
+            .stdout(output.try_clone().unwrap())
+            .stderr(output)
+            .spawn()
+            .unwrap()
+    }
+
+    /// The exit status, and both outputs.
+    pub fn run(&self, line: &str) -> (i32, String) {
+        let mut child = self.spawn(line, "out");
+        let began = Instant::now();
+        wait_for(line, || {
+            child
+                .try_wait()
+                .unwrap()
+                .map(drop)
+                .or_else(|| (began.elapsed() > PATIENCE / 2).then(|| child.kill().unwrap()))
+        });
+        (
+            child.wait().unwrap().code().unwrap_or(-1),
+            fs::read_to_string(self.path("out")).unwrap(),
+        )
+    }
+
+    pub fn start(&mut self, node: i32, options: &str) {
+        let child = self.spawn(
+            &format!("live -c {node}.properties --kafka 4.4.0 {options}"),
+            &format!("{node}.out"),
+        );
+        self.children.insert(node, child);
+        wait_for("the listener", || {
+            let output = self.output(node);
+            assert!(!output.contains("error:"), "{output}");
+            output.contains("listens").then_some(())
+        });
+    }
+
+    pub fn output(&self, node: i32) -> String {
+        fs::read_to_string(self.path(&format!("{node}.out"))).unwrap()
+    }
+
+    /// Sends a signal, and returns the exit status.
+    pub fn end(&mut self, node: i32, signal: &str) -> Option<i32> {
+        let mut child = self.children.remove(&node).unwrap();
+        Command::new("sh")
+            .args(["-c", &format!("kill -{signal} {}", child.id())])
+            .status()
+            .unwrap();
+        child.wait().unwrap().code()
+    }
+
+    pub fn connect(&self, node: i32) -> TcpStream {
+        let stream = TcpStream::connect(("127.0.0.1", self.ports[&node])).unwrap();
+        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream
+    }
+
+    /// Repeats a write until a node confirms it, and returns that node.
+    pub fn write(&self, value: &str) -> i32 {
+        wait_for("a write", || {
+            self.children
+                .keys()
+                .copied()
+                .find(|node| is_written(&mut self.connect(*node), value))
+        })
+    }
+}
+
+impl Drop for Lab {
+    fn drop(&mut self) {
+        for child in self.children.values_mut() {
+            child.kill().unwrap();
+            child.wait().unwrap();
+        }
+    }
+}
+
+/// The next frame; `None` if the node has closed the connection.
+pub fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Bytes> {
+    let mut size = [0; 4];
+    if let Err(error) = stream
+        .write_all(request)
+        .and_then(|()| stream.read_exact(&mut size))
+    {
+        assert_ne!(
+            error.kind(),
+            std::io::ErrorKind::WouldBlock,
+            "neither a response nor an end"
+        );
+        return None;
+    }
+    let mut frame = vec![0; u32::from_be_bytes(size) as usize];
+    stream.read_exact(&mut frame).unwrap();
+    Some(frame.into())
+}
+
+pub fn is_written(stream: &mut TcpStream, value: &str) -> bool {
+    let request = ControllerRequest::SetConfigs(SetConfigs {
+        resource: ConfigResource {
+            kind: ResourceKind::Broker,
+            name: String::new(),
+        },
+        values: vec![("log.retention.ms".to_owned(), value.to_owned())],
+    });
+    let (api, message) = (
+        ControllerApi::IncrementalAlterConfigs.into(),
+        ControllerMessage::of_request(&request, 1).unwrap(),
+    );
+    let response = exchange(
+        stream,
+        &request_frame(api, 1, 7, Message::Controller(message)).unwrap(),
+    );
+    response.is_some_and(|frame| {
+        match Frame::<ResponseHeader>::decode(api, 1, &frame)
+            .unwrap()
+            .message
+        {
+            Message::Controller(ControllerMessage::IncrementalAlterConfigsResponse(it)) => {
+                it.responses[0].error_code == Errors::NONE
+            }
+            other => panic!("{other:?}"),
+        }
+    })
+}
