@@ -9,6 +9,9 @@ use kraftsim_tests::cli::golden_work;
 use kraftsim_tests::repository::root;
 use serde::Deserialize;
 use serde_json::Value;
+use simulator::observer::EventData;
+use simulator::scenario::parse;
+use simulator::scenario::run::{Options, run};
 
 /// Starts of the second phase of g-zero-scram-4.0.2. Its metadata loader finds a log without metadata.version, and
 /// ends the process.
@@ -74,5 +77,43 @@ fn a_controller_activates_or_not_between_a_loaders_fault_and_the_end_of_the_proc
             found.insert(outcome);
         }
         assert_eq!(found, recorded, "{release}");
+    }
+}
+
+/// Starts of three controllers on a committed metadata.version that their release does not support.
+#[derive(Deserialize)]
+struct FatalRecord {
+    release: String,
+    level: i16,
+    /// How many of them exited, for each start.
+    exits: Vec<usize>,
+}
+
+/// A follower survives if the leader exits before it has told it the high watermark.
+#[test]
+fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
+    let recorded = fs::read_to_string(root().join("tests/fixtures/chance/fatal-record.json"))
+        .expect("it is in the repository");
+    for FatalRecord {
+        release,
+        level,
+        exits,
+    } in serde_json::from_str::<Vec<_>>(&recorded).expect("starts, by release")
+    {
+        let simulated = (1..=64).map(|seed| {
+            let text = format!(
+                "seed {seed}\ncontrollers 1 2 3\nformat all with {release}\nset unstable.feature.versions.enable true\nstart all on 4.4.0\n\
+                 run until registered 1 2 3 within 20s\nupgrade-feature metadata.version {level}\nrun 1500ms\ncrash all\n\
+                 set unstable.feature.versions.enable false\nstart all on {release}\nrun 30s\n"
+            );
+            let outcome = run(&parse(&text).expect("it is a scenario"), &Options::default(), &mut |_| Err(String::new()));
+            let journal = outcome.expect("it runs").journal;
+            journal.iter().filter(|entry| matches!(entry.data, EventData::Exit(Some(_)))).count()
+        });
+        assert_eq!(
+            simulated.collect::<BTreeSet<_>>(),
+            exits.into_iter().collect(),
+            "{release}"
+        );
     }
 }
