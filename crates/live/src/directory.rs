@@ -82,8 +82,9 @@ impl Directory {
             Err(DiskError::NotFound { .. }) => Vec::new(),
             entries => entries?,
         };
-        let is_used = log_end(&entries).is_some() || entries.iter().any(is_snapshot);
-        let end = log_end(&entries).unwrap_or_else(|| position(&format!("{:020}.log", 0), 0));
+        let end = log_end(&entries);
+        let is_used = end.is_some() || entries.iter().any(is_snapshot);
+        let end = end.unwrap_or_else(|| position(&format!("{:020}.log", 0), 0));
         let mark = read_if_exists(&mut disk, &directory.mark_path)?;
         let is_own =
             mark.is_some_and(|mark| mark.len() == end.len() && end.as_bytes() <= &mark[..]);
@@ -101,13 +102,15 @@ impl Directory {
     /// loss, the log may count as foreign.
     fn write_mark(&mut self, position: &str) -> disk::Result<()> {
         let mut write = || -> io::Result<()> {
-            let file = match &mut self.mark {
-                Some(file) => file,
-                None => self.mark.insert(open(&self.mark_path)?),
+            let file = if let Some(file) = &mut self.mark {
+                file
+            } else {
+                let file = open(&self.mark_path)?;
+                file.set_len(position.len() as u64)?;
+                self.mark.insert(file)
             };
             file.rewind()?;
-            file.write_all(position.as_bytes())?;
-            file.set_len(position.len() as u64)
+            file.write_all(position.as_bytes())
         };
         write().map_err(|error| DiskError::Failed {
             operation: Operation::Append,

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 use determinism::Time;
-use node::{Connection, Destination, Node, Payload, RequestId, Sender, Versions};
+use node::{Destination, Node, Payload, RequestId};
 use protocol::message::{ApiKey, ApiVersionForm, ApiVersionsResponseForm, Errors, Request};
 use protocol::wire::frame::{Frame, ResponseHeader};
 use protocol::wire::{Api, Message};
@@ -143,13 +143,7 @@ impl Client {
                 return link.flush(node, now, number, step);
             }
         } else if let Some((response, version)) = link.response(frame) {
-            step.received(link.target.node, response.kind());
-            let sender = Sender {
-                node: link.target.node.unwrap_or(NodeId(-1)),
-                versions: Versions::Exactly(version),
-                connection: Connection(number),
-            };
-            return node.deliver(now, sender, response);
+            return step.deliver(node, now, (link.target.node, number), version, response);
         }
         self.close(node, now, number, step);
     }

@@ -1,8 +1,8 @@
 //! What passes between a server and its driver.
 
 use bytes::Bytes;
-use determinism::Digest;
-use node::{Ended, Thread};
+use determinism::{Digest, Time};
+use node::{Connection, Ended, Node, Payload, Sender, Thread, Versions};
 use protocol::Address;
 use protocol::wire::{DecodeError, EncodeError};
 use records::NodeId;
@@ -134,12 +134,26 @@ pub struct Step {
 }
 
 impl Step {
-    pub(crate) fn received(&mut self, peer: Option<NodeId>, kind: &'static str) {
+    /// Gives the node a message that has arrived from a peer, over the connection with this number.
+    pub(crate) fn deliver(
+        &mut self,
+        node: &mut Node,
+        now: Time,
+        (peer, number): (Option<NodeId>, u64),
+        version: i16,
+        message: Payload,
+    ) {
         self.traffic.push(Traffic {
             is_received: true,
             peer,
-            kind,
+            kind: message.kind(),
         });
+        let sender = Sender {
+            node: peer.unwrap_or(NodeId(-1)),
+            versions: Versions::Exactly(version),
+            connection: Connection(number),
+        };
+        node.deliver(now, sender, message);
     }
 
     pub(crate) fn sent(&mut self, peer: Option<NodeId>, kind: &'static str) {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use determinism::Time;
-use node::{Connection, Node, Payload, Sender, Versions, error_code};
+use node::{Node, Payload, error_code};
 use protocol::message::{ApiKey, Errors, Request};
 use protocol::transit;
 use protocol::wire::Message;
@@ -50,14 +50,14 @@ impl Requests {
             }
             Err(rejection) => return step.outputs.push(Output::Respond(number, Err(rejection))),
         };
-        step.received(pending.peer, payload.kind());
-        let sender = Sender {
-            node: pending.peer.unwrap_or(NodeId(-1)),
-            versions: Versions::Exactly(pending.prefix.version),
-            connection: Connection(number),
-        };
+        step.deliver(
+            node,
+            now,
+            (pending.peer, number),
+            pending.prefix.version,
+            payload,
+        );
         self.0.insert(number, pending);
-        node.deliver(now, sender, payload);
     }
 
     pub(crate) fn respond(&mut self, number: u64, reply: &Payload, step: &mut Step) {
