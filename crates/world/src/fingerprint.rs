@@ -29,6 +29,7 @@ impl World {
             digest: _,
             sights: _,
             touched: _,
+            touched_thread: _,
             lag: _,
         } = self;
         into.add(&(

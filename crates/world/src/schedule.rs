@@ -86,7 +86,7 @@ impl World {
         self.now = self.now.max(due);
         self.lag = Time::ZERO;
         self.handled += 1;
-        self.touched = touched;
+        (self.touched, self.touched_thread) = (touched, None);
     }
 
     fn handle(&mut self, event: Event) {
@@ -131,6 +131,11 @@ impl World {
         self.touched.map(|at| &*self.machines[usize::from(at)])
     }
 
+    /// The thread that ran in the last event, if one did.
+    pub fn touched_thread(&self) -> Option<Thread> {
+        self.touched_thread
+    }
+
     /// The time of the event that [`Self::step`] would handle.
     pub fn next_at(&self) -> Option<Time> {
         let Scheduler::Seeded(seeded) = &self.scheduler else {
@@ -155,6 +160,7 @@ impl World {
         let machine = &self.machines[usize::from(at)];
         if matches!(machine.process, ProcessState::Up(_)) {
             self.alarms.busy(at, thread, self.now + EVENT_COST);
+            self.touched_thread = Some(thread);
             // If the process has ended, this was already handled.
             let _ = self.run(at, thread, &mut ());
         }

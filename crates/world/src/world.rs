@@ -46,6 +46,7 @@ pub struct World {
     pub(super) handled: u64,
     pub(super) sent: u64,
     pub(super) touched: Option<u16>,
+    pub(super) touched_thread: Option<node::Thread>,
     pub(super) digest: Digest,
     pub(super) administrator: Administrator,
     pub(super) wire: Wire,
@@ -77,6 +78,7 @@ impl World {
             handled: 0,
             sent: 0,
             touched: None,
+            touched_thread: None,
             digest: Digest::new(),
             administrator: Administrator::default(),
             wire: Wire::Off,
@@ -86,6 +88,20 @@ impl World {
             may_reject: false,
             parts: Parts::Server,
         }
+    }
+
+    /// Gives a world in which nothing has run yet the random numbers of another seed.
+    ///
+    /// # Panics
+    ///
+    /// Panics if a process has started.
+    pub fn reseed(&mut self, seed: u64) {
+        assert!(
+            self.machines().all(|machine| machine.starts == 0),
+            "the old seed has had an effect"
+        );
+        self.root = Rng::from_seed(seed);
+        self.scheduler = Scheduler::Seeded(Seeded::new(self.root.fork("schedule")));
     }
 
     /// Adds a machine with an empty disk. If the machine exists, sets the configuration and the release for its next

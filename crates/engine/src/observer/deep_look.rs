@@ -5,8 +5,6 @@ use determinism::Time;
 use image::MetadataImage;
 use listener::BrokenContract;
 use node::{Callback, Listener, Node};
-use raft_log::checkpoint::{SnapshotState, parse_name};
-use raft_log::quorum_state;
 use records::{NodeId, OffsetAndEpoch};
 use releases::controller::CheckpointState;
 use releases::listener::LeaderPromise;
@@ -115,31 +113,12 @@ impl Look<'_> {
 
     /// After a change of the disk: checks whether written data is durable, and looks for new checkpoints.
     pub(super) fn files(&mut self, seen: &mut Seen, node: &Node) {
-        let folder = self.machine.partition_dir();
-        let disk = self.machine.disk();
         // A process that halts after a disk error acknowledges nothing any more.
         let alive = self.machine.node().is_some() && !self.machine.is_halting();
-        let mut ids: Vec<OffsetAndEpoch> = Vec::new();
-        let mut durable: Option<OffsetAndEpoch> = None;
-        let mut first_segment = None;
-        let mut log_is_durable = true;
-        let mut election_is_durable = true;
-        for file in disk.files_in(folder) {
-            if let Some(base) = file.name.strip_suffix(".log") {
-                first_segment = first_segment.or(base.parse().ok());
-                log_is_durable &= file.is_kept();
-            } else if file.name == quorum_state::FILE_NAME {
-                election_is_durable = file.is_kept();
-            } else if let Ok(Some(found)) = parse_name(file.name)
-                && found.state == SnapshotState::Frozen
-            {
-                ids.push(found.id);
-                if file.is_kept() {
-                    durable = durable.max(Some(found.id));
-                }
-            }
-        }
-
+        let (log_is_durable, election_is_durable) = (
+            seen.listing.is_log_durable(),
+            seen.listing.is_election_durable(),
+        );
         let found_end = *seen.deep.found_end.get_or_insert(seen.log.end_offset());
         if alive && !election_is_durable {
             self.check(Observed::NotDurable("quorum-state"));
@@ -148,21 +127,14 @@ impl Look<'_> {
             self.check(Observed::NotDurable("a batch"));
         }
         seen.deep.is_durable = log_is_durable && election_is_durable;
-        seen.deep.durable_checkpoint = durable;
-        seen.deep.first_segment = first_segment.unwrap_or(0);
-        self.checkpoints(seen, ids);
-        self.log_begin(seen, node);
-    }
-
-    fn checkpoints(&mut self, seen: &mut Seen, ids: Vec<OffsetAndEpoch>) {
-        if let Some(before) = &seen.deep.checkpoints {
-            let alignment = self.machine.started_rules().raft.snapshot_alignment;
-            for id in ids.iter().filter(|id| !before.contains(id)) {
-                self.check(Observed::Checkpoint { id: *id, alignment });
-                self.checkpoint_content(*id);
-            }
+        seen.deep.durable_checkpoint = seen.listing.latest_durable_checkpoint();
+        seen.deep.first_segment = seen.listing.first_segment();
+        let alignment = self.machine.started_rules().raft.snapshot_alignment;
+        for id in seen.listing.take_new_checkpoints() {
+            self.check(Observed::Checkpoint { id, alignment });
+            self.checkpoint_content(id);
         }
-        seen.deep.checkpoints = Some(ids);
+        self.log_begin(seen, node);
     }
 
     /// Reports the start of the log and the latest durable checkpoint, if one of them changed.

@@ -3,6 +3,7 @@
 use raft_log::batch::Batch;
 use raft_log::log::check_offsets;
 
+use super::listing::Listing;
 use super::log_batches::{LogBatches, LogPart, read_parts};
 use invariants::SharedBatches;
 use invariants::logs::identity;
@@ -81,10 +82,10 @@ impl LogReader {
     }
 
     /// The changes since the last call, in order.
-    pub(crate) fn read(&mut self, machine: &Machine) -> Vec<LogChange> {
+    pub(super) fn read(&mut self, machine: &Machine, listing: &Listing) -> Vec<LogChange> {
         let mut changes = Vec::new();
         let (disk, folder) = (machine.disk(), machine.partition_dir());
-        let segments = segments(disk, folder);
+        let segments = listing.segments();
         let (Some((first, _)), Some((last, _))) = (segments.first(), segments.last()) else {
             return changes;
         };
@@ -240,19 +241,6 @@ impl LogReader {
     }
 }
 
-/// The segments of the metadata log in order, with base offset and size.
-fn segments(disk: &SimDisk, folder: &str) -> Vec<(i64, u64)> {
-    let mut segments: Vec<(i64, u64)> = disk
-        .files_in(folder)
-        .filter_map(|file| {
-            let base = file.name.strip_suffix(".log")?.parse().ok()?;
-            Some((base, file.size()))
-        })
-        .collect();
-    segments.sort_unstable();
-    segments
-}
-
 fn segment_path(folder: &str, base: i64) -> String {
     [folder, "/", &raft_log::log::segment_file_name(base)].concat()
 }
@@ -260,7 +248,7 @@ fn segment_path(folder: &str, base: i64) -> String {
 /// The current content of a machine's metadata log.
 pub fn content(machine: &Machine) -> LogContent {
     let mut reader = LogReader::default();
-    reader.read(machine);
+    reader.read(machine, &Listing::of(machine));
     reader.content()
 }
 
@@ -272,7 +260,7 @@ pub fn batches(machine: &Machine) -> Vec<Batch> {
 /// The same batches, without visiting those of given files.
 pub fn log(machine: &Machine) -> LogBatches {
     let mut log = LogBatches::default();
-    for change in LogReader::default().read(machine) {
+    for change in LogReader::default().read(machine, &Listing::of(machine)) {
         if let LogChange::Appended(part) = change {
             log.push(part);
         }

@@ -3,7 +3,7 @@
 use determinism::Time;
 use disk::path;
 use invariants::Observed;
-use node::{Callback, Listener, Node};
+use node::{Callback, Listener, Node, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
 use releases::Behaviours as _;
@@ -24,6 +24,8 @@ pub(super) struct Look<'a> {
     pub(super) now: Time,
     pub(super) machine: &'a Machine,
     pub(super) id: NodeId,
+    /// The only thread that has run since the last look, if that is known.
+    pub(super) ran: Option<Thread>,
 }
 
 impl Look<'_> {
@@ -112,8 +114,11 @@ impl Look<'_> {
         if self.notes.causes.is_some() {
             self.strict(seen, node);
         }
-        self.controller(seen, node);
-        self.knowledge(seen, node);
+        // Most events are those of raft, which only puts work into the queues of its listeners.
+        if self.ran != Some(Thread::Raft) || !seen.up {
+            self.controller(seen, node);
+            self.knowledge(seen, node);
+        }
         self.broker(seen, node);
         self.request_versions(seen, node);
         self.bootstrap(seen);
@@ -168,7 +173,9 @@ impl Look<'_> {
 
     fn log(&mut self, seen: &mut Seen) {
         let before = seen.log.end_offset();
-        let changes = seen.log.read(self.machine);
+        let since = seen.listed.replace(self.machine.disk().operations());
+        seen.listing.update(self.machine, since);
+        let changes = seen.log.read(self.machine, &seen.listing);
         self.log_changed(seen, before, changes);
         // The log can still be truncated after its own high watermark.
         let forgotten = self.notes.invariants.logs().forgotten_before();

@@ -5,7 +5,7 @@
 //! the changes. It never changes the world.
 //!
 //! Reading order: [`Observer`], [`JournalEntry`] and [`JournalEvent`] (the journal), `deep_look` (durability,
-//! checkpoints, known metadata), `log_reader` (follows a log), [`LogBatches`] (a log at one moment),
+//! checkpoints, known metadata), `listing` and `log_reader` (follow the files and the log), [`LogBatches`] (a log at one moment),
 //! [`ActivationRow`] (an activation).
 
 mod activation;
@@ -14,6 +14,7 @@ mod deep_look;
 mod event_data;
 mod expected_bootstrap;
 mod journal;
+mod listing;
 mod log_batches;
 pub mod log_reader;
 mod look;

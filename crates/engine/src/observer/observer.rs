@@ -9,6 +9,7 @@ use records::{NodeId, Uuid};
 use super::activation::ActivationRow;
 use super::event_data::{CommandKind, EventData, ResponseCode};
 use super::journal::{JournalEntry, JournalEvent};
+use super::listing::Listing;
 use super::log_reader::{self, LogContent};
 use super::look::Look;
 use super::notes::{Causes, Notes};
@@ -69,12 +70,14 @@ impl Observer {
             callback_orders: _,
         } = &self.notes;
         into.add(&(invariants, directories, causes));
-        // All else is forgotten when the next process starts. The count of disk operations only tells whether there are new ones.
+        // All else is forgotten when the next process starts. The counts of disk operations and the listing only save work.
         for (id, seen) in self.seen.iter().filter(|(_, seen)| seen.up) {
             into.add(&(
                 id,
                 Seen {
                     operations: None,
+                    listed: None,
+                    listing: Listing::default(),
                     ..seen.clone()
                 },
             ));
@@ -194,6 +197,11 @@ impl Observer {
 
     /// Examines a machine after an event.
     pub fn look(&mut self, now: Time, machine: &Machine) {
+        self.look_after(now, machine, None);
+    }
+
+    /// The same, if only this thread has run.
+    pub(crate) fn look_after(&mut self, now: Time, machine: &Machine, ran: Option<node::Thread>) {
         let id = machine.id();
         let seen = self.seen.entry(id).or_default();
         let notes = &mut self.notes;
@@ -202,6 +210,7 @@ impl Observer {
             now,
             machine,
             id,
+            ran,
         };
         look.process(seen);
     }

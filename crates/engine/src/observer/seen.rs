@@ -6,6 +6,7 @@ use raft_log::quorum_state::QuorumStateFile;
 use records::OffsetAndEpoch;
 
 use super::callback_orders::LastCallbacks;
+use super::listing::Listing;
 use super::log_reader::LogReader;
 use super::stored_voters::StoredVoters;
 use invariants::observation::{ElectionState, LogBegin};
@@ -25,6 +26,9 @@ pub(super) struct Seen {
     pub(super) election: Bytes,
     /// What `quorum-state` says.
     pub(super) stored: Option<QuorumStateFile>,
+    pub(super) listing: Listing,
+    /// Number of disk operations when the listing was last updated.
+    pub(super) listed: Option<u64>,
     pub(super) log: LogReader,
     pub(super) deep: SeenDeep,
     pub(super) strict: SeenStrict,
@@ -42,9 +46,7 @@ pub(super) struct Seen {
 /// The results of the last detailed observation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SeenDeep {
-    /// The checkpoints on disk; `None` before the first observation of a process.
-    pub(super) checkpoints: Option<Vec<OffsetAndEpoch>>,
-    /// The latest of them that is durable.
+    /// The latest checkpoint that is durable.
     pub(super) durable_checkpoint: Option<OffsetAndEpoch>,
     /// Whether the log and `quorum-state` were durable.
     pub(super) is_durable: bool,

@@ -26,7 +26,7 @@ impl SimDisk {
             changed_paths: _,
             shared: _,
             next_file: _,
-            appends: _,
+            changes: _,
             happened: _,
             operations,
             kept: _,

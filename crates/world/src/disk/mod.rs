@@ -5,7 +5,7 @@
 //! that several disks have in common), `view` (what an observer sees), [`DiskFault`]
 //! (an operation at which the process dies or gets an error), [`DiskState`] (a disk that is full, read-only or slow).
 
-mod appends;
+mod changes;
 mod content;
 mod fault;
 mod file;

@@ -64,12 +64,13 @@ impl Disk for SimDisk {
         if self.disk_state() == DiskState::Full {
             let fits = bytes.slice(..bytes.len() / 2);
             self.file_mut(id).written.append(fits);
+            self.content_changed(id, false);
             self.errors += 1;
             return Err(failed(Operation::Append, path, NO_SPACE));
         }
         let (content, shared) = self.content_mut(id);
         content.append_shared(bytes, shared);
-        self.appends.note(id, self.operations());
+        self.content_changed(id, true);
         Ok(())
     }
 
@@ -79,7 +80,7 @@ impl Disk for SimDisk {
         let id = self.existing(Operation::Sync, path)?;
         if works {
             self.file_mut(id).sync();
-            self.appends.note(id, self.operations());
+            self.content_changed(id, true);
             self.sync_sizes();
         }
         Ok(())

@@ -5,7 +5,7 @@ use determinism::{Rng, Time};
 use disk::{DiskError, Operation, Result, SharedFiles, path as paths};
 use imbl::OrdMap;
 
-use super::appends::Appends;
+use super::changes::Changes;
 use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
@@ -39,7 +39,7 @@ pub struct SimDisk {
     pub(super) happened: Vec<(&'static str, Operation)>,
     pub(super) errors: u64,
     pub(super) operations: u64,
-    pub(super) appends: Appends,
+    pub(super) changes: Changes,
     /// The files that were truncated since the last sync of any file.
     pub(super) truncated: Vec<FileId>,
     /// The recorded operations since the last call of `take_kept`, if recording is enabled.
@@ -161,7 +161,7 @@ impl SimDisk {
     }
 
     pub(super) fn lose_unsynced(&mut self, mut draws: Option<Rng>) {
-        self.appends.interrupt(self.operations);
+        self.changes.interrupt(self.operations);
         let changes = std::mem::take(&mut self.unsynced_names);
         let mut has_all_names = changes.is_empty();
         if let Some(draws) = &mut draws {
@@ -181,6 +181,9 @@ impl SimDisk {
 
     /// Records a change of names, which is not durable yet.
     pub(super) fn names_changed(&mut self, change: NameChange) {
+        for (path, _) in &change {
+            self.changes.note(path, self.operations, false);
+        }
         self.changed_paths
             .extend(change.iter().map(|(path, _)| path.clone()));
         self.unsynced_names.push(change);
@@ -192,10 +195,15 @@ impl SimDisk {
             .changed_paths
             .extract_if(.., |path| paths::parent(path) == dir)
         {
-            match self.names.get(&path) {
-                Some(name) => self.durable_names.insert(path, *name),
-                None => self.durable_names.remove(&path),
-            };
+            self.changes.note(&path, self.operations, false);
+            if let Some(name) = self.names.get(&path) {
+                self.durable_names.insert(path, *name);
+            } else if self.durable_names.remove(&path) == Some(Name::Directory) {
+                // No file outlasts its directory.
+                for inside in below(&self.durable_names.clone(), &prefix_of(&path)) {
+                    self.durable_names.remove(inside.0);
+                }
+            }
         }
         for change in &mut self.unsynced_names {
             change.retain(|(path, _)| paths::parent(path) != dir);
@@ -209,7 +217,7 @@ impl SimDisk {
         let mut cut = std::mem::take(&mut self.truncated);
         cut.retain(|id| self.files.get(id).is_some_and(File::is_cut));
         if !cut.is_empty() {
-            self.appends.interrupt(self.operations);
+            self.changes.interrupt(self.operations);
             let changes = std::mem::take(&mut self.unsynced_names);
             self.keep_names(changes);
             for id in cut {
@@ -220,6 +228,11 @@ impl SimDisk {
 
     fn keep_names(&mut self, changes: impl IntoIterator<Item = NameChange>) {
         for (path, name) in changes.into_iter().flatten() {
+            // Its directory may have been removed and created again, and only the removal is among the changes.
+            let dir = paths::parent(&path);
+            if name.is_some() && !is_root(dir) && !self.durable_names.contains_key(dir) {
+                self.durable_names.insert(dir.into(), Name::Directory);
+            }
             match name {
                 Some(name) => self.durable_names.insert(path, name),
                 None => self.durable_names.remove(&path),
@@ -229,7 +242,7 @@ impl SimDisk {
 
     /// Makes all written data durable. This is used after loading files from outside.
     pub fn settle(&mut self) {
-        self.appends.interrupt(self.operations);
+        self.changes.interrupt(self.operations);
         self.durable_names = self.names.clone();
         self.unsynced_names.clear();
         self.changed_paths.clear();
@@ -247,7 +260,7 @@ impl SimDisk {
     /// Creates a durable file with its directories. This is for preparing a simulation, not for processes. A segment or a
     /// checkpoint becomes a [shared file](SharedFiles): all clones of the disk together check and decode it once.
     pub fn put(&mut self, path: &str, bytes: Bytes) {
-        self.appends.interrupt(self.operations);
+        self.changes.interrupt(self.operations);
         let path = &*key(path);
         self.make_directories(paths::parent(path));
         if is_shareable(path) {
@@ -341,6 +354,14 @@ impl SimDisk {
     pub(super) fn truncate_file(&mut self, id: FileId, size: u64) {
         self.truncated.push(id);
         self.file_mut(id).truncate(size);
+        self.content_changed(id, false);
+    }
+
+    pub(super) fn content_changed(&mut self, id: FileId, is_append: bool) {
+        // A power loss can bring an earlier name back.
+        for path in self.files.get(&id).iter().flat_map(|file| &file.paths) {
+            self.changes.note(path, self.operations, is_append);
+        }
     }
 
     pub(super) fn make_directories(&mut self, dir: &str) {

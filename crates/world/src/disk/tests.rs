@@ -223,3 +223,26 @@ fn appends_do_not_hide_other_changes() {
     // This sync also makes the truncation of the other file durable.
     assert!(!only_appended(|d| d.sync("/d/a").unwrap()));
 }
+
+#[test]
+fn a_directory_that_is_durably_removed_takes_its_files_along() {
+    let mut d = disk();
+    d.put("/d/a/b", Bytes::from_static(b"one"));
+    d.remove_dir("/d/a").unwrap();
+    d.sync_dir("/d").unwrap();
+    d.power_loss();
+    assert_eq!(d.look("/d/a/b"), None);
+}
+
+#[test]
+fn a_torn_power_loss_leaves_no_file_without_its_directory() {
+    for draw in 0..20 {
+        let mut d = disk();
+        d.put("/d/a/b", Bytes::new());
+        d.remove_dir("/d/a").unwrap();
+        d.create_dir_all("/d/a").unwrap();
+        d.create("/d/a/c").unwrap();
+        d.torn_power_loss(draw);
+        assert!(d.look("/d/a/c").is_none() || d.list("/d/a").is_ok());
+    }
+}

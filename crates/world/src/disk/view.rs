@@ -1,6 +1,7 @@
 //! Looks at a disk from outside. This is no operation of a process, so it causes no fault.
 
 use std::ops::Bound;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use disk::SharedFiles;
@@ -109,8 +110,17 @@ impl SimDisk {
     /// The file at this path, if the disk has changed only by appends to it and syncs of it, `since` it had this many
     /// [operations](Self::operations).
     pub fn only_appended_to(&self, path: &str, since: u64) -> Option<FileView<'_>> {
-        let id = self.appends.file_between(since, self.operations())?;
-        self.file(path).filter(|file| file.id == id)
+        let mut changes = self.changes.since(since)?.peekable();
+        changes.peek()?;
+        changes
+            .all(|change| change.last_other <= since && *change.path == *path)
+            .then(|| self.file(path))?
+    }
+
+    /// The paths whose content, existence or durability has changed `since` the disk had this many [operations](Self::operations),
+    /// some of them twice; `None` if that is too long ago, or if the disk was changed from outside.
+    pub fn changed_paths(&self, since: u64) -> Option<impl Iterator<Item = &Arc<str>>> {
+        Some(self.changes.since(since)?.map(|change| &change.path))
     }
 
     /// All files below `dir`, sorted by path.

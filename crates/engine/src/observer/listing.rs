@@ -1,0 +1,170 @@
+//! [`Listing`]: the files of a metadata partition. It follows the changes that the disk reports, so its work does not grow with the
+//! number of snapshots.
+
+use std::collections::BTreeMap;
+
+use raft_log::checkpoint::{SnapshotState, parse_name};
+use raft_log::quorum_state;
+use records::OffsetAndEpoch;
+use world::{FileView, Machine};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Listing {
+    /// By name: the base offset, the size, and whether the file is durable.
+    segments: BTreeMap<String, (Option<i64>, u64, bool)>,
+    /// Whether each complete checkpoint is durable.
+    checkpoints: BTreeMap<(OffsetAndEpoch, String), bool>,
+    has_unsynced_election: bool,
+    /// The checkpoints that have appeared since [`Self::take_new_checkpoints`].
+    new: Vec<OffsetAndEpoch>,
+}
+
+impl Listing {
+    pub(super) fn of(machine: &Machine) -> Self {
+        let mut listing = Listing::default();
+        for file in machine.disk().files_in(machine.partition_dir()) {
+            listing.set(file.name, Some(file));
+        }
+        listing.new.clear();
+        listing
+    }
+
+    /// `since` is the number of disk operations at the last update; `None` before the first one.
+    pub(super) fn update(&mut self, machine: &Machine, since: Option<u64>) {
+        let (disk, folder) = (machine.disk(), machine.partition_dir());
+        // The paths of the disk are normalized, and a configured one may not be.
+        let is_plain = !folder.contains('.') && !folder.contains("//");
+        let Some(paths) = since
+            .filter(|_| is_plain && machine.node().is_some())
+            .and_then(|since| disk.changed_paths(since))
+        else {
+            let before = std::mem::replace(self, Listing::of(machine));
+            let new = self
+                .checkpoints
+                .keys()
+                .filter(|at| since.is_some() && !before.checkpoints.contains_key(at));
+            self.new = before
+                .new
+                .into_iter()
+                .chain(new.map(|(id, _)| *id))
+                .collect();
+            return;
+        };
+        for path in paths {
+            if let Some(name) = path
+                .strip_prefix(folder)
+                .and_then(|rest| rest.strip_prefix('/'))
+            {
+                self.set(name, disk.file(path));
+            }
+        }
+    }
+
+    fn set(&mut self, name: &str, file: Option<FileView<'_>>) {
+        if let Some(base) = name.strip_suffix(".log") {
+            match file {
+                Some(file) => self.segments.insert(
+                    name.to_owned(),
+                    (base.parse().ok(), file.size(), file.is_kept()),
+                ),
+                None => self.segments.remove(name),
+            };
+        } else if name == quorum_state::FILE_NAME {
+            self.has_unsynced_election = file.is_some_and(|file| !file.is_kept());
+        } else if let Ok(Some(found)) = parse_name(name)
+            && found.state == SnapshotState::Frozen
+        {
+            let at = (found.id, name.to_owned());
+            match file {
+                Some(file) => self.new.extend(
+                    self.checkpoints
+                        .insert(at, file.is_kept())
+                        .is_none()
+                        .then_some(found.id),
+                ),
+                None => drop(self.checkpoints.remove(&at)),
+            }
+        }
+    }
+
+    /// The base offsets and the sizes, in order.
+    pub(super) fn segments(&self) -> Vec<(i64, u64)> {
+        let mut all: Vec<_> = self
+            .segments
+            .values()
+            .filter_map(|(base, size, _)| Some(((*base)?, *size)))
+            .collect();
+        all.sort_unstable();
+        all
+    }
+
+    pub(super) fn first_segment(&self) -> i64 {
+        self.segments
+            .values()
+            .find_map(|(base, ..)| *base)
+            .unwrap_or(0)
+    }
+
+    pub(super) fn is_log_durable(&self) -> bool {
+        self.segments.values().all(|(.., is_kept)| *is_kept)
+    }
+
+    pub(super) fn is_election_durable(&self) -> bool {
+        !self.has_unsynced_election
+    }
+
+    pub(super) fn latest_durable_checkpoint(&self) -> Option<OffsetAndEpoch> {
+        self.checkpoints
+            .iter()
+            .rev()
+            .find(|(_, is_kept)| **is_kept)
+            .map(|((id, _), _)| *id)
+    }
+
+    pub(super) fn take_new_checkpoints(&mut self) -> Vec<OffsetAndEpoch> {
+        self.new.sort_unstable();
+        std::mem::take(&mut self.new)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use determinism::Time;
+    use records::NodeId;
+    use scenario::{Command, parse_command};
+
+    use super::Listing;
+    use crate::run::{Run, Setting};
+
+    #[test]
+    fn the_reported_changes_give_the_listing_of_the_directory() {
+        let text = "controllers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 300\nset metadata.max.retention.bytes 1000\n\
+            set metadata.log.segment.ms 3000\nformat all\nstart all\nisolate 1\nheal\ncrash 1\nstart 1\nheal";
+        let commands: Vec<Command> = text
+            .lines()
+            .map(|line| parse_command(line).unwrap())
+            .collect();
+        let mut setting = Setting::default();
+        for command in &commands {
+            if let Command::Declaration(declaration) = command {
+                setting.take(declaration, &(0..0));
+            }
+        }
+        let (mut run, mut listing, mut since, mut new) =
+            (Run::new(setting).unwrap(), Listing::default(), None, 0);
+        for command in &commands {
+            let Command::Action(action) = command else {
+                continue;
+            };
+            run.perform(action, &(0..0)).unwrap();
+            run.run_until(Time::from_secs(70), |run| {
+                let machine = run.world().machine(NodeId(1)).unwrap();
+                listing.update(machine, since.replace(machine.disk().operations()));
+                new += listing.take_new_checkpoints().len();
+                assert_eq!(listing, Listing::of(machine));
+                false
+            });
+        }
+        assert!(new > 50 && listing.first_segment() > 0, "{new}");
+    }
+}

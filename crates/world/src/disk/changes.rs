@@ -1,0 +1,66 @@
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+/// More than any one event changes, apart from a start and a cleaning of the log.
+const MAX_CHANGES: usize = 16;
+
+/// The paths that the latest operations changed, so that an observer need not list the directories. Operations have the numbers of
+/// [`SimDisk::operations`](crate::SimDisk::operations).
+#[derive(Clone, Debug, Default)]
+pub(super) struct Changes {
+    recent: VecDeque<Change>,
+    /// The list is complete for the operations after this many.
+    from: u64,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Change {
+    pub(super) path: Arc<str>,
+    /// The number of operations after the last change.
+    last: u64,
+    /// The same for the last change other than an append or a sync.
+    pub(super) last_other: u64,
+}
+
+impl Changes {
+    /// The last of this many operations changed what a path means, or what it means after a power loss.
+    pub(super) fn note(&mut self, path: &Arc<str>, operations: u64, is_append: bool) {
+        if self
+            .recent
+            .back()
+            .is_none_or(|last| !Arc::ptr_eq(&last.path, path))
+        {
+            if self.recent.len() == MAX_CHANGES {
+                self.from = self
+                    .from
+                    .max(self.recent.pop_front().map_or(0, |oldest| oldest.last));
+            }
+            self.recent.push_back(Change {
+                path: path.clone(),
+                last: 0,
+                last_other: 0,
+            });
+        }
+        if let Some(change) = self.recent.back_mut() {
+            change.last = operations;
+            if !is_append {
+                change.last_other = operations;
+            }
+        }
+    }
+
+    /// Anything may have changed after this many operations.
+    pub(super) fn interrupt(&mut self, operations: u64) {
+        self.from = operations + 1;
+    }
+
+    /// `None` if the list is not complete.
+    pub(super) fn since(&self, operations: u64) -> Option<impl Iterator<Item = &Change>> {
+        (self.from <= operations).then(|| {
+            self.recent
+                .iter()
+                .rev()
+                .take_while(move |change| change.last > operations)
+        })
+    }
+}
