@@ -263,12 +263,21 @@ pub enum ControllerResponse {
 pub type Outcomes<K> = Vec<(K, Result<(), ApiError>)>;
 
 impl ControllerResponse {
-    /// The first error in a response about topics, new partitions, configs, ACLs, credentials or quotas.
+    /// The first error in a response about topics, partitions, configs, ACLs, credentials or quotas.
     pub fn first_error(&self) -> Option<&ApiError> {
         fn first<K>(outcomes: &Outcomes<K>) -> Option<&ApiError> {
             outcomes.iter().find_map(|(_, it)| it.as_ref().err())
         }
+        fn of_partitions<K, T>(topics: &PartitionOutcomes<K, T>) -> Option<&ApiError> {
+            topics
+                .iter()
+                .flat_map(|(_, all)| all)
+                .find_map(|it| it.outcome.as_ref().err())
+        }
         match self {
+            Self::LeadersElected(topics) | Self::Reassigned { topics, .. } => of_partitions(topics),
+            Self::PartitionsAltered(topics) => of_partitions(topics),
+            Self::ReplicasAssigned(all) => all.iter().find_map(|(_, topics)| of_partitions(topics)),
             Self::TopicsCreated(topics) => topics.iter().find_map(|it| it.outcome.as_ref().err()),
             Self::Configs { outcome, .. } => outcome.as_ref().err(),
             Self::TopicsDeleted(all)

@@ -205,6 +205,7 @@ impl Checker {
                 | Declaration::Observers(_)
                 | Declaration::Brokers(_)
                 | Declaration::Seed(_)
+                | Declaration::FormatSeed(_)
                 | Declaration::Quorum(_)
                 | Declaration::Clock(_)
                 | Declaration::RandomDelays
@@ -392,22 +393,12 @@ impl Checker {
             ClientAction::AddVoter(node)
             | ClientAction::RemoveVoter { node, .. }
             | ClientAction::DescribeFeatures(node) => self.node(node),
-            // This request is allowed for a controller that does not exist.
-            ClientAction::UnregisterController(_)
-            | ClientAction::RegisterBrokers(_)
-            | ClientAction::AmendBrokers(_)
-            | ClientAction::DescribeQuorum
-            | ClientAction::CreateTopic { .. }
-            | ClientAction::DeleteTopic(_)
-            | ClientAction::SetTopicConfig { .. }
-            | ClientAction::BrokerHeartbeat(_)
-            | ClientAction::StartBroker(..)
-            | ClientAction::StopBroker(_)
-            | ClientAction::MeetBug => Ok(()),
             ClientAction::UpdateFeature { feature, level, .. } => {
                 // An unknown name is only a warning: a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
             }
+            // The others may name a controller or a broker that has no node.
+            _ => Ok(()),
         }
     }
 

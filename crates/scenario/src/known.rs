@@ -118,7 +118,13 @@ pub(super) fn file(path: &str, span: &Span) -> Result<(), Problem> {
         let rest = name.strip_prefix(file);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
     };
-    if name.is_empty() || FILES.into_iter().any(is_known) {
+    // The folder of a broker's replica.
+    let partition = path
+        .strip_suffix("/partition.metadata")
+        .and_then(|folder| folder.rsplit_once('-'));
+    let is_of_replica = partition
+        .is_some_and(|(topic, number)| !topic.starts_with('_') && number.parse::<u32>().is_ok());
+    if name.is_empty() || is_of_replica || FILES.into_iter().any(is_known) {
         return Ok(());
     }
     let inside = FILES.map(|file| format!("{METADATA_LOG_DIR_NAME}/{file}"));

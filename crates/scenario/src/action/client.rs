@@ -2,7 +2,7 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use releases::Release;
 
-use super::NodeSelector;
+use super::{MetadataRequest, NodeSelector};
 use crate::Spanned;
 
 /// This word can replace the name of a feature. Then all features get their levels of one release, like with the
@@ -64,6 +64,8 @@ pub enum ClientAction {
     MeetBug,
     /// `describe-quorum`: the state of the quorum according to the leader.
     DescribeQuorum,
+    /// Any other request about the metadata, or one of the above with further options.
+    Metadata(MetadataRequest),
 }
 
 /// The allowed direction of a feature change.

@@ -13,6 +13,8 @@ pub enum Declaration {
     Shows(Vec<String>),
     /// `seed 7`: the seed for all random numbers of the run.
     Seed(u64),
+    /// `format-seed 7`: the storage tool draws its ids from this seed, and not from that of the run.
+    FormatSeed(u64),
     /// `controllers 1 2 3`: the voters.
     Controllers(Vec<Spanned<NodeId>>),
     /// `observers 4`: controllers that are not voters.

@@ -9,6 +9,7 @@ mod declaration;
 mod disk;
 mod file_ref;
 mod machine;
+mod metadata;
 mod network;
 mod nodes;
 mod process;
@@ -19,6 +20,7 @@ pub use declaration::{Declaration, QuorumKind};
 pub use disk::{DiskAction, Format, FormatVoters, Formatted, Keep};
 pub use file_ref::FileRef;
 pub use machine::{ClockChange, MachineAction};
+pub use metadata::{Incarnation, MetadataRequest, WrongEpoch};
 pub use network::{LinkEnds, MessageKind, NetworkAction, Which};
 pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PowerLoss, ProcessAction};
@@ -58,6 +60,12 @@ impl From<NetworkAction> for Action {
 impl From<MachineAction> for Action {
     fn from(action: MachineAction) -> Self {
         Action::Machine(action)
+    }
+}
+
+impl From<MetadataRequest> for Action {
+    fn from(request: MetadataRequest) -> Self {
+        Action::Client(ClientAction::Metadata(request))
     }
 }
 

@@ -166,6 +166,7 @@ fn declaration() -> Made<Declaration> {
         any_text().prop_map(Declaration::Title),
         vec(any_text(), 1..4).prop_map(Declaration::Shows),
         any::<u64>().prop_map(Declaration::Seed),
+        any::<u64>().prop_map(Declaration::FormatSeed),
         vec(id(), 1..4).prop_map(Declaration::Controllers),
         vec(id(), 1..4).prop_map(Declaration::Observers),
         vec(id(), 1..4).prop_map(Declaration::Brokers),

@@ -1,6 +1,6 @@
 //! The requests of an administrator to the leader: `add-voter`, `remove-voter`, `upgrade-feature`,
 //! `downgrade-feature`, `unregister-controller`, `register-brokers`, `describe-quorum`, `describe-features`; and those of
-//! other clients: `create-topic`, `delete-topic`, `set-topic-config`, `broker-heartbeat`, `start-broker`, `stop-broker`, `meet-bug`.
+//! other clients: `delete-topic`, `set-topic-config`, `start-broker`, `stop-broker`, `meet-bug`.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
 use crate::action::{Change, ClientAction};
-use crate::grammar::{Input, Parsed, after, keyword, node_number, number, release, text};
+use crate::grammar::{Input, Parsed, after, keyword, node_number, release, text};
 use crate::nodes::node;
 use crate::token::word_or_quoted;
 
@@ -66,19 +66,8 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
 fn others(input: &mut Input<'_>) -> Parsed<ClientAction> {
     let topic = || text("a topic");
     alt((
-        after(
-            "create-topic",
-            (
-                topic(),
-                opt(after("partitions", number("a number of partitions"))),
-            ),
-        )
-        .map(|(name, partitions)| ClientAction::CreateTopic {
-            name,
-            partitions: partitions.unwrap_or(1),
-        }),
+        super::metadata::request,
         keyword("meet-bug").value(ClientAction::MeetBug),
-        after("broker-heartbeat", node_number).map(|id| ClientAction::BrokerHeartbeat(id.value)),
         after("start-broker", (node_number, opt(after("on", release))))
             .map(|(id, release)| ClientAction::StartBroker(id.value, release)),
         after("stop-broker", node_number).map(|id| ClientAction::StopBroker(id.value)),
@@ -92,7 +81,7 @@ fn others(input: &mut Input<'_>) -> Parsed<ClientAction> {
     .parse_next(input)
 }
 
-fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
+pub(super) fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
     let dry_run = opt(keyword("dry-run")).parse_next(input)?;
     Ok(match dry_run {
         Some(_) => Execution::ValidateOnly,
@@ -138,6 +127,7 @@ impl fmt::Display for ClientAction {
             }
             ClientAction::StopBroker(id) => write!(f, "stop-broker {id}"),
             ClientAction::MeetBug => f.write_str("meet-bug"),
+            ClientAction::Metadata(request) => request.fmt(f),
             ClientAction::UpdateFeature {
                 feature,
                 level,

@@ -55,6 +55,7 @@ fn members(input: &mut Input<'_>) -> Parsed<Declaration> {
 fn rules(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
+        after("format-seed", number("a whole number")).map(Declaration::FormatSeed),
         keyword("strict").value(Declaration::Strict),
         after("release", release).map(Declaration::Release),
         after(
@@ -103,6 +104,7 @@ impl fmt::Display for Declaration {
                     .iter()
                     .try_for_each(|word| write!(f, " {}", word_or_quoted(word)))
             }
+            Declaration::FormatSeed(seed) => write!(f, "format-seed {seed}"),
             Declaration::Seed(seed) => write!(f, "seed {seed}"),
             Declaration::Controllers(nodes) => numbers(f, "controllers", nodes),
             Declaration::Observers(nodes) => numbers(f, "observers", nodes),

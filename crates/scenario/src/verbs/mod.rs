@@ -1,7 +1,7 @@
 //! The commands. Each group has its own file with its types, its parser and its text form.
 //!
 //! Reading order: [`declaration`], [`disk`], [`process`], [`time`], [`network`], [`machine`],
-//! [`client`], [`looking`], [`judging`].
+//! [`client`], `metadata` with `metadata_text`, [`looking`], [`judging`].
 
 pub mod client;
 pub mod declaration;
@@ -9,6 +9,8 @@ pub mod disk;
 pub mod judging;
 pub mod looking;
 pub mod machine;
+mod metadata;
+mod metadata_text;
 pub mod network;
 pub mod process;
 pub mod time;

@@ -1,0 +1,130 @@
+//! Requests about topics, configs, security and brokers, with all their options.
+
+use quorum_controller::request::{
+    AclBinding, AclFilter, BrokerWish, ConfigChange, ConfigResource, ElectionKind, Execution,
+    FactorChange, QuotaEntity,
+};
+use records::{Float64, NodeId};
+
+/// A request to the active controller. Brokers are named by their ids, and need no node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum MetadataRequest {
+    /// `create-topic NAME [partitions N] [replication-factor N] [on BROKER…]… [config KEY VALUE]… [dry-run]`
+    CreateTopic {
+        name: String,
+        partitions: Option<u32>,
+        replication_factor: Option<i32>,
+        /// The replicas of each partition; empty if the controller places them.
+        assignments: Vec<Vec<NodeId>>,
+        configs: Vec<(String, String)>,
+        execution: Execution,
+    },
+    /// `create-partitions TOPIC COUNT [on BROKER…]… [dry-run]`
+    CreatePartitions {
+        topic: String,
+        count: i32,
+        assignments: Vec<Vec<NodeId>>,
+        execution: Execution,
+    },
+    /// `alter-config RESOURCE CHANGE… [dry-run]`
+    AlterConfig {
+        resource: ConfigResource,
+        changes: Vec<ConfigChange>,
+        execution: Execution,
+    },
+    /// `reassign TOPIC PARTITION to BROKER… [same-factor]`, `reassign TOPIC PARTITION cancel`
+    Reassign {
+        topic: String,
+        partition: i32,
+        target: Option<(Vec<NodeId>, FactorChange)>,
+    },
+    /// `elect-leader TOPIC PARTITION [unclean]`
+    ElectLeader {
+        topic: String,
+        partition: i32,
+        kind: ElectionKind,
+    },
+    /// `create-acl PERMISSION PRINCIPAL OPERATION TYPE NAME [prefixed] [host HOST]`
+    CreateAcl(AclBinding),
+    /// `delete-acls [PERMISSION] [principal P] [operation O] [resource TYPE] [name NAME] [PATTERN] [host HOST]`
+    DeleteAcls(AclFilter),
+    /// `set-quota KEY VALUE for ENTITY… [dry-run]`, `delete-quota KEY for ENTITY… [dry-run]`
+    AlterQuota {
+        key: String,
+        value: Option<Float64>,
+        entity: QuotaEntity,
+        execution: Execution,
+    },
+    /// `set-credential USER MECHANISM iterations N`, `delete-credential USER MECHANISM`
+    AlterCredential {
+        user: String,
+        mechanism: i8,
+        iterations: Option<i32>,
+    },
+    /// `register-broker ID [directories N] [clean | amend]`
+    RegisterBroker {
+        broker: NodeId,
+        directories: u32,
+        incarnation: Incarnation,
+    },
+    /// `unregister-broker ID`
+    UnregisterBroker(NodeId),
+    /// `broker-heartbeat ID [fence] [shutdown] [behind] [stale] [offline N] [cordon N…]`
+    Heartbeat {
+        broker: NodeId,
+        wish: BrokerWish,
+        /// Whether the broker has read no metadata.
+        is_behind: bool,
+        /// Whether it names an earlier registration.
+        is_stale: bool,
+        /// The number of a log directory in its registration, from 1.
+        offline: Option<u32>,
+        cordoned: Option<Vec<u32>>,
+    },
+    /// `alter-partition TOPIC PARTITION isr BROKER… [recovering] [from BROKER] [with EPOCH]`
+    AlterPartition {
+        topic: String,
+        partition: i32,
+        isr: Vec<NodeId>,
+        is_recovering: bool,
+        /// The default is the leader of the partition.
+        sender: Option<NodeId>,
+        wrong_epoch: Option<WrongEpoch>,
+    },
+    /// `assign-directory TOPIC PARTITION broker ID directory N`
+    AssignDirectory {
+        topic: String,
+        partition: i32,
+        broker: NodeId,
+        directory: u32,
+    },
+    /// `allocate-producer-ids BROKER`
+    AllocateProducerIds(NodeId),
+}
+
+/// The process that registers as a broker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Incarnation {
+    /// A new one, whose predecessor may have lost data.
+    AfterCrash,
+    /// `clean`: a new one, whose predecessor has shut down.
+    AfterShutdown,
+    /// `amend`: the registered one.
+    Same,
+}
+
+/// An epoch in an `AlterPartition` request that is off by one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum WrongEpoch {
+    OldLeader,
+    NewLeader,
+    OldPartition,
+    NewPartition,
+    /// That of the sender's registration.
+    OldBroker,
+    /// That of the registration of the last replica in the ISR.
+    OldReplica,
+}

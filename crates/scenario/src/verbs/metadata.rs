@@ -1,0 +1,450 @@
+//! Parses a [`MetadataRequest`].
+
+use quorum_controller::request::{
+    Acl, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
+    FactorChange, QuotaEntity, ResourceKind,
+};
+use records::{Float64, NodeId};
+use winnow::combinator::{alt, opt, repeat};
+use winnow::prelude::*;
+
+use super::client::execution;
+use crate::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
+use crate::grammar::{
+    Input, Parsed, after, keyword, node_number, number, one_of, ordinal, refuse, spanned, text,
+    word_of_kind,
+};
+use crate::{Problem, Spanned};
+
+// The codes of `4.4:clients/…/common/acl` and `common/resource`.
+pub(super) const ANY: i8 = 1;
+pub(super) const LITERAL: i8 = 3;
+const PREFIXED: i8 = 4;
+pub(super) const PERMISSIONS: &[(&str, i8)] = &[("deny", 2), ("allow", 3)];
+pub(super) const PATTERNS: &[(&str, i8)] =
+    &[("match", 2), ("literal", LITERAL), ("prefixed", PREFIXED)];
+pub(super) const RESOURCES: &[(&str, i8)] = &[
+    ("topic", 2),
+    ("group", 3),
+    ("cluster", 4),
+    ("transactional-id", 5),
+    ("delegation-token", 6),
+    ("user", 7),
+];
+pub(super) const OPERATIONS: &[(&str, i8)] = &[
+    ("all", 2),
+    ("read", 3),
+    ("write", 4),
+    ("create", 5),
+    ("delete", 6),
+    ("alter", 7),
+    ("describe", 8),
+    ("cluster-action", 9),
+    ("describe-configs", 10),
+    ("alter-configs", 11),
+    ("idempotent-write", 12),
+    ("create-tokens", 13),
+    ("describe-tokens", 14),
+    ("two-phase-commit", 15),
+];
+pub(super) const MECHANISMS: &[(&str, i8)] = &[("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
+pub(super) const WRONG_EPOCHS: &[(&str, WrongEpoch)] = &[
+    ("old-leader-epoch", WrongEpoch::OldLeader),
+    ("new-leader-epoch", WrongEpoch::NewLeader),
+    ("old-partition-epoch", WrongEpoch::OldPartition),
+    ("new-partition-epoch", WrongEpoch::NewPartition),
+    ("old-broker-epoch", WrongEpoch::OldBroker),
+    ("old-replica-epoch", WrongEpoch::OldReplica),
+];
+const MAX_DIRECTORIES: u32 = 1000;
+
+pub(super) fn request(input: &mut Input<'_>) -> Parsed<ClientAction> {
+    alt((
+        after("create-topic", new_topic),
+        after("broker-heartbeat", heartbeat),
+        alt((of_topics, of_acls, of_users, of_brokers)).map(ClientAction::Metadata),
+    ))
+    .parse_next(input)
+}
+
+fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<String> {
+    move |input| Ok(text(kind).parse_next(input)?.value)
+}
+
+fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<bool> {
+    move |input| Ok(opt(keyword(name)).parse_next(input)?.is_some())
+}
+
+fn broker(input: &mut Input<'_>) -> Parsed<NodeId> {
+    Ok(node_number(input)?.value)
+}
+
+fn brokers(input: &mut Input<'_>) -> Parsed<Vec<NodeId>> {
+    repeat(1.., broker).parse_next(input)
+}
+
+fn assignments(input: &mut Input<'_>) -> Parsed<Vec<Vec<NodeId>>> {
+    repeat(0.., after("on", brokers)).parse_next(input)
+}
+
+fn partition(input: &mut Input<'_>) -> Parsed<(String, i32)> {
+    (word("a topic"), number("the number of a partition")).parse_next(input)
+}
+
+fn new_topic(input: &mut Input<'_>) -> Parsed<ClientAction> {
+    let name: Spanned<String> = text("a topic").parse_next(input)?;
+    let partitions =
+        opt(after("partitions", number("a number of partitions"))).parse_next(input)?;
+    let replication_factor =
+        opt(after("replication-factor", number("a number of replicas"))).parse_next(input)?;
+    let assignments = assignments(input)?;
+    let configs: Vec<_> =
+        repeat(0.., after("config", (word("a key"), word("a value")))).parse_next(input)?;
+    let execution = execution(input)?;
+    if replication_factor.is_none()
+        && assignments.is_empty()
+        && configs.is_empty()
+        && execution == Execution::Apply
+    {
+        return Ok(ClientAction::CreateTopic {
+            name,
+            partitions: partitions.unwrap_or(1),
+        });
+    }
+    let name = name.value;
+    Ok(ClientAction::Metadata(MetadataRequest::CreateTopic {
+        name,
+        partitions,
+        replication_factor,
+        assignments,
+        configs,
+        execution,
+    }))
+}
+
+fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
+    let (broker, fence, shutdown, is_behind, is_stale) = (
+        broker,
+        flag("fence"),
+        flag("shutdown"),
+        flag("behind"),
+        flag("stale"),
+    )
+        .parse_next(input)?;
+    let offline = opt(after("offline", ordinal)).parse_next(input)?;
+    let cordoned = opt(after("cordon", repeat(0.., ordinal))).parse_next(input)?;
+    let wish = match (fence, shutdown) {
+        (true, true) => BrokerWish::FenceAndShutDown,
+        (true, false) => BrokerWish::Fence,
+        (false, true) => BrokerWish::ShutDown,
+        (false, false) if is_behind || is_stale || offline.is_some() || cordoned.is_some() => {
+            BrokerWish::Serve
+        }
+        (false, false) => return Ok(ClientAction::BrokerHeartbeat(broker)),
+    };
+    Ok(ClientAction::Metadata(MetadataRequest::Heartbeat {
+        broker,
+        wish,
+        is_behind,
+        is_stale,
+        offline,
+        cordoned,
+    }))
+}
+
+fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    let resource = |kind| move |name| ConfigResource { kind, name };
+    let resource = alt((
+        after("topic", word("a topic")).map(resource(ResourceKind::Topic)),
+        after("broker", broker)
+            .map(|id| id.to_string())
+            .map(resource(ResourceKind::Broker)),
+        keyword("cluster")
+            .value(String::new())
+            .map(resource(ResourceKind::Broker)),
+    ));
+    let factor = flag("same-factor").map(|same| {
+        if same {
+            FactorChange::Refused
+        } else {
+            FactorChange::Allowed
+        }
+    });
+    let target = alt((
+        after("to", (brokers, factor)).map(Some),
+        keyword("cancel").value(None),
+    ));
+    let kind = flag("unclean").map(|unclean| {
+        if unclean {
+            ElectionKind::Unclean
+        } else {
+            ElectionKind::Preferred
+        }
+    });
+    alt((
+        after(
+            "create-partitions",
+            (
+                word("a topic"),
+                number("a number of partitions"),
+                assignments,
+                execution,
+            ),
+        )
+        .map(
+            |(topic, count, assignments, execution)| MetadataRequest::CreatePartitions {
+                topic,
+                count,
+                assignments,
+                execution,
+            },
+        ),
+        after(
+            "alter-config",
+            (resource, repeat(1.., config_change), execution),
+        )
+        .map(
+            |(resource, changes, execution)| MetadataRequest::AlterConfig {
+                resource,
+                changes,
+                execution,
+            },
+        ),
+        after("reassign", (partition, target)).map(|((topic, partition), target)| {
+            MetadataRequest::Reassign {
+                topic,
+                partition,
+                target,
+            }
+        }),
+        after("elect-leader", (partition, kind)).map(|((topic, partition), kind)| {
+            MetadataRequest::ElectLeader {
+                topic,
+                partition,
+                kind,
+            }
+        }),
+    ))
+    .parse_next(input)
+}
+
+fn config_change(input: &mut Input<'_>) -> Parsed<ConfigChange> {
+    let change = |name, operation| {
+        after(name, (word("a key"), word("a value")))
+            .map(move |(key, value)| ConfigChange::new(key, operation, Some(value)))
+    };
+    alt((
+        change("set", ConfigOperation::Set),
+        change("append", ConfigOperation::Append),
+        change("subtract", ConfigOperation::Subtract),
+        after("delete", word("a key"))
+            .map(|key| ConfigChange::new(key, ConfigOperation::Delete, None)),
+    ))
+    .parse_next(input)
+}
+
+fn of_acls(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    let permission = || one_of("`allow` or `deny`", PERMISSIONS);
+    let operation = || one_of("an operation such as read", OPERATIONS);
+    let resource = || one_of("a resource type such as topic", RESOURCES);
+    let host = || opt(after("host", word("a host")));
+    let binding = (
+        permission(),
+        word("a principal"),
+        operation(),
+        resource(),
+        word("a name"),
+        flag("prefixed"),
+        host(),
+    );
+    let filter = (
+        opt(permission()),
+        opt(after("principal", word("a principal"))),
+        opt(after("operation", operation())),
+        opt(after("resource", resource())),
+        opt(after("name", word("a name"))),
+        opt(one_of("`literal`, `prefixed` or `match`", PATTERNS)),
+        host(),
+    );
+    alt((
+        after("create-acl", binding).map(
+            |(permission, principal, operation, resource, name, is_prefixed, host)| {
+                let (pattern, host) = (
+                    if is_prefixed { PREFIXED } else { LITERAL },
+                    host.unwrap_or_else(|| "*".to_owned()),
+                );
+                MetadataRequest::CreateAcl(Acl::new(
+                    (resource, name, pattern),
+                    (principal, host, operation, permission),
+                ))
+            },
+        ),
+        after("delete-acls", filter).map(
+            |(permission, principal, operation, resource, name, pattern, host)| {
+                let [permission, operation, resource, pattern] =
+                    [permission, operation, resource, pattern].map(|code| code.unwrap_or(ANY));
+                MetadataRequest::DeleteAcls(Acl::new(
+                    (resource, name, pattern),
+                    (principal, host, operation, permission),
+                ))
+            },
+        ),
+    ))
+    .parse_next(input)
+}
+
+fn of_users(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    let value = |input: &mut Input<'_>| {
+        let value = word_of_kind(input, "a number", |word| {
+            word.parse().ok().filter(|value: &f64| value.is_finite())
+        })?;
+        Ok(Some(Float64::from(value.value)))
+    };
+    let user = || {
+        (
+            word("a user"),
+            one_of("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS),
+        )
+    };
+    let iterations = opt(after("iterations", number("a number of iterations")))
+        .map(|count| count.or(Some(4096)));
+    alt((
+        after("set-quota", (word("a quota"), value, entity, execution)).map(
+            |(key, value, entity, execution)| MetadataRequest::AlterQuota {
+                key,
+                value,
+                entity,
+                execution,
+            },
+        ),
+        after("delete-quota", (word("a quota"), entity, execution)).map(
+            |(key, entity, execution)| MetadataRequest::AlterQuota {
+                key,
+                value: None,
+                entity,
+                execution,
+            },
+        ),
+        after("set-credential", (user(), iterations)).map(|((user, mechanism), iterations)| {
+            MetadataRequest::AlterCredential {
+                user,
+                mechanism,
+                iterations,
+            }
+        }),
+        after("delete-credential", user()).map(|(user, mechanism)| {
+            MetadataRequest::AlterCredential {
+                user,
+                mechanism,
+                iterations: None,
+            }
+        }),
+    ))
+    .parse_next(input)
+}
+
+fn entity(input: &mut Input<'_>) -> Parsed<QuotaEntity> {
+    let of = |kind: &'static str, default| {
+        alt((
+            after(kind, word("a name")).map(Some),
+            keyword(default).value(None),
+        ))
+        .map(move |name| (kind, name))
+    };
+    let part = spanned(alt((
+        of("user", "default-user"),
+        of("client-id", "default-client-id"),
+        of("ip", "default-ip"),
+    )));
+    let parts: Vec<_> = after("for", repeat(1.., part)).parse_next(input)?;
+    let mut entity = QuotaEntity::new();
+    for Spanned {
+        value: (kind, name),
+        span,
+    } in parts
+    {
+        if entity.insert(kind.to_owned(), name).is_some() {
+            let problem = Problem::new(span, format!("the quota is for a second `{kind}`"));
+            return refuse(input, problem.suggesting("write one command for each"));
+        }
+    }
+    Ok(entity)
+}
+
+fn directories(input: &mut Input<'_>) -> Parsed<u32> {
+    let Spanned { value, span } =
+        spanned(number("a number of log directories")).parse_next(input)?;
+    if value <= MAX_DIRECTORIES {
+        return Ok(value);
+    }
+    let problem = Problem::new(span, format!("`{value}` is too large"));
+    refuse(
+        input,
+        problem.suggesting(format!("the largest number here is {MAX_DIRECTORIES}")),
+    )
+}
+
+fn of_brokers(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    let incarnation = opt(alt((
+        keyword("clean").value(Incarnation::AfterShutdown),
+        keyword("amend").value(Incarnation::Same),
+    )));
+    let wrong_epoch = opt(after(
+        "with",
+        one_of("an epoch such as old-leader-epoch", WRONG_EPOCHS),
+    ));
+    alt((
+        after(
+            "register-broker",
+            (broker, opt(after("directories", directories)), incarnation),
+        )
+        .map(
+            |(broker, directories, incarnation)| MetadataRequest::RegisterBroker {
+                broker,
+                directories: directories.unwrap_or(1),
+                incarnation: incarnation.unwrap_or(Incarnation::AfterCrash),
+            },
+        ),
+        after("unregister-broker", broker).map(MetadataRequest::UnregisterBroker),
+        after(
+            "alter-partition",
+            (
+                partition,
+                after("isr", brokers),
+                flag("recovering"),
+                opt(after("from", broker)),
+                wrong_epoch,
+            ),
+        )
+        .map(
+            |((topic, partition), isr, is_recovering, sender, wrong_epoch)| {
+                MetadataRequest::AlterPartition {
+                    topic,
+                    partition,
+                    isr,
+                    is_recovering,
+                    sender,
+                    wrong_epoch,
+                }
+            },
+        ),
+        after(
+            "assign-directory",
+            (
+                partition,
+                after("broker", broker),
+                after("directory", ordinal),
+            ),
+        )
+        .map(
+            |((topic, partition), broker, directory)| MetadataRequest::AssignDirectory {
+                topic,
+                partition,
+                broker,
+                directory,
+            },
+        ),
+        after("allocate-producer-ids", broker).map(MetadataRequest::AllocateProducerIds),
+    ))
+    .parse_next(input)
+}

@@ -1,0 +1,302 @@
+//! Prints a [`MetadataRequest`].
+
+use std::fmt::{self, Display};
+
+use quorum_controller::request::{
+    AclBinding, AclFilter, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind,
+    Execution, FactorChange, QuotaEntity, ResourceKind,
+};
+use records::NodeId;
+
+use super::metadata::{
+    ANY, LITERAL, MECHANISMS, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCES, WRONG_EPOCHS,
+};
+use crate::action::{Incarnation, MetadataRequest};
+use crate::token::word_or_quoted;
+
+/// The words of a command.
+#[derive(Default)]
+struct Line(Vec<String>);
+
+fn name_of<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
+    list.iter()
+        .find(|(_, known)| known == value)
+        .map_or("unknown", |(name, _)| name)
+}
+
+impl Line {
+    fn word(&mut self, word: impl Display) -> &mut Self {
+        self.0.push(format!("{word}"));
+        self
+    }
+
+    fn text(&mut self, text: &str) -> &mut Self {
+        self.word(word_or_quoted(text))
+    }
+
+    fn flag(&mut self, name: &str, is_set: bool) -> &mut Self {
+        self.0.extend(is_set.then(|| name.to_owned()));
+        self
+    }
+
+    fn option(&mut self, name: &str, value: Option<impl Display>) -> &mut Self {
+        self.0.extend(value.map(|value| format!("{name} {value}")));
+        self
+    }
+
+    fn list(&mut self, name: &str, items: &[impl Display]) -> &mut Self {
+        items.iter().fold(self.word(name), Line::word)
+    }
+
+    fn assignments(&mut self, all: &[Vec<NodeId>]) -> &mut Self {
+        all.iter()
+            .fold(self, |line, replicas| line.list("on", replicas))
+    }
+
+    fn execution(&mut self, execution: Execution) -> &mut Self {
+        self.flag("dry-run", execution == Execution::ValidateOnly)
+    }
+
+    fn configs(&mut self, resource: &ConfigResource, changes: &[ConfigChange]) -> &mut Self {
+        match resource.kind {
+            ResourceKind::Topic => self.word("topic").text(&resource.name),
+            _ if resource.name.is_empty() => self.word("cluster"),
+            _ => self.word("broker").text(&resource.name),
+        };
+        for change in changes {
+            let verb = match change.operation {
+                ConfigOperation::Set => "set",
+                ConfigOperation::Append => "append",
+                ConfigOperation::Subtract => "subtract",
+                _ => "delete",
+            };
+            change
+                .value
+                .iter()
+                .fold(self.word(verb).text(&change.name), |line, value| {
+                    line.text(value)
+                });
+        }
+        self
+    }
+
+    fn acl(&mut self, acl: &AclBinding) -> &mut Self {
+        self.word(name_of(PERMISSIONS, &acl.permission_type))
+            .text(&acl.principal)
+            .word(name_of(OPERATIONS, &acl.operation))
+            .word(name_of(RESOURCES, &acl.resource_type))
+            .text(&acl.resource_name)
+            .flag("prefixed", acl.pattern_type != LITERAL)
+            .option("host", (acl.host != "*").then(|| word_or_quoted(&acl.host)))
+    }
+
+    fn filter(&mut self, filter: &AclFilter) -> &mut Self {
+        let code = |list, code| (code != ANY).then(|| name_of(list, &code));
+        self.flag(
+            name_of(PERMISSIONS, &filter.permission_type),
+            filter.permission_type != ANY,
+        )
+        .option("principal", filter.principal.as_deref().map(word_or_quoted))
+        .option("operation", code(OPERATIONS, filter.operation))
+        .option("resource", code(RESOURCES, filter.resource_type))
+        .option("name", filter.resource_name.as_deref().map(word_or_quoted))
+        .flag(
+            name_of(PATTERNS, &filter.pattern_type),
+            filter.pattern_type != ANY,
+        )
+        .option("host", filter.host.as_deref().map(word_or_quoted))
+    }
+
+    fn entity(&mut self, entity: &QuotaEntity) -> &mut Self {
+        entity
+            .iter()
+            .fold(self.word("for"), |line, (kind, name)| match name {
+                Some(name) => line.word(kind).text(name),
+                None => line.word(format_args!("default-{kind}")),
+            })
+    }
+
+    fn request(&mut self, request: &MetadataRequest) -> &mut Self {
+        match request {
+            MetadataRequest::CreateTopic {
+                name,
+                partitions,
+                replication_factor,
+                assignments,
+                configs,
+                execution,
+            } => {
+                self.word("create-topic")
+                    .text(name)
+                    .option("partitions", *partitions);
+                self.option("replication-factor", *replication_factor)
+                    .assignments(assignments);
+                configs
+                    .iter()
+                    .fold(self, |line, (key, value)| {
+                        line.word("config").text(key).text(value)
+                    })
+                    .execution(*execution)
+            }
+            MetadataRequest::CreatePartitions {
+                topic,
+                count,
+                assignments,
+                execution,
+            } => self
+                .word("create-partitions")
+                .text(topic)
+                .word(count)
+                .assignments(assignments)
+                .execution(*execution),
+            MetadataRequest::AlterConfig {
+                resource,
+                changes,
+                execution,
+            } => self
+                .word("alter-config")
+                .configs(resource, changes)
+                .execution(*execution),
+            MetadataRequest::Reassign {
+                topic,
+                partition,
+                target,
+            } => {
+                self.word("reassign").text(topic).word(partition);
+                match target {
+                    Some((replicas, factor)) => self
+                        .list("to", replicas)
+                        .flag("same-factor", *factor == FactorChange::Refused),
+                    None => self.word("cancel"),
+                }
+            }
+            MetadataRequest::ElectLeader {
+                topic,
+                partition,
+                kind,
+            } => self
+                .word("elect-leader")
+                .text(topic)
+                .word(partition)
+                .flag("unclean", *kind == ElectionKind::Unclean),
+            _ => self.request_of_security(request),
+        }
+    }
+
+    fn request_of_security(&mut self, request: &MetadataRequest) -> &mut Self {
+        match request {
+            MetadataRequest::CreateAcl(acl) => self.word("create-acl").acl(acl),
+            MetadataRequest::DeleteAcls(filter) => self.word("delete-acls").filter(filter),
+            MetadataRequest::AlterQuota {
+                key,
+                value,
+                entity,
+                execution,
+            } => {
+                match value {
+                    Some(value) => self.word("set-quota").text(key).word(value.get()),
+                    None => self.word("delete-quota").text(key),
+                };
+                self.entity(entity).execution(*execution)
+            }
+            MetadataRequest::AlterCredential {
+                user,
+                mechanism,
+                iterations,
+            } => {
+                self.word(if iterations.is_some() {
+                    "set-credential"
+                } else {
+                    "delete-credential"
+                });
+                self.text(user)
+                    .word(name_of(MECHANISMS, mechanism))
+                    .option("iterations", *iterations)
+            }
+            _ => self.request_of_broker(request),
+        }
+    }
+
+    fn request_of_broker(&mut self, request: &MetadataRequest) -> &mut Self {
+        match request {
+            MetadataRequest::RegisterBroker {
+                broker,
+                directories,
+                incarnation,
+            } => self
+                .word("register-broker")
+                .word(broker)
+                .option("directories", (*directories != 1).then_some(directories))
+                .flag("clean", *incarnation == Incarnation::AfterShutdown)
+                .flag("amend", *incarnation == Incarnation::Same),
+            MetadataRequest::UnregisterBroker(broker) => {
+                self.word("unregister-broker").word(broker)
+            }
+            MetadataRequest::Heartbeat {
+                broker,
+                wish,
+                is_behind,
+                is_stale,
+                offline,
+                cordoned,
+            } => {
+                self.word("broker-heartbeat").word(broker);
+                self.flag(
+                    "fence",
+                    matches!(wish, BrokerWish::Fence | BrokerWish::FenceAndShutDown),
+                );
+                self.flag(
+                    "shutdown",
+                    matches!(wish, BrokerWish::ShutDown | BrokerWish::FenceAndShutDown),
+                );
+                self.flag("behind", *is_behind)
+                    .flag("stale", *is_stale)
+                    .option("offline", *offline);
+                cordoned
+                    .iter()
+                    .fold(self, |line, directories| line.list("cordon", directories))
+            }
+            MetadataRequest::AlterPartition {
+                topic,
+                partition,
+                isr,
+                is_recovering,
+                sender,
+                wrong_epoch,
+            } => {
+                self.word("alter-partition")
+                    .text(topic)
+                    .word(partition)
+                    .list("isr", isr);
+                self.flag("recovering", *is_recovering)
+                    .option("from", *sender);
+                self.option(
+                    "with",
+                    wrong_epoch.map(|epoch| name_of(WRONG_EPOCHS, &epoch)),
+                )
+            }
+            MetadataRequest::AssignDirectory {
+                topic,
+                partition,
+                broker,
+                directory,
+            } => {
+                self.word("assign-directory").text(topic).word(partition);
+                self.word("broker")
+                    .word(broker)
+                    .word("directory")
+                    .word(directory)
+            }
+            MetadataRequest::AllocateProducerIds(broker) => {
+                self.word("allocate-producer-ids").word(broker)
+            }
+            _ => self,
+        }
+    }
+}
+
+impl Display for MetadataRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&Line::default().request(self).0.join(" "))
+    }
+}
