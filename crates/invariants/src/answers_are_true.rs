@@ -120,7 +120,9 @@ impl AnswersAreTrue {
             AdminChange::RemoveVoter(key) => voters.is_none_or(|voters| !voters.contains(key)),
             AdminChange::SetFeature(name, level) => self.features.get(name).unwrap_or(&0) == level,
             // A topic that exists cannot be created, and an unknown one cannot be deleted.
-            AdminChange::CreateTopic(_) | AdminChange::DeleteTopic(_) => false,
+            AdminChange::CreateTopic(_)
+            | AdminChange::DeleteTopic(_)
+            | AdminChange::EditTopicConfig(..) => false,
             AdminChange::SetTopicConfig(topic, key, value) => {
                 let known = self.configs.get(topic).and_then(|configs| configs.get(key));
                 known == Some(value)
@@ -211,6 +213,13 @@ impl AnswersAreTrue {
         let was_refused = refused.any(|(wish, since)| wish == change && Some(*since) <= at);
         let mut open = self.open.values();
         if !was_refused || self.possible.contains(change) || open.any(|open| open.wish == *change) {
+            return Ok(());
+        }
+        if let AdminChange::SetTopicConfig(topic, key, _) = change
+            && self
+                .possible
+                .contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone()))
+        {
             return Ok(());
         }
         Err(Breach::RefusedButCommitted {

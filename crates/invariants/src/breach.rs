@@ -178,6 +178,10 @@ breaches! {
         expected.iter().map(ToString::to_string).collect::<Vec<_>>().join(" or "));
     WrongResult "wrong-result" { request: String } => ("{request}: confirmed, but the committed state is not as the model says");
     UnrequestedChange "unrequested-change" { change: String } => ("{change}: committed, but never requested");
+    OtherResponse "other-response" { request: String, found: String, expected: String } => (
+        "`{request}`: the response is {found}, and the model gives {expected}");
+    OtherEffect "other-effect" { request: String, difference: String } => ("after `{request}`, {difference}");
+    BusyLoop "busy-loop" { events: u64, millis: u64 } => ("{events} events happen within {millis} ms, so the process is paused");
     FormatAccepted "format-accepted" { reason: &'static str } => ("the storage tool formats although {reason}");
     FormatRefused "format-refused" { error: String } => ("the storage tool refuses valid options: {error}");
     FormattedCredential "formatted-credential" { user: String } => ("the credential of {user} is not written");

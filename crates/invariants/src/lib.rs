@@ -31,8 +31,8 @@
 //! | TXN-1 | [`image_ladder`] | |
 //!
 //! No single event can violate LDR-3 and LIVE-1 to LIVE-4. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
-//! Each [`StrictProperty`] is checked only on request: LIN-2 against [`admin_model`], TOOL-2 against [`format_model`], and the others
-//! by the observer, which knows the injected faults.
+//! Each [`StrictProperty`] is checked only on request: LIN-2 against [`admin_model`], LIN-3 against [`controller_model`], TOOL-2
+//! against [`format_model`], and the others by the observer, which knows the injected faults.
 //!
 //! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous
 //! process may have died between the write and the sync of a batch. The recovery reads the batch without syncing it
@@ -55,6 +55,7 @@ pub mod checkpoint_voters;
 pub mod checkpoints;
 pub mod committed_is_kept;
 mod content;
+pub mod controller_model;
 pub mod format_model;
 pub mod formatted_as_asked;
 pub mod image_ladder;

@@ -195,6 +195,8 @@ pub enum AdminChange {
     DeleteTopic(String),
     /// The name of the topic, the key and the new value.
     SetTopicConfig(String, String, String),
+    /// The name of the topic and the key of a list, which gains or loses items.
+    EditTopicConfig(String, String),
 }
 
 impl fmt::Display for AdminChange {
@@ -205,6 +207,7 @@ impl fmt::Display for AdminChange {
             AdminChange::SetFeature(name, level) => write!(f, "{name} {level}"),
             AdminChange::CreateTopic(name) => write!(f, "create topic {name}"),
             AdminChange::DeleteTopic(name) => write!(f, "delete topic {name}"),
+            AdminChange::EditTopicConfig(name, key) => write!(f, "edit {key} of topic {name}"),
             AdminChange::SetTopicConfig(name, key, value) => {
                 write!(f, "{key}={value} of topic {name}")
             }

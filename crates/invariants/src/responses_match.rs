@@ -12,6 +12,7 @@ use records::metadata::MetadataRecord;
 use super::admin_model::{Change, Request, Response, Server, State};
 use super::content::CommittedBatch;
 use super::logs::Logs;
+use super::observation::AdminChange;
 use super::{Breach, Checker, Observation, Observed, StrictProperty};
 
 /// After these errors, a request may have had its effect or not.
@@ -41,6 +42,12 @@ pub(super) struct ResponsesMatch {
     voters_offset: Option<i64>,
     /// The last epoch that each node led.
     led: BTreeMap<NodeId, i32>,
+    /// The epoch of the last committed batch.
+    epoch: i32,
+    /// The last committed state of each earlier epoch in `led`. A deposed controller still decides with it.
+    ended: BTreeMap<i32, State>,
+    /// Topics and keys whose new values only the controller computes.
+    lists: BTreeSet<(String, String)>,
 }
 
 #[derive(Clone, Debug)]
@@ -88,6 +95,10 @@ impl Checker for ResponsesMatch {
                 server,
             } => {
                 self.requested(logs, number, request, server);
+                return Ok(());
+            }
+            Observed::Asked { wish, .. } => {
+                self.asked(wish);
                 return Ok(());
             }
             Observed::Responded { number, response } => self.responded(logs, number, response),
@@ -141,7 +152,27 @@ impl ResponsesMatch {
             since,
         };
         open.consider(self.before.as_deref().unwrap_or(&self.state));
+        if let Some(stale) = open.led.and_then(|epoch| self.ended.get(&epoch)) {
+            open.consider(stale);
+        }
         self.open.insert(number, open);
+    }
+
+    /// Notes the changes of a request that the model may not know.
+    fn asked(&mut self, wish: &AdminChange) {
+        match wish.clone() {
+            AdminChange::CreateTopic(name) => self.requested.insert(Change::NewTopic(name)),
+            AdminChange::SetTopicConfig(topic, key, value) => self
+                .requested
+                .insert(Change::TopicConfig(topic, key, value)),
+            AdminChange::EditTopicConfig(topic, key) => self.lists.insert((topic, key)),
+            _ => false,
+        };
+    }
+
+    fn was_requested(&self, change: &Change) -> bool {
+        self.requested.contains(change)
+            || matches!(change, Change::TopicConfig(topic, key, _) if self.lists.contains(&(topic.clone(), key.clone())))
     }
 
     fn responded(&mut self, logs: &Logs, number: u32, response: &Response) -> Result<(), Breach> {
@@ -155,7 +186,7 @@ impl ResponsesMatch {
             {
                 true
             }
-            // A controller that does not know of its successor yet decides with the state that it has.
+            // A refusal can rest on records that the successor has truncated.
             Response::Code(code) if *code != Errors::NONE && self.is_deposed(&open) => true,
             Response::Code(code) if !open.allowed.contains(code) => {
                 return Err(Breach::WrongResponse {
@@ -212,6 +243,12 @@ impl ResponsesMatch {
     }
 
     fn committed(&mut self, batch: &CommittedBatch) -> Result<(), Breach> {
+        let before = std::mem::replace(&mut self.epoch, batch.leader_epoch());
+        if before != self.epoch {
+            self.ended.insert(before, self.state.clone());
+            self.ended
+                .retain(|epoch, _| self.led.values().any(|led| led == epoch));
+        }
         if batch.is_control() {
             self.voters_offset = voter_set(batch)
                 .map(|_| batch.last_offset())
@@ -243,7 +280,7 @@ impl ResponsesMatch {
                         .state
                         .apply(record)
                         .filter(|_| !is_bootstrap && self.before.is_none());
-                    if let Some(change) = change.filter(|change| !self.requested.contains(change)) {
+                    if let Some(change) = change.filter(|change| !self.was_requested(change)) {
                         outcome = Err(Breach::UnrequestedChange {
                             change: format!("{change:?}"),
                         });

@@ -10,10 +10,12 @@ pub enum StrictProperty {
     SnapshotsAreUsed,
     SnapshotsContinue,
     FormatMatches,
+    EffectsMatch,
+    NoBusyLoop,
 }
 
 impl StrictProperty {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 9] = [
         Self::MemoryMatchesLog,
         Self::NoExit,
         Self::NoUnexpectedError,
@@ -21,6 +23,8 @@ impl StrictProperty {
         Self::SnapshotsAreUsed,
         Self::SnapshotsContinue,
         Self::FormatMatches,
+        Self::EffectsMatch,
+        Self::NoBusyLoop,
     ];
 
     /// Its id, the rule in one sentence, and its source.
@@ -58,6 +62,17 @@ impl StrictProperty {
                 "A process writes a snapshot within twice the configured bytes or time, and deletes old ones if its log is \
                  larger than the retention.",
                 "KIP-630; KIP-876",
+            ),
+            Self::EffectsMatch => (
+                "LIN-3",
+                "A request about brokers, partitions, configs, ACLs, credentials or quotas that meets an idle controller has exactly \
+                 the response and the effect that a sequential model gives.",
+                "KIP-339; KIP-455; KIP-546; KIP-554; KIP-631; KIP-858; KIP-966",
+            ),
+            Self::NoBusyLoop => (
+                "LIVE-5",
+                "No thread works without ever waiting.",
+                "4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClientDriver.java",
             ),
             Self::FormatMatches => (
                 "TOOL-2",

@@ -65,7 +65,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     (
         "invariants",
-        "determinism image listener node raft raft-log records releases",
+        "config determinism image listener node protocol raft raft-log records releases",
     ),
     (
         "scenario",

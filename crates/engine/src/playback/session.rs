@@ -90,6 +90,7 @@ impl<'l, 's> Session<'l, 's> {
             | Declaration::ConnectionErrors
             | Declaration::Strict
             | Declaration::Seed(_)
+            | Declaration::FormatSeed(_)
             | Declaration::Quorum(_)
             | Declaration::RandomDelays,
         ) = statement.command.value

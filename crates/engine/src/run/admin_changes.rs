@@ -1,6 +1,6 @@
 //! What an administrator asks for and is told, in the terms of the invariants.
 
-use quorum_controller::request::{Execution, ResourceKind};
+use quorum_controller::request::{ConfigOperation, Execution, ResourceKind};
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, UpdateFeatures};
 use raft::message::{Errors, Request, Response};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
@@ -76,18 +76,54 @@ pub(super) fn wish(question: &AdminRequest) -> Option<(AdminChange, Purpose)> {
     }
 }
 
-/// The changes of a request with several features. Its one response does not say which of them happen.
-fn several_levels(question: &AdminRequest) -> Vec<AdminChange> {
+/// The changes of a request whose one response does not say which of them happen.
+fn possible_changes(question: &AdminRequest) -> Vec<AdminChange> {
+    let mut changes = Vec::new();
     match question {
         AdminRequest::UpdateFeatures(UpdateFeatures {
             updates,
             execution: Execution::Apply,
-        }) if updates.len() > 1 => updates
-            .iter()
-            .map(|update| AdminChange::SetFeature(update.feature.clone(), update.level))
-            .collect(),
-        _ => Vec::new(),
+        }) if updates.len() > 1 => {
+            changes.extend(
+                updates
+                    .iter()
+                    .map(|it| AdminChange::SetFeature(it.feature.clone(), it.level)),
+            );
+        }
+        AdminRequest::Controller(ControllerRequest::CreateConfiguredTopics(request))
+            if request.execution == Execution::Apply =>
+        {
+            for new in &request.topics {
+                let name = &new.topic.name;
+                changes.push(AdminChange::CreateTopic(name.clone()));
+                changes.extend(new.configs.iter().filter_map(|(key, value)| {
+                    Some(AdminChange::SetTopicConfig(
+                        name.clone(),
+                        key.clone(),
+                        value.clone()?,
+                    ))
+                }));
+            }
+        }
+        AdminRequest::Controller(ControllerRequest::AlterConfigs(request))
+            if request.execution == Execution::Apply =>
+        {
+            for (topic, all) in request
+                .resources
+                .iter()
+                .filter(|(it, _)| it.kind == ResourceKind::Topic)
+            {
+                changes.extend(all.iter().map(|it| match (it.operation, it.value.clone()) {
+                    (ConfigOperation::Set, Some(value)) => {
+                        AdminChange::SetTopicConfig(topic.name.clone(), it.name.clone(), value)
+                    }
+                    _ => AdminChange::EditTopicConfig(topic.name.clone(), it.name.clone()),
+                }));
+            }
+        }
+        _ => {}
     }
+    changes
 }
 
 impl Run {
@@ -95,11 +131,8 @@ impl Run {
     pub fn ask(&mut self, node: NodeId, question: AdminRequest, command: String) {
         let (wish, kind) = (wish(&question), kind(&question));
         let modelled = self.modelled(node, &question);
-        let several = several_levels(&question);
-        if let AdminRequest::Controller(ControllerRequest::UnregisterController(id)) = &question {
-            self.unregistered.insert(*id);
-        }
-        let number = self.world.ask(node, question);
+        let possible = possible_changes(&question);
+        let number = self.send(node, question);
         if let Some((request, server)) = &modelled {
             let now = self.now();
             self.observer_mut().check(
@@ -113,7 +146,7 @@ impl Run {
             );
         }
         self.asked.insert(number, (node, command, kind));
-        for wish in &several {
+        for wish in &possible {
             let (now, answer) = (self.now(), Answer::SaysNothing);
             self.observer_mut()
                 .check(now, node, Observed::Asked { number, wish });

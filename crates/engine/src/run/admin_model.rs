@@ -90,14 +90,16 @@ fn controller_request(request: &ControllerRequest) -> Option<model::Request> {
                 value,
             }
         }
-        ControllerRequest::RegisterBroker(broker) => model::Request::RegisterBroker {
-            id: broker.broker_id,
-            features: broker
-                .features
-                .iter()
-                .map(|(name, range)| (name.clone(), *range))
-                .collect(),
-        },
+        ControllerRequest::RegisterBroker(broker) if !broker.log_dirs.is_empty() => {
+            model::Request::RegisterBroker {
+                id: broker.broker_id,
+                features: broker
+                    .features
+                    .iter()
+                    .map(|(name, range)| (name.clone(), *range))
+                    .collect(),
+            }
+        }
         ControllerRequest::BrokerHeartbeat(beat) => model::Request::Heartbeat {
             id: beat.broker_id,
             epoch: beat.broker_epoch,

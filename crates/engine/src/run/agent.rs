@@ -70,6 +70,7 @@ impl Run {
                 self.world.step();
                 self.note_trace();
                 let touched = self.look_at_touched();
+                self.watch_pace(touched);
                 agent.touched(self, touched)?;
             } else if action <= deadline {
                 self.turns += 1;

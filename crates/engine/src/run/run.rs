@@ -1,4 +1,4 @@
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
@@ -9,6 +9,7 @@ use super::answers::{code, words};
 use super::registered_brokers::RegisteredBrokers;
 use super::roles::Roles;
 use super::said::Said;
+use super::sequential::Sequential;
 use super::setting::{Delays, Setting};
 use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
 use invariants::OwnInvariant;
@@ -23,6 +24,13 @@ pub type Files = Vec<(String, Bytes)>;
 
 /// Maximum additional delay of a message with `random delays`.
 const SPREAD: Time = Time::from_millis(5);
+
+fn spread_delays(world: &mut World, setting: &Setting) {
+    if setting.delays == Delays::Random {
+        let rng = world.stream("delays");
+        world.network_mut().spread_delays(rng, SPREAD);
+    }
+}
 
 /// A world with its observer, and the methods that change it.
 ///
@@ -56,8 +64,10 @@ pub struct Run {
     sights: u64,
     pub(super) turns: u64,
     pub(super) registered: RegisteredBrokers,
-    /// The controllers that an administrator asked to unregister.
-    pub(super) unregistered: BTreeSet<NodeId>,
+    pub(super) sequential: Sequential,
+    pub(super) judged_requests: u64,
+    /// The time and the number of messages when the pace of events was last measured.
+    pub(super) pace: (Time, u64),
 }
 
 impl Run {
@@ -81,10 +91,7 @@ impl Run {
         if !setting.brokers.is_empty() {
             world.run_brokers();
         }
-        if setting.delays == Delays::Random {
-            let rng = world.stream("delays");
-            world.network_mut().spread_delays(rng, SPREAD);
-        }
+        spread_delays(&mut world, &setting);
         let mut roles = Roles::default();
         roles.cluster(super::setting::CLUSTER_ID);
         Run {
@@ -109,8 +116,25 @@ impl Run {
             sights: 0,
             turns: 0,
             registered: RegisteredBrokers::default(),
-            unregistered: BTreeSet::new(),
+            sequential: Sequential::default(),
+            judged_requests: 0,
+            pace: (Time::ZERO, 0),
         }
+    }
+
+    /// A copy of a run that has only formatted its nodes, with another seed. If it declares `format-seed`, this is the run that the
+    /// other seed gives.
+    ///
+    /// # Panics
+    ///
+    /// Panics if a process has started.
+    #[must_use]
+    pub fn fork(&self, seed: u64) -> Run {
+        let mut fork = self.clone();
+        fork.setting.seed = seed;
+        fork.world.reseed(seed);
+        spread_delays(&mut fork.world, &fork.setting);
+        fork
     }
 
     // ── Doing ───────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -165,7 +189,7 @@ impl Run {
 
     /// Sends a request to a node without a journal entry for the response: see [`Self::take_quiet_answers`].
     pub fn ask_quietly(&mut self, node: NodeId, question: AdminRequest) {
-        self.world.ask(node, question);
+        self.send(node, question);
         self.look(node);
     }
 
@@ -225,7 +249,8 @@ impl Run {
     pub(super) fn look_at_touched(&mut self) -> Option<NodeId> {
         let touched = self.world.touched().map(Machine::id);
         if let Some(machine) = self.world.touched() {
-            self.observer.look(self.world.now(), machine);
+            self.observer
+                .look_after(self.world.now(), machine, self.world.touched_thread());
             self.registered.publish(self.world.now(), machine);
         } else {
             self.hear_answers();
@@ -237,6 +262,7 @@ impl Run {
     fn hear_answers(&mut self) {
         for (number, answer) in self.world.take_answers() {
             if let Some((node, command, kind)) = self.asked.remove(&number) {
+                self.judge_response(number, node, &command, &answer);
                 self.report_answer(number, node, &answer);
                 let response = (words(&answer), code(&answer));
                 self.observer.note_response(
@@ -247,6 +273,7 @@ impl Run {
                 );
                 self.answers.push((command, answer));
             } else if !self.registered.answered(self.world.now(), number, &answer) {
+                self.forget_request(number);
                 self.quiet_answers.push(answer);
             }
         }
@@ -334,7 +361,7 @@ impl Run {
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         self.world.fingerprint(into);
         self.observer.fingerprint(into);
-        into.add(&(&self.asked, &self.registered, &self.unregistered));
+        into.add(&(&self.asked, &self.registered, &self.sequential));
     }
 
     /// The output of the actions since the last call.

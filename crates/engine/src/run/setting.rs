@@ -45,6 +45,7 @@ pub struct Setting {
     pub variation: Variation,
     pub(super) connection_errors: bool,
     pub(super) is_strict: bool,
+    pub(super) format_seed: Option<u64>,
     /// The default release for running and formatting.
     release: Release,
     /// A release for all processes, which overrides the scenario.
@@ -101,6 +102,7 @@ impl Default for Setting {
             variation: Variation::default(),
             connection_errors: false,
             is_strict: false,
+            format_seed: None,
             release: Release::V4_4_0,
             forced: None,
             quirks: Vec::new(),
@@ -145,6 +147,7 @@ impl Setting {
             Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_) => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Strict => self.is_strict = true,
+            Declaration::FormatSeed(seed) => self.format_seed = Some(*seed),
             Declaration::Seed(seed) => self.seed = *seed,
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),
             Declaration::Observers(nodes) => self.observers = ids(nodes),

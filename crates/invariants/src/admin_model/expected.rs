@@ -7,6 +7,7 @@ use records::feature::{
     Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
     UnstableFeatureVersions, VersionRange,
 };
+use releases::Release;
 use releases::controller::FeatureUpdates;
 use releases::topic_configs::TopicConfig;
 
@@ -25,7 +26,7 @@ fn supports(supported: &Supported, feature: &str, level: i16) -> bool {
         .map_or(level == 0, |range| (range.min..=range.max).contains(&level))
 }
 
-fn is_topic_name(name: &str) -> bool {
+pub(crate) fn is_topic_name(name: &str) -> bool {
     let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     (1..=MAX_TOPIC_NAME).contains(&name.len())
         && name.bytes().all(is_legal)
@@ -33,13 +34,14 @@ fn is_topic_name(name: &str) -> bool {
 }
 
 /// `None` for configs whose values the model does not know.
-fn is_topic_config(server: &Server, key: &str, value: &str) -> Option<bool> {
+pub(crate) fn is_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
     let is_at_least = |min: i64, max: i64| {
         value
             .trim()
             .parse()
             .is_ok_and(|number| (min..=max).contains(&number))
     };
+    let items = || value.split(',').map(str::trim);
     match key {
         "min.insync.replicas" => Some(is_at_least(1, i32::MAX.into())),
         "max.message.bytes" => Some(is_at_least(0, i32::MAX.into())),
@@ -47,7 +49,34 @@ fn is_topic_config(server: &Server, key: &str, value: &str) -> Option<bool> {
         "unclean.leader.election.enable" => {
             Some(["true", "false"].contains(&&*value.trim().to_lowercase()))
         }
-        _ => TopicConfig::named_in(server.release, key)
+        "compression.gzip.level" => {
+            Some(is_at_least(1, 9) || is_at_least(-1, -1)).filter(|_| release >= Release::V3_8_1)
+        }
+        "compression.type" => Some(
+            ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"].contains(&value.trim()),
+        ),
+        "min.cleanable.dirty.ratio" => Some(
+            value
+                .trim()
+                .parse()
+                .is_ok_and(|ratio: f64| (0.0..=1.0).contains(&ratio)),
+        ),
+        "cleanup.policy" => Some(
+            value.trim().is_empty() || items().all(|item| ["compact", "delete"].contains(&item)),
+        ),
+        "leader.replication.throttled.replicas" => {
+            let is_number =
+                |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+            let is_pair = |item: &str| {
+                item.split_once(':')
+                    .is_some_and(|(partition, broker)| is_number(partition) && is_number(broker))
+            };
+            Some(
+                items().collect::<String>() == "*"
+                    || items().all(|item| item.is_empty() || is_pair(item)),
+            )
+        }
+        _ => TopicConfig::named_in(release, key)
             .is_none()
             .then_some(false),
     }
@@ -94,7 +123,7 @@ impl State {
                 &[Errors::INVALID_TOPIC_EXCEPTION, Errors::INVALID_REQUEST]
             }
             Request::SetTopicConfig { topic, key, value } => match (
-                is_topic_config(server, key, value),
+                is_topic_config(server.release, key, value),
                 self.topics.contains_key(topic),
             ) {
                 (Some(false), _) => &[Errors::INVALID_CONFIG],
@@ -147,7 +176,11 @@ impl State {
             }
             0 => &[Errors::INVALID_PARTITIONS],
             _ if !has_replicas => &[Errors::INVALID_REPLICATION_FACTOR],
-            _ if server.has_live_brokers => &[Errors::NONE, Errors::INVALID_REPLICATION_FACTOR],
+            _ if server.has_live_brokers
+                || self.brokers.values().any(|broker| broker.is_restricted) =>
+            {
+                &[Errors::NONE, Errors::INVALID_REPLICATION_FACTOR]
+            }
             _ => GRANTED,
         }
     }

@@ -13,6 +13,7 @@ use records::feature::VersionRange;
 use records::{NodeId, ReplicaKey};
 use releases::Release;
 
+pub(crate) use expected::{is_topic_config, is_topic_name};
 pub(crate) use state::{Change, State};
 
 /// A request that the model knows.

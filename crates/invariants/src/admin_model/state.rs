@@ -27,6 +27,8 @@ pub(crate) struct State {
 pub(super) struct Broker {
     pub(super) epoch: i64,
     pub(super) is_fenced: bool,
+    /// Whether it has begun a controlled shutdown, or has cordoned directories.
+    pub(super) is_restricted: bool,
     pub(super) supported: Supported,
 }
 
@@ -150,14 +152,26 @@ impl State {
                     let broker = Broker {
                         epoch: record.broker_epoch,
                         is_fenced: record.fenced,
+                        is_restricted: record.in_controlled_shutdown,
                         supported: supported.collect(),
                     };
                     self.brokers.insert(NodeId(record.broker_id), broker);
                     return;
                 }
+                MetadataRecord::UnregisterBroker(record) => {
+                    self.brokers.remove(&NodeId(record.broker_id));
+                    return;
+                }
+                MetadataRecord::BrokerRegistrationChange(record) if record.fenced == 0 => {
+                    if let Some(broker) = self.brokers.get_mut(&NodeId(record.broker_id)) {
+                        broker.is_restricted |=
+                            record.in_controlled_shutdown > 0 || record.cordoned_log_dirs.is_some();
+                    }
+                    return;
+                }
                 MetadataRecord::FenceBroker(record) => (record.id, true),
                 MetadataRecord::UnfenceBroker(record) => (record.id, false),
-                MetadataRecord::BrokerRegistrationChange(record) if record.fenced != 0 => {
+                MetadataRecord::BrokerRegistrationChange(record) => {
                     (record.broker_id, record.fenced > 0)
                 }
                 _ => return,

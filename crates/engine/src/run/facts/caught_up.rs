@@ -2,7 +2,9 @@
 
 use determinism::Time;
 use node::{Node, RegistrationState, Thread};
+use records::NodeId;
 use records::feature::Capability;
+use records::metadata::MetadataRecord;
 use world::Machine;
 
 use super::{Found, runs};
@@ -16,6 +18,14 @@ impl Run {
             found.say(|| lack.to_owned());
         }
         is_up && lack.is_none()
+    }
+
+    fn was_unregistered(&self, id: NodeId) -> bool {
+        let committed = self.observer().invariants().logs().committed();
+        let mut records = committed
+            .iter()
+            .flat_map(invariants::CommittedBatch::metadata);
+        records.any(|it| matches!(&it.record, MetadataRecord::UnregisterController(it) if it.controller_id == id.0))
     }
 
     fn lack_of(&self, node: &Node) -> Option<&'static str> {
@@ -43,10 +53,10 @@ impl Run {
             return Some("its controller has not replayed the committed records");
         }
         // Kafka does not register again if the removal arrives before the response to the registration.
-        let stays_unregistered = self.unregistered.contains(&node.id())
-            && node.image().cluster().controller(node.id()).is_none()
+        let stays_unregistered = node.image().cluster().controller(node.id()).is_none()
             && node.registration_state() == RegistrationState::Pending
-            && node.next_at(Thread::Registration) == Time::MAX;
+            && node.next_at(Thread::Registration) == Time::MAX
+            && self.was_unregistered(node.id());
         lack_of_registration(node).filter(|_| !stays_unregistered)
     }
 }

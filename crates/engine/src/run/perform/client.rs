@@ -18,6 +18,7 @@ use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
 use releases::Release;
 
+use super::metadata::broker_endpoints;
 use crate::observer::CommandKind;
 use crate::run::Run;
 use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
@@ -66,6 +67,11 @@ impl Run {
                 None
             }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
+            ClientAction::Metadata(request) => {
+                self.sequential.is_enabled = true;
+                self.metadata_request(leader, request)
+                    .map(AdminRequest::Controller)
+            }
             ClientAction::BrokerHeartbeat(id) => self.heartbeat(leader, *id),
             ClientAction::CreateTopic { .. }
             | ClientAction::DeleteTopic(_)
@@ -214,12 +220,7 @@ impl Run {
             ControllerRequest::RegisterBroker(BrokerRegistration {
                 broker_id: broker,
                 incarnation_id: Uuid::from_bytes(ids.bytes16()),
-                endpoints: vec![Endpoint {
-                    name: "PLAINTEXT".to_owned(),
-                    host: format!("broker-{broker}"),
-                    port: 9092,
-                    security_protocol: 0,
-                }],
+                endpoints: broker_endpoints(broker),
                 features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
                 log_dirs: vec![Uuid::from_bytes(ids.bytes16())],
                 previous_epoch: None,

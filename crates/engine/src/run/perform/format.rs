@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use determinism::Rng;
 use node::NodeConfig;
 use records::{NodeId, Uuid};
 use releases::Release;
@@ -39,7 +40,7 @@ impl Run {
             }
             self.formats += 1;
             let config = self.config_read_by(id, release)?;
-            let rng = self.world().stream(&format!("format {}", self.formats));
+            let rng = self.format_stream(&format!("format {}", self.formats));
             let mut draws = Prescribed::over(SeededDraws::new(rng, EPOCH_MS));
             if format.voters == Some(FormatVoters::Standalone) {
                 draws.next_directory(self.directory_id(id));
@@ -83,6 +84,13 @@ impl Run {
             self.say(format!("node {id}: {said}"));
         }
         Ok(())
+    }
+
+    fn format_stream(&self, purpose: &str) -> Rng {
+        match self.setting().format_seed {
+            Some(seed) => Rng::from_seed(seed).fork(purpose),
+            None => self.world().stream(purpose),
+        }
     }
 
     fn request(&self, format: &Format) -> FormatRequest {
@@ -140,7 +148,7 @@ impl Run {
     }
 
     fn directory_id(&self, id: NodeId) -> Uuid {
-        let mut rng = self.world().stream(&format!("directory {id}"));
+        let mut rng = self.format_stream(&format!("directory {id}"));
         loop {
             if let Some(uuid) = Uuid::generate_from(rng.bytes16()) {
                 return uuid;

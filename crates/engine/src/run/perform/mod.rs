@@ -5,5 +5,6 @@ mod disk;
 mod format;
 mod formatted;
 mod machine;
+mod metadata;
 mod network;
 mod process;

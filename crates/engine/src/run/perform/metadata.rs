@@ -1,0 +1,303 @@
+//! Turns a [`MetadataRequest`] into Kafka's request. Ids and epochs come from the leader's metadata.
+
+use bytes::Bytes;
+use image::MetadataImage;
+use node::{Node, broker_features};
+use quorum_controller::request::{
+    AlterClientQuotas, AlterConfigs, AlterPartition, AlterPartitionForm, AlterScramCredentials,
+    AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfiguredTopic,
+    CreatePartitions, CreateTopics, ElectLeaders, Endpoint, FactorChange, InSync, NewPartitions,
+    NewTopic, Reassign, ScramUpsertion,
+};
+use quorum_controller::{Controller, ControllerRequest};
+use records::feature::UnstableFeatureVersions;
+use records::{NodeId, Uuid};
+use scenario::action::{Incarnation, MetadataRequest, WrongEpoch};
+
+use crate::run::Run;
+
+pub(super) fn broker_endpoints(broker: NodeId) -> Vec<Endpoint> {
+    vec![Endpoint {
+        name: "PLAINTEXT".to_owned(),
+        host: format!("broker-{broker}"),
+        port: 9092,
+        security_protocol: 0,
+    }]
+}
+
+fn ids(brokers: &[NodeId]) -> Vec<i32> {
+    brokers.iter().map(|id| id.0).collect()
+}
+
+fn epoch_of(image: &MetadataImage, broker: NodeId) -> i64 {
+    image
+        .cluster()
+        .broker(broker)
+        .map_or(-1, |known| known.broker_epoch)
+}
+
+fn topic_id(image: &MetadataImage, name: &str) -> Uuid {
+    image
+        .topics()
+        .named(name)
+        .map_or(Uuid::ZERO, image::parts::topics::TopicImage::id)
+}
+
+impl Run {
+    pub(super) fn metadata_request(
+        &self,
+        leader: NodeId,
+        request: &MetadataRequest,
+    ) -> Option<ControllerRequest> {
+        let node = self.world().machine(leader)?.node()?;
+        let image = node.controller().map_or(node.image(), Controller::image);
+        let directory = |broker, number: u32| {
+            let known = image.cluster().broker(broker).zip(number.checked_sub(1));
+            let known =
+                known.and_then(|(known, index)| known.log_dirs.get(index as usize).copied());
+            known.unwrap_or_else(|| {
+                self.drawn_id(&format!("lost directory {number} of broker {broker}"))
+            })
+        };
+        Some(match *request {
+            MetadataRequest::RegisterBroker {
+                broker,
+                directories,
+                incarnation,
+            } => self.registration(node, image, (broker, directories, incarnation)),
+            MetadataRequest::Heartbeat {
+                broker,
+                wish,
+                is_behind,
+                is_stale,
+                offline,
+                ref cordoned,
+            } => ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
+                broker_id: broker,
+                broker_epoch: epoch_of(image, broker) - i64::from(is_stale),
+                metadata_offset: node
+                    .replica()
+                    .high_watermark()
+                    .filter(|_| !is_behind)
+                    .unwrap_or(0)
+                    - 1,
+                wish,
+                offline_log_dirs: offline
+                    .iter()
+                    .map(|number| directory(broker, *number))
+                    .collect(),
+                cordoned_log_dirs: cordoned.as_ref().map(|all| {
+                    all.iter()
+                        .map(|number| directory(broker, *number))
+                        .collect()
+                }),
+            }),
+            MetadataRequest::AssignDirectory {
+                ref topic,
+                partition,
+                broker,
+                directory: number,
+            } => ControllerRequest::AssignReplicas(AssignReplicas {
+                broker: broker.0,
+                broker_epoch: epoch_of(image, broker),
+                directories: vec![(
+                    directory(broker, number),
+                    vec![(topic_id(image, topic), vec![partition])],
+                )],
+            }),
+            MetadataRequest::AllocateProducerIds(broker) => {
+                ControllerRequest::AllocateProducerIds {
+                    broker,
+                    broker_epoch: epoch_of(image, broker),
+                }
+            }
+            _ => {
+                return alter_partition(image, request)
+                    .or_else(|| of_administrator(request.clone()));
+            }
+        })
+    }
+
+    fn registration(
+        &self,
+        node: &Node,
+        image: &MetadataImage,
+        (broker, directories, incarnation): (NodeId, u32, Incarnation),
+    ) -> ControllerRequest {
+        let known = image.cluster().broker(broker);
+        let same = known
+            .filter(|_| incarnation == Incarnation::Same)
+            .map(|known| known.incarnation_id);
+        let purpose = format!("broker {broker} after epoch {}", epoch_of(image, broker));
+        ControllerRequest::RegisterBroker(BrokerRegistration {
+            broker_id: broker,
+            incarnation_id: same.unwrap_or_else(|| self.drawn_id(&purpose)),
+            endpoints: broker_endpoints(broker),
+            features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
+            log_dirs: (1..=directories)
+                .map(|number| self.drawn_id(&format!("directory {number} of broker {broker}")))
+                .collect(),
+            previous_epoch: known
+                .filter(|_| incarnation == Incarnation::AfterShutdown)
+                .map(|known| known.broker_epoch),
+        })
+    }
+
+    fn drawn_id(&self, purpose: &str) -> Uuid {
+        Uuid::from_bytes(self.world().stream(purpose).bytes16())
+    }
+}
+
+fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<ControllerRequest> {
+    let MetadataRequest::AlterPartition {
+        topic,
+        partition,
+        isr,
+        is_recovering,
+        sender,
+        wrong_epoch,
+    } = request
+    else {
+        return None;
+    };
+    let known = image
+        .topics()
+        .named(topic)
+        .and_then(|topic| topic.partition(*partition));
+    let leader = known
+        .map(|known| NodeId(known.leader))
+        .filter(|leader| leader.0 >= 0);
+    let sender = sender.or(leader).or(isr.first().copied())?;
+    let is = |epoch| i32::from(*wrong_epoch == Some(epoch));
+    let mut isr: Vec<(i32, i64)> = isr.iter().map(|id| (id.0, epoch_of(image, *id))).collect();
+    if let Some((_, epoch)) = isr.last_mut() {
+        *epoch -= i64::from(is(WrongEpoch::OldReplica));
+    }
+    let change = InSync {
+        partition: *partition,
+        leader_epoch: known
+            .map_or(0, |it| it.leader_epoch)
+            .wrapping_add(is(WrongEpoch::NewLeader) - is(WrongEpoch::OldLeader)),
+        partition_epoch: known
+            .map_or(0, |it| it.partition_epoch)
+            .wrapping_add(is(WrongEpoch::NewPartition) - is(WrongEpoch::OldPartition)),
+        isr,
+        recovery_state: i8::from(*is_recovering),
+    };
+    Some(ControllerRequest::AlterPartition(AlterPartition {
+        broker: sender.0,
+        broker_epoch: epoch_of(image, sender) - i64::from(is(WrongEpoch::OldBroker)),
+        form: AlterPartitionForm::ById,
+        topics: vec![AlteredTopic {
+            name: String::new(),
+            id: topic_id(image, topic),
+            partitions: vec![change],
+        }],
+    }))
+}
+
+/// The requests that depend on no state.
+fn of_administrator(request: MetadataRequest) -> Option<ControllerRequest> {
+    Some(match request {
+        MetadataRequest::CreateTopic {
+            name,
+            partitions,
+            replication_factor,
+            assignments,
+            configs,
+            execution,
+        } => {
+            let default = if assignments.is_empty() { 1 } else { -1 };
+            let partitions =
+                partitions.map_or(default, |count| i32::try_from(count).unwrap_or(i32::MAX));
+            let mut topic = ConfiguredTopic::new(NewTopic {
+                name,
+                partitions,
+                replication_factor: replication_factor.unwrap_or(-1),
+            });
+            topic.assignments = (0..)
+                .zip(assignments.iter().map(|replicas| ids(replicas)))
+                .collect();
+            topic.configs = configs
+                .into_iter()
+                .map(|(key, value)| (key, Some(value)))
+                .collect();
+            ControllerRequest::CreateConfiguredTopics(CreateTopics::new(vec![topic], execution))
+        }
+        MetadataRequest::CreatePartitions {
+            topic,
+            count,
+            assignments,
+            execution,
+        } => {
+            let assignments = (!assignments.is_empty())
+                .then(|| assignments.iter().map(|replicas| ids(replicas)).collect());
+            ControllerRequest::CreatePartitions(CreatePartitions::new(
+                vec![NewPartitions::new(topic, count, assignments)],
+                execution,
+            ))
+        }
+        MetadataRequest::AlterConfig {
+            resource,
+            changes,
+            execution,
+        } => {
+            ControllerRequest::AlterConfigs(AlterConfigs::new(vec![(resource, changes)], execution))
+        }
+        MetadataRequest::Reassign {
+            topic,
+            partition,
+            target,
+        } => ControllerRequest::Reassign(Reassign {
+            replication_factor: target
+                .as_ref()
+                .map_or(FactorChange::Allowed, |(_, factor)| *factor),
+            topics: vec![(
+                topic,
+                vec![(partition, target.map(|(replicas, _)| ids(&replicas)))],
+            )],
+        }),
+        MetadataRequest::ElectLeader {
+            topic,
+            partition,
+            kind,
+        } => ControllerRequest::ElectLeaders(ElectLeaders {
+            kind,
+            partitions: vec![(topic, vec![partition])],
+        }),
+        MetadataRequest::UnregisterBroker(broker) => ControllerRequest::UnregisterBroker(broker),
+        other => return of_security(other),
+    })
+}
+
+fn of_security(request: MetadataRequest) -> Option<ControllerRequest> {
+    Some(match request {
+        MetadataRequest::CreateAcl(acl) => ControllerRequest::CreateAcls(vec![acl]),
+        MetadataRequest::DeleteAcls(filter) => ControllerRequest::DeleteAcls(vec![filter]),
+        MetadataRequest::AlterQuota {
+            key,
+            value,
+            entity,
+            execution,
+        } => ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
+            vec![(entity, vec![(key, value)])],
+            execution,
+        )),
+        MetadataRequest::AlterCredential {
+            user,
+            mechanism,
+            iterations,
+        } => {
+            let [salt, password] =
+                ["salt", "secret"].map(|word| Bytes::from(format!("{user}-{word}")));
+            ControllerRequest::AlterScramCredentials(match iterations {
+                Some(count) => AlterScramCredentials::new(
+                    Vec::new(),
+                    vec![ScramUpsertion::new(user, mechanism, count, salt, password)],
+                ),
+                None => AlterScramCredentials::new(vec![(user, mechanism)], Vec::new()),
+            })
+        }
+        _ => return None,
+    })
+}

@@ -1,0 +1,156 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::api_error::ErrorCode;
+use protocol::controller::{
+    Acl as AclFields, ConfigSource, ControllerResponse, HeartbeatReply, PartitionStanding,
+    RequestError,
+};
+use raft::message::Errors;
+use records::Uuid;
+
+use super::metadata::Acl;
+
+/// The content of a successful response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Answer {
+    Done,
+    Registered {
+        epoch: i64,
+    },
+    Heartbeat(HeartbeatReply),
+    ProducerIds {
+        first: i64,
+        count: i32,
+    },
+    Topic {
+        id: Uuid,
+        partitions: usize,
+        replication_factor: usize,
+        own_configs: BTreeMap<String, String>,
+    },
+    Partition(PartitionStanding),
+    DeletedAcls(BTreeSet<Acl>),
+}
+
+/// Why a request has no [`Answer`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Stop {
+    Refused(Errors),
+    /// The controller has made a choice that it must not make.
+    Forbidden(&'static str),
+    NotModelled,
+}
+
+impl From<ErrorCode> for Stop {
+    fn from(code: ErrorCode) -> Self {
+        Stop::Refused(Errors(code.code()))
+    }
+}
+
+pub(super) type Outcome<T = Answer> = Result<T, Stop>;
+
+/// Stops unless the condition holds.
+pub(super) fn require(condition: bool, otherwise: impl Into<Stop>) -> Outcome<()> {
+    if condition {
+        Ok(())
+    } else {
+        Err(otherwise.into())
+    }
+}
+
+/// The model knows only requests with one item.
+pub(super) fn only<T>(items: &[T]) -> Outcome<&T> {
+    match items {
+        [item] => Ok(item),
+        _ => Err(Stop::NotModelled),
+    }
+}
+
+pub(super) fn acl_fields<Text: Clone>(acl: &AclFields<Text>) -> ([i8; 4], [Text; 3]) {
+    let codes = [
+        acl.resource_type,
+        acl.pattern_type,
+        acl.operation,
+        acl.permission_type,
+    ];
+    (
+        codes,
+        [&acl.resource_name, &acl.principal, &acl.host].map(Text::clone),
+    )
+}
+
+pub(super) fn words(outcome: &Outcome) -> String {
+    match outcome {
+        Ok(Answer::Done) => Errors::NONE.to_string(),
+        Ok(Answer::Topic {
+            partitions,
+            replication_factor,
+            own_configs,
+            ..
+        }) => {
+            format!(
+                "{partitions} partitions with {replication_factor} replicas and {} configs",
+                own_configs.len()
+            )
+        }
+        Ok(answer) => format!("{answer:?}"),
+        Err(Stop::Refused(code)) => code.to_string(),
+        Err(_) => "without a result".to_owned(),
+    }
+}
+
+impl Answer {
+    pub(super) fn of(outcome: &Result<ControllerResponse, RequestError>) -> Outcome {
+        let response = outcome
+            .as_ref()
+            .map_err(|error| Stop::Refused(node::error_code(error)))?;
+        if let Some(error) = response.first_error() {
+            return Err(error.error.into());
+        }
+        Ok(match response {
+            ControllerResponse::BrokerRegistered { epoch } => Answer::Registered { epoch: *epoch },
+            ControllerResponse::Heartbeat(reply) => Answer::Heartbeat(*reply),
+            ControllerResponse::ProducerIds { first, count } => Answer::ProducerIds {
+                first: *first,
+                count: *count,
+            },
+            ControllerResponse::TopicsCreated(topics) => {
+                let topic = only(topics)?
+                    .outcome
+                    .as_ref()
+                    .map_err(|error| error.error)?;
+                let own = topic
+                    .configs
+                    .iter()
+                    .filter(|it| it.source == ConfigSource::Topic);
+                Answer::Topic {
+                    id: topic.id,
+                    partitions: topic.partitions,
+                    replication_factor: topic.replication_factor,
+                    own_configs: own
+                        .filter_map(|it| Some((it.name.to_owned(), it.value.clone()?)))
+                        .collect(),
+                }
+            }
+            ControllerResponse::PartitionsAltered(topics) => Answer::Partition(
+                only(&only(topics)?.1)?
+                    .outcome
+                    .clone()
+                    .map_err(|error| error.error)?,
+            ),
+            ControllerResponse::AclsDeleted(filters) => {
+                Answer::DeletedAcls(only(filters)?.iter().flatten().map(acl_fields).collect())
+            }
+            ControllerResponse::TopicsDeleted(all)
+            | ControllerResponse::PartitionsCreated(all)
+            | ControllerResponse::ScramCredentialsAltered(all) => {
+                only(all).map(|_| Answer::Done)?
+            }
+            ControllerResponse::LeadersElected(topics)
+            | ControllerResponse::Reassigned { topics, .. } => {
+                only(&only(topics)?.1).map(|_| Answer::Done)?
+            }
+            _ => Answer::Done,
+        })
+    }
+}

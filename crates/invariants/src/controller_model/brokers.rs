@@ -1,0 +1,326 @@
+//! Registrations, heartbeats and controlled shutdowns (KIP-631, KIP-841).
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use determinism::Time;
+use protocol::api_error::ErrorCode;
+use protocol::controller::{
+    BrokerHeartbeat, BrokerRegistration, BrokerWish, HeartbeatReply, RequestError,
+};
+use records::feature::Capability;
+
+use super::answer::{Answer, Outcome, Stop, require};
+use super::metadata::{Broker, Metadata, Partition};
+use super::partition::{Change, NO_LEADER};
+use super::step::Step;
+
+const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
+
+/// The model sees requests from outside, so it knows only ranges for times and offsets.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Session {
+    /// When the controller last heard of this registration.
+    heard: Option<Range<Time>>,
+    /// The metadata offset in the last heartbeat.
+    offset: Option<i64>,
+    /// The last record of the write that began its controlled shutdown.
+    pub(super) shutdown: Option<Range<i64>>,
+}
+
+pub(super) fn at_activation(metadata: &Metadata, before: Time) -> BTreeMap<i32, Session> {
+    let session = |broker: &Broker| Session {
+        heard: (!broker.is_fenced).then_some(Time::ZERO..before),
+        ..Session::default()
+    };
+    metadata
+        .brokers
+        .iter()
+        .map(|(id, broker)| (*id, session(broker)))
+        .collect()
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Fenced,
+    Unfenced,
+    ControlledShutdown,
+    Stopped,
+}
+
+impl<'a> Step<'a> {
+    pub(super) fn registration(&self, id: i32, epoch: i64) -> Outcome<&'a Broker> {
+        self.before
+            .brokers
+            .get(&id)
+            .filter(|it| it.epoch == epoch)
+            .ok_or(ErrorCode::StaleBrokerEpoch.into())
+    }
+
+    /// Takes a broker out of the ISRs, or lets it lead again, in the partitions that are concerned.
+    fn move_broker(
+        &mut self,
+        change: Change,
+        is_concerned: impl Fn(&Partition) -> bool,
+    ) -> Outcome<()> {
+        for (at, old) in self
+            .before
+            .partitions
+            .iter()
+            .filter(|(_, it)| is_concerned(it))
+        {
+            let mut new = old.clone();
+            new.isr.retain(|id| Some(*id) != change.leaves);
+            let change = Change {
+                may_be_unclean: self.change_of(&at.0).may_be_unclean,
+                ..change
+            };
+            let new = self.settle(&at.0, old, new, change)?;
+            self.after.partitions.insert(at.clone(), new);
+        }
+        Ok(())
+    }
+
+    fn has_session(&self, id: i32) -> bool {
+        let timeout = Time::from_millis(
+            self.exchange
+                .config
+                .quorum
+                .broker_session_timeout_ms
+                .max(0)
+                .unsigned_abs()
+                .into(),
+        );
+        let (now, heard) = (
+            self.exchange.times(),
+            self.sessions.get(&id).and_then(|it| it.heard.clone()),
+        );
+        heard.is_some_and(|heard| {
+            let is_refused = *self.found == Err(ErrorCode::DuplicateBrokerRegistration.into());
+            now.end <= heard.start + timeout || (now.start <= heard.end + timeout && is_refused)
+        })
+    }
+
+    pub(super) fn register(&mut self, request: &BrokerRegistration) -> Outcome {
+        let id = request.broker_id.0;
+        let known = self.before.brokers.get(&id);
+        let same = known.filter(|it| it.incarnation == request.incarnation_id);
+        require(
+            same.is_some() || known.is_none() || !self.has_session(id),
+            ErrorCode::DuplicateBrokerRegistration,
+        )?;
+        let has_directories = self.can(Capability::DirectoryAssignment);
+        let invalid = node::error_code(&RequestError::InvalidRegistration {
+            reason: String::new(),
+        });
+        require(
+            !has_directories || !request.log_dirs.is_empty(),
+            Stop::Refused(invalid),
+        )?;
+        // LIN-2 judges the features.
+        require(
+            *self.found != Err(ErrorCode::UnsupportedVersion.into()),
+            Stop::NotModelled,
+        )?;
+        let epoch = if let Some(same) = same {
+            let heard = self.sessions.remove(&id).and_then(|it| it.heard);
+            self.sessions.insert(
+                id,
+                Session {
+                    heard,
+                    ..Session::default()
+                },
+            );
+            same.epoch
+        } else {
+            let is_lossy = self.has_elr()
+                && (known.is_none() || known.map(|it| it.epoch) != request.previous_epoch);
+            let change = Change {
+                leaves: Some(id),
+                is_lossy,
+                ..Change::default()
+            };
+            self.move_broker(change, |it| {
+                it.isr.contains(&id) || (is_lossy && it.elr.contains(&id))
+            })?;
+            self.sessions.insert(id, Session::default());
+            let chosen = self.actual.brokers.get(&id).map(|it| it.epoch);
+            chosen
+                .filter(|epoch| self.exchange.offsets().contains(epoch))
+                .unwrap_or(self.exchange.offsets().start)
+        };
+        let broker = Broker {
+            epoch,
+            incarnation: request.incarnation_id,
+            is_fenced: same.is_none_or(|it| it.is_fenced),
+            in_controlled_shutdown: same.is_some_and(|it| it.in_controlled_shutdown),
+            directories: request
+                .log_dirs
+                .iter()
+                .copied()
+                .filter(|_| has_directories)
+                .collect(),
+            cordoned: None,
+            endpoints: request
+                .endpoints
+                .iter()
+                .map(|it| (it.name.clone(), it.host.clone(), it.port))
+                .collect(),
+            features: request
+                .features
+                .iter()
+                .map(|(name, range)| (name.clone(), (range.min, range.max)))
+                .collect(),
+        };
+        self.after.brokers.insert(id, broker);
+        Ok(Answer::Registered { epoch })
+    }
+
+    pub(super) fn unregister(&mut self, id: i32) -> Outcome {
+        require(
+            self.after.brokers.remove(&id).is_some(),
+            ErrorCode::BrokerIdNotRegistered,
+        )?;
+        self.sessions.remove(&id);
+        self.move_broker(
+            Change {
+                leaves: Some(id),
+                ..Change::default()
+            },
+            |it| it.isr.contains(&id) || it.elr.contains(&id),
+        )?;
+        Ok(Answer::Done)
+    }
+
+    /// Whether every other active broker has read that this one leads nothing any more.
+    fn may_stop(&self, written: &Range<i64>) -> bool {
+        let is_active = |(id, session): &(&i32, &Session)| {
+            session.shutdown.is_none()
+                && self.before.brokers.get(id).is_some_and(|it| !it.is_fenced)
+        };
+        let lowest = self
+            .sessions
+            .iter()
+            .filter(is_active)
+            .map(|(_, it)| it.offset.unwrap_or(-1))
+            .min()
+            .unwrap_or(i64::MAX);
+        let is_granted =
+            matches!(self.found, Ok(Answer::Heartbeat(reply)) if reply.should_shut_down);
+        lowest >= written.end - 1 || (lowest >= written.start && is_granted)
+    }
+
+    /// The states before and after a heartbeat.
+    fn states(&self, beat: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
+        let id = beat.broker_id.0;
+        let leads = self
+            .before
+            .partitions
+            .values()
+            .any(|it| it.leader == id && it.isr.contains(&id));
+        if let Some(written) = self.sessions.get(&id).and_then(|it| it.shutdown.as_ref()) {
+            let stops = !leads && self.may_stop(written);
+            return (
+                State::ControlledShutdown,
+                if stops {
+                    State::Stopped
+                } else {
+                    State::ControlledShutdown
+                },
+            );
+        }
+        let next = match beat.wish {
+            BrokerWish::ShutDown if leads && !broker.is_fenced => State::ControlledShutdown,
+            BrokerWish::ShutDown | BrokerWish::FenceAndShutDown => State::Stopped,
+            BrokerWish::Serve if !broker.is_fenced || beat.metadata_offset >= broker.epoch => {
+                State::Unfenced
+            }
+            BrokerWish::Serve | BrokerWish::Fence => State::Fenced,
+        };
+        (
+            if broker.is_fenced {
+                State::Fenced
+            } else {
+                State::Unfenced
+            },
+            next,
+        )
+    }
+
+    pub(super) fn heartbeat(&mut self, beat: &BrokerHeartbeat) -> Outcome {
+        let id = beat.broker_id.0;
+        let known = self.registration(id, beat.broker_epoch)?;
+        let mut broker = known.clone();
+        let (current, next) = self.states(beat, &broker);
+        let leaves = Change {
+            leaves: Some(id),
+            ..Change::default()
+        };
+        match next {
+            _ if next == current => {}
+            State::Unfenced => self.move_broker(
+                Change {
+                    returns: Some(id),
+                    ..Change::default()
+                },
+                |it| it.leader == NO_LEADER,
+            )?,
+            _ => self.move_broker(leaves, |it| it.isr.contains(&id))?,
+        }
+        broker.is_fenced = matches!(next, State::Fenced | State::Stopped);
+        broker.in_controlled_shutdown |=
+            next == State::ControlledShutdown && self.can(Capability::InControlledShutdown);
+        for lost in &beat.offline_log_dirs {
+            if broker.directories.contains(lost) {
+                // Two records for one partition would both rest on its old state.
+                require(
+                    next == current && beat.offline_log_dirs.len() == 1,
+                    Stop::NotModelled,
+                )?;
+                self.move_broker(leaves, |it| it.directories.get(&id) == Some(lost))?;
+                // In a record, an empty list means no change.
+                if broker.directories.len() > 1 {
+                    broker.directories.remove(lost);
+                }
+            }
+        }
+        if let Some(cordoned) = beat
+            .cordoned_log_dirs
+            .as_ref()
+            .filter(|_| self.can(Capability::CordonedLogDirs))
+        {
+            broker.cordoned = Some(cordoned.iter().copied().collect());
+        }
+        let session = self.sessions.entry(id).or_default();
+        session.heard = Some(self.exchange.times());
+        // Kafka forgets the offset when it replays a change of the registration.
+        let is_unchanged = *known == broker
+            && !beat
+                .offline_log_dirs
+                .iter()
+                .any(|lost| known.directories.contains(lost));
+        session.offset = is_unchanged.then_some(beat.metadata_offset);
+        session.shutdown = (next == State::ControlledShutdown)
+            .then(|| session.shutdown.take().unwrap_or(self.exchange.offsets()));
+        let reply = HeartbeatReply {
+            is_caught_up: beat.metadata_offset >= broker.epoch,
+            is_fenced: broker.is_fenced,
+            in_controlled_shutdown: next == State::ControlledShutdown,
+            should_shut_down: next == State::Stopped,
+        };
+        self.after.brokers.insert(id, broker);
+        Ok(Answer::Heartbeat(reply))
+    }
+
+    pub(super) fn producer_ids(&mut self, id: i32, epoch: i64) -> Outcome {
+        self.registration(id, epoch)?;
+        let first = self.before.next_producer_id;
+        self.after.next_producer_id = first
+            .checked_add(PRODUCER_IDS_PER_BLOCK.into())
+            .ok_or(Stop::NotModelled)?;
+        Ok(Answer::ProducerIds {
+            first,
+            count: PRODUCER_IDS_PER_BLOCK,
+        })
+    }
+}

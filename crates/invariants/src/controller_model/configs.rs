@@ -1,0 +1,183 @@
+//! Dynamic configs of topics, of brokers and of the cluster (KIP-339).
+
+use std::collections::BTreeMap;
+
+use image::parts::configs::{BROKER, TOPIC};
+use protocol::api_error::ErrorCode;
+use protocol::controller::{
+    AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ResourceKind,
+};
+use records::NodeId;
+use releases::SupportedConfigs;
+use releases::replication::ConfigurableNodes;
+
+use super::answer::{Answer, Outcome, Stop, only, require};
+use super::step::Step;
+use crate::admin_model::{is_topic_config, is_topic_name};
+
+const MIN_ISR: &str = "min.insync.replicas";
+
+type Configs = BTreeMap<String, String>;
+
+/// The value after a change; `None` deletes the key.
+fn changed(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<String>> {
+    let default = match (change.operation, change.name.as_str()) {
+        (ConfigOperation::Set, _) => return Ok(change.value.clone()),
+        (ConfigOperation::Delete, _) => return Ok(None),
+        (_, "cleanup.policy") => "delete",
+        (_, "leader.replication.throttled.replicas") => "",
+        (_, MIN_ISR | "retention.ms" | "compression.type" | "unclean.leader.election.enable") => {
+            return Err(ErrorCode::InvalidConfig.into());
+        }
+        _ => return Err(Stop::NotModelled),
+    };
+    let mut items: Vec<&str> = current
+        .unwrap_or(default)
+        .split(',')
+        .filter(|item| !item.is_empty())
+        .collect();
+    for item in change.value.as_deref().ok_or(Stop::NotModelled)?.split(',') {
+        require(
+            !item.is_empty() && items.iter().filter(|it| **it == item).count() < 2,
+            Stop::NotModelled,
+        )?;
+        if change.operation == ConfigOperation::Subtract {
+            items.retain(|it| *it != item);
+        } else if !items.contains(&item) {
+            items.push(item);
+        }
+    }
+    Ok(Some(items.join(",")))
+}
+
+impl Step<'_> {
+    /// The value of a key that has the same name for topics and for brokers.
+    pub(super) fn effective(&self, topic: &str, key: &str) -> Option<&str> {
+        let config = self.exchange.config;
+        let owners = [
+            (TOPIC, topic.to_owned()),
+            (BROKER, config.node_id.to_string()),
+            (BROKER, String::new()),
+        ];
+        let dynamic = owners
+            .into_iter()
+            .find_map(|(kind, name)| self.before.configs.get(&(kind, name, key.to_owned())));
+        dynamic
+            .or_else(|| config.lines.get(key))
+            .map(String::as_str)
+    }
+
+    pub(super) fn check_topic_configs(&self, configs: &Configs) -> Outcome<()> {
+        let verdicts: Vec<_> = configs
+            .iter()
+            .map(|(key, value)| is_topic_config(self.exchange.config.release, key, value))
+            .collect();
+        require(!verdicts.contains(&Some(false)), ErrorCode::InvalidConfig)?;
+        require(!verdicts.contains(&None), Stop::NotModelled)
+    }
+
+    fn check_node(&self, name: &str, changes: &[ConfigChange]) -> Outcome<()> {
+        for change in changes {
+            let is_list_operation = matches!(
+                change.operation,
+                ConfigOperation::Append | ConfigOperation::Subtract
+            );
+            require(
+                SupportedConfigs::in_every_release(BROKER, &change.name) && !is_list_operation,
+                Stop::NotModelled,
+            )?;
+            // All brokers must agree on it, so that a replica in the ELR has all that was committed.
+            let is_unsafe = change.name == MIN_ISR && (!name.is_empty() || change.value.is_none());
+            require(!(is_unsafe && self.has_elr()), ErrorCode::InvalidConfig)?;
+        }
+        if name.is_empty() {
+            return Ok(());
+        }
+        let id = NodeId(name.parse().map_err(|_| Stop::NotModelled)?);
+        let is_registered = self.rules().replication.configurable_nodes
+            == ConfigurableNodes::RegisteredControllersToo
+            && self.exchange.states[0]
+                .image
+                .cluster()
+                .controller(id)
+                .is_some();
+        let is_voter = self
+            .exchange
+            .config
+            .quorum_voters
+            .iter()
+            .any(|(voter, _)| *voter == id);
+        require(
+            is_registered || is_voter || self.before.brokers.contains_key(&id.0),
+            ErrorCode::BrokerIdNotRegistered,
+        )
+    }
+
+    pub(super) fn alter_config(&mut self, request: &AlterConfigs) -> Outcome {
+        let (ConfigResource { kind, name }, changes) = only(&request.resources)?;
+        let last: BTreeMap<&str, &ConfigChange> =
+            changes.iter().map(|it| (it.name.as_str(), it)).collect();
+        let is_topic = *kind == ResourceKind::Topic;
+        require(
+            last.len() == changes.len()
+                && (*kind == ResourceKind::Broker || (is_topic && !name.is_empty())),
+            Stop::NotModelled,
+        )?;
+        if !is_topic {
+            self.check_node(name, changes)?;
+        }
+        let is_own = |(of, owner, _): &(i8, String, String)| *of == *kind as i8 && owner == name;
+        let old: Configs = self
+            .before
+            .configs
+            .iter()
+            .filter(|(at, _)| is_own(at))
+            .map(|(at, value)| (at.2.clone(), value.clone()))
+            .collect();
+        let mut new = old.clone();
+        for change in changes {
+            match changed(change, old.get(&change.name).map(String::as_str))? {
+                Some(value) => new.insert(change.name.clone(), value),
+                None => new.remove(&change.name),
+            };
+        }
+        require(
+            new.values().all(|value| i16::try_from(value.len()).is_ok()),
+            Stop::NotModelled,
+        )?;
+        if is_topic {
+            require(is_topic_name(name), ErrorCode::InvalidTopic)?;
+            self.check_topic_configs(&new)?;
+            require(
+                self.before.topics.contains_key(name),
+                ErrorCode::UnknownTopicOrPartition,
+            )?;
+        }
+        let is_written = if is_topic {
+            old.get(MIN_ISR) != new.get(MIN_ISR)
+        } else {
+            last.contains_key(MIN_ISR)
+        };
+        if is_written && self.has_elr() {
+            self.clear_elr(is_topic.then_some(name));
+        }
+        self.after.configs.retain(|at, _| !is_own(at));
+        self.after.configs.extend(
+            new.into_iter()
+                .map(|(key, value)| ((*kind as i8, name.clone(), key), value)),
+        );
+        Ok(Answer::Done)
+    }
+
+    fn clear_elr(&mut self, topic: Option<&str>) {
+        for ((name, _), partition) in &mut self.after.partitions {
+            if topic.is_none_or(|topic| topic == name)
+                && !(partition.elr.is_empty() && partition.last_known_leader.is_empty())
+            {
+                partition.elr.clear();
+                partition.last_known_leader.clear();
+                partition.epoch = partition.epoch.wrapping_add(1);
+            }
+        }
+    }
+}

@@ -1,0 +1,255 @@
+use std::collections::{BTreeMap, BTreeSet};
+
+use image::MetadataImage;
+use protocol::controller::QuotaEntity;
+use records::metadata::{PartitionRecord, RegisterBrokerRecord};
+use records::{Float64, Uuid};
+
+/// All that requests read and change, as plain values.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Metadata {
+    pub(super) brokers: BTreeMap<i32, Broker>,
+    pub(super) topics: BTreeMap<String, Uuid>,
+    pub(super) partitions: BTreeMap<(String, i32), Partition>,
+    /// By the type of the resource, its name, and the key.
+    pub(super) configs: BTreeMap<(i8, String, String), String>,
+    /// How often each ACL exists.
+    pub(super) acls: BTreeMap<Acl, usize>,
+    pub(super) quotas: BTreeMap<(QuotaEntity, String), Float64>,
+    pub(super) credentials: BTreeMap<(String, i8), Credential>,
+    pub(super) next_producer_id: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Broker {
+    pub(super) epoch: i64,
+    pub(super) incarnation: Uuid,
+    pub(super) is_fenced: bool,
+    pub(super) in_controlled_shutdown: bool,
+    pub(super) directories: BTreeSet<Uuid>,
+    pub(super) cordoned: Option<BTreeSet<Uuid>>,
+    /// Name, host and port.
+    pub(super) endpoints: BTreeSet<(String, String, u16)>,
+    pub(super) features: BTreeMap<String, (i16, i16)>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Partition {
+    pub(super) leader: i32,
+    pub(super) replicas: Vec<i32>,
+    pub(super) isr: Vec<i32>,
+    pub(super) elr: BTreeSet<i32>,
+    pub(super) last_known_leader: Vec<i32>,
+    pub(super) adding: BTreeSet<i32>,
+    pub(super) removing: BTreeSet<i32>,
+    pub(super) directories: BTreeMap<i32, Uuid>,
+    pub(super) is_recovering: bool,
+    pub(super) leader_epoch: i32,
+    /// The partition epoch.
+    pub(super) epoch: i32,
+}
+
+/// The codes of the resource type, the pattern type, the operation and the permission; the name, the principal and the host.
+pub(super) type Acl = ([i8; 4], [String; 3]);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Credential {
+    pub(super) iterations: i32,
+    pub(super) salt: Vec<u8>,
+    /// The lengths of the stored key and of the server key.
+    pub(super) key_lengths: [usize; 2],
+}
+
+impl Broker {
+    fn of(record: &RegisterBrokerRecord) -> Self {
+        Broker {
+            epoch: record.broker_epoch,
+            incarnation: record.incarnation_id,
+            is_fenced: record.fenced,
+            in_controlled_shutdown: record.in_controlled_shutdown,
+            directories: record.log_dirs.iter().copied().collect(),
+            cordoned: record
+                .cordoned_log_dirs
+                .as_ref()
+                .map(|all| all.iter().copied().collect()),
+            endpoints: record
+                .end_points
+                .iter()
+                .map(|it| (it.name.clone(), it.host.clone(), it.port))
+                .collect(),
+            features: record
+                .features
+                .iter()
+                .map(|it| {
+                    (
+                        it.name.clone(),
+                        (it.min_supported_version, it.max_supported_version),
+                    )
+                })
+                .collect(),
+        }
+    }
+
+    pub(super) fn is_cordoned(&self) -> bool {
+        !self.directories.is_empty()
+            && self
+                .cordoned
+                .as_ref()
+                .is_some_and(|all| all.is_superset(&self.directories))
+    }
+}
+
+impl Partition {
+    fn of(record: &PartitionRecord) -> Self {
+        Partition {
+            leader: record.leader,
+            replicas: record.replicas.clone(),
+            isr: record.isr.clone(),
+            elr: record
+                .eligible_leader_replicas
+                .iter()
+                .flatten()
+                .copied()
+                .collect(),
+            last_known_leader: record.last_known_elr.clone().unwrap_or_default(),
+            adding: record.adding_replicas.iter().copied().collect(),
+            removing: record.removing_replicas.iter().copied().collect(),
+            directories: record
+                .replicas
+                .iter()
+                .copied()
+                .zip(record.directories.iter().copied())
+                .collect(),
+            is_recovering: record.leader_recovery_state != 0,
+            leader_epoch: record.leader_epoch,
+            epoch: record.partition_epoch,
+        }
+    }
+}
+
+/// The first key whose values differ.
+fn differing<'a, K: Ord, V: PartialEq>(
+    one: &'a BTreeMap<K, V>,
+    other: &'a BTreeMap<K, V>,
+) -> Option<&'a K> {
+    one.keys()
+        .chain(other.keys())
+        .find(|key| one.get(key) != other.get(key))
+}
+
+impl Metadata {
+    pub(super) fn of(image: &MetadataImage) -> Self {
+        let mut all = Metadata {
+            next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
+            ..Metadata::default()
+        };
+        all.brokers.extend(
+            image
+                .cluster()
+                .brokers()
+                .map(|it| (it.broker_id, Broker::of(it))),
+        );
+        for topic in image.topics().iter() {
+            all.topics.insert(topic.name().to_owned(), topic.id());
+            all.partitions.extend(topic.partitions().map(|it| {
+                (
+                    (topic.name().to_owned(), it.partition_id),
+                    Partition::of(it),
+                )
+            }));
+        }
+        for (kind, name, key, value) in image.configs().iter() {
+            all.configs
+                .insert((kind, name.to_owned(), key.to_owned()), value.to_owned());
+        }
+        for it in image.acls().iter() {
+            let codes = [
+                it.resource_type,
+                it.pattern_type,
+                it.operation,
+                it.permission_type,
+            ];
+            *all.acls
+                .entry((
+                    codes,
+                    [&it.resource_name, &it.principal, &it.host].map(String::clone),
+                ))
+                .or_default() += 1;
+        }
+        for (entity, key, value) in image.client_quotas().iter() {
+            all.quotas.insert(
+                (entity.clone().into_iter().collect(), key.to_owned()),
+                value,
+            );
+        }
+        for it in image.scram().iter() {
+            let key_lengths = [it.stored_key.len(), it.server_key.len()];
+            all.credentials.insert(
+                (it.name.clone(), it.mechanism),
+                Credential {
+                    iterations: it.iterations,
+                    salt: it.salt.to_vec(),
+                    key_lengths,
+                },
+            );
+        }
+        all
+    }
+
+    /// The first thing that `found` has otherwise. The values of configs and credentials may be secrets.
+    pub(super) fn difference(&self, found: &Metadata) -> Option<String> {
+        if let Some(id) = differing(&self.brokers, &found.brokers) {
+            return Some(format!(
+                "the registration of broker {id} differs from the model's"
+            ));
+        }
+        if let Some(at) = differing(&self.partitions, &found.partitions) {
+            let [found, expected] = [found, self].map(|it| {
+                it.partitions
+                    .get(at)
+                    .map_or("missing".to_owned(), |it| format!("{it:?}"))
+            });
+            return Some(format!(
+                "{}-{} is {found}, and in the model {expected}",
+                at.0, at.1
+            ));
+        }
+        let what = differing(&self.topics, &found.topics)
+            .map(|name| format!("topic {name}"))
+            .or_else(|| {
+                differing(&self.configs, &found.configs)
+                    .map(|(_, name, key)| format!("{key} of `{name}`"))
+            })
+            .or_else(|| {
+                differing(&self.acls, &found.acls)
+                    .map(|(_, [name, principal, _])| format!("an ACL of {principal} for {name}"))
+            })
+            .or_else(|| {
+                differing(&self.quotas, &found.quotas).map(|(_, key)| format!("a quota {key}"))
+            })
+            .or_else(|| {
+                differing(&self.credentials, &found.credentials)
+                    .map(|(user, _)| format!("a credential of {user}"))
+            })
+            .or_else(|| {
+                (self.next_producer_id != found.next_producer_id)
+                    .then(|| "the next producer id".to_owned())
+            })?;
+        Some(format!("{what} differs from the model's"))
+    }
+
+    pub(super) fn partitions_of<'a>(
+        &'a self,
+        topic: &str,
+    ) -> impl Iterator<Item = &'a Partition> + use<'a> {
+        self.partitions
+            .range((topic.to_owned(), i32::MIN)..=(topic.to_owned(), i32::MAX))
+            .map(|(_, partition)| partition)
+    }
+
+    pub(super) fn is_in_service(&self, broker: i32) -> bool {
+        self.brokers
+            .get(&broker)
+            .is_some_and(|it| !it.is_fenced && !it.in_controlled_shutdown)
+    }
+}

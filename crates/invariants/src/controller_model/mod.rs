@@ -1,0 +1,160 @@
+//! A sequential model of the active controller, for LIN-3. From the metadata before a request, it computes the response and the
+//! metadata after it. It shares no code with the controller.
+//!
+//! Where Kafka chooses at random, as for ids and placements, the model takes the controller's choice and checks that it is allowed.
+//!
+//! Reading order: [`Exchange`], `metadata` (the state), `answer` (the responses), `step` (one request), and then one file for each
+//! kind of request.
+
+mod answer;
+mod brokers;
+mod configs;
+mod metadata;
+mod partition;
+mod replicas;
+mod security;
+mod step;
+#[cfg(test)]
+mod tests;
+mod topics;
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use determinism::Time;
+use image::MetadataImage;
+use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
+use releases::Release;
+
+use super::Breach;
+use answer::{Answer, Stop};
+use metadata::Metadata;
+use step::Step;
+
+/// Older releases have other rules for sessions and eligible leaders.
+const OLDEST_RELEASE: Release = Release::V4_1_1;
+
+/// An active controller at one moment.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct ControllerState {
+    pub at: Time,
+    /// Its metadata, with the records that are not committed.
+    pub image: MetadataImage,
+    /// The offset of its next record.
+    pub next_offset: i64,
+}
+
+impl ControllerState {
+    /// The state at this time.
+    pub fn new(at: Time, image: MetadataImage, next_offset: i64) -> Self {
+        ControllerState {
+            at,
+            image,
+            next_offset,
+        }
+    }
+}
+
+/// A request during which the controller did nothing else, and its response.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Exchange<'a> {
+    pub config: &'a config::ServerConfig,
+    pub request: &'a ControllerRequest,
+    pub outcome: &'a Result<ControllerResponse, RequestError>,
+    /// When the request was sent, and when the response arrived.
+    pub states: [&'a ControllerState; 2],
+}
+
+impl<'a> Exchange<'a> {
+    /// The exchange with a controller that has this configuration.
+    pub fn new(
+        config: &'a config::ServerConfig,
+        request: &'a ControllerRequest,
+        outcome: &'a Result<ControllerResponse, RequestError>,
+        states: [&'a ControllerState; 2],
+    ) -> Self {
+        Exchange {
+            config,
+            request,
+            outcome,
+            states,
+        }
+    }
+
+    fn times(&self) -> Range<Time> {
+        self.states[0].at..self.states[1].at
+    }
+
+    /// The offsets of the request's records are among these.
+    fn offsets(&self) -> Range<i64> {
+        self.states[0].next_offset..self.states[1].next_offset
+    }
+}
+
+/// What a controller knows of the brokers beyond its records. It begins anew with each activation.
+#[derive(Clone, Debug, Default)]
+pub struct Sessions(Option<BTreeMap<i32, brokers::Session>>);
+
+/// What the model says about an [`Exchange`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Verdict {
+    Right,
+    Wrong(Breach),
+    /// The model does not cover this request in this state.
+    NotModelled,
+}
+
+impl Sessions {
+    /// Whether the sessions are unknown after this request, unless its verdict is [`Verdict::Right`].
+    pub fn depend_on(request: &ControllerRequest) -> bool {
+        matches!(
+            request,
+            ControllerRequest::BrokerHeartbeat(_)
+                | ControllerRequest::RegisterBroker(_)
+                | ControllerRequest::UnregisterBroker(_)
+        )
+    }
+
+    /// Compares an exchange with the model. `command` names the request in a breach.
+    pub fn judge(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
+        if exchange.config.release < OLDEST_RELEASE {
+            return Verdict::NotModelled;
+        }
+        let [before, actual] = exchange.states.map(|state| Metadata::of(&state.image));
+        let found = Answer::of(exchange.outcome);
+        let sessions = self
+            .0
+            .get_or_insert_with(|| brokers::at_activation(&before, exchange.times().start));
+        let mut step = Step {
+            exchange,
+            before: &before,
+            actual: &actual,
+            found: &found,
+            after: before.clone(),
+            sessions,
+        };
+        let (expected, request) = (step.take(), command.to_owned());
+        let difference = match expected {
+            Err(Stop::NotModelled) => return Verdict::NotModelled,
+            Err(Stop::Forbidden(what)) => Some(what.to_owned()),
+            _ if expected != found => {
+                let [found, expected] = [&found, &expected].map(answer::words);
+                return Verdict::Wrong(Breach::OtherResponse {
+                    request,
+                    found,
+                    expected,
+                });
+            }
+            _ => step.after.difference(&actual),
+        };
+        difference.map_or(Verdict::Right, |difference| {
+            Verdict::Wrong(Breach::OtherEffect {
+                request,
+                difference,
+            })
+        })
+    }
+}

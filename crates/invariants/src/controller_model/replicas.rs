@@ -1,0 +1,256 @@
+//! Requests about one existing partition.
+
+use std::collections::BTreeSet;
+
+use protocol::api_error::ErrorCode;
+use protocol::controller::{
+    AlterPartition, AlterPartitionForm, AssignReplicas, ElectLeaders, ElectionKind, FactorChange,
+    InSync, PartitionStanding, Reassign,
+};
+use records::Uuid;
+use records::feature::Capability;
+use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
+
+use super::answer::{Answer, Outcome, Stop, only, require};
+use super::metadata::Partition;
+use super::partition::{Change, NO_LEADER};
+use super::step::Step;
+
+impl<'a> Step<'a> {
+    fn partition(&self, topic: &str, number: i32) -> Outcome<&'a Partition> {
+        self.before
+            .partitions
+            .get(&(topic.to_owned(), number))
+            .ok_or(ErrorCode::UnknownTopicOrPartition.into())
+    }
+
+    fn name_of(&self, id: Uuid) -> Outcome<&'a str> {
+        let found = self.before.topics.iter().find(|(_, known)| **known == id);
+        found
+            .map(|(name, _)| name.as_str())
+            .ok_or(ErrorCode::UnknownTopicId.into())
+    }
+
+    fn store(&mut self, topic: &str, number: i32, partition: Partition) -> Answer {
+        self.after
+            .partitions
+            .insert((topic.to_owned(), number), partition);
+        Answer::Done
+    }
+
+    /// Whether an administrator may choose these replicas.
+    pub(super) fn check_replicas(&self, replicas: &[i32]) -> Outcome<()> {
+        let minds_cordons =
+            self.rules().replication.cordoned_assignment == CordonedAssignment::Refused;
+        let is_usable = |id: &&i32| {
+            self.before
+                .brokers
+                .get(id)
+                .is_some_and(|it| !(minds_cordons && it.is_cordoned()))
+        };
+        let usable: BTreeSet<_> = replicas.iter().filter(is_usable).collect();
+        require(
+            !replicas.is_empty() && usable.len() == replicas.len(),
+            ErrorCode::InvalidReplicaAssignment,
+        )
+    }
+
+    pub(super) fn elect_leader(&mut self, request: &ElectLeaders) -> Outcome {
+        let (topic, numbers) = only(&request.partitions)?;
+        let old = self.partition(topic, *only(numbers)?)?;
+        let is_preferred = request.kind == ElectionKind::Preferred;
+        let (is_needed, otherwise) = if is_preferred {
+            (
+                old.replicas.first() != Some(&old.leader),
+                ErrorCode::PreferredLeaderNotAvailable,
+            )
+        } else {
+            (
+                old.leader == NO_LEADER,
+                ErrorCode::EligibleLeadersNotAvailable,
+            )
+        };
+        require(is_needed, ErrorCode::ElectionNotNeeded)?;
+        let change = Change {
+            prefers_first: is_preferred,
+            may_be_unclean: !is_preferred,
+            ..Change::default()
+        };
+        let new = self.settle(topic, old, old.clone(), change)?;
+        require(new != *old, otherwise)?;
+        Ok(self.store(topic, numbers[0], new))
+    }
+
+    pub(super) fn reassign(&mut self, request: &Reassign) -> Outcome {
+        let (topic, targets) = only(&request.topics)?;
+        let (number, target) = only(targets)?;
+        let old = self.partition(topic, *number)?;
+        let (mut new, mut change) = (old.clone(), Change::default());
+        if let Some(target) = target {
+            self.check_replicas(target)?;
+            let factor = old
+                .replicas
+                .iter()
+                .chain(&old.adding)
+                .filter(|id| !old.removing.contains(id))
+                .collect::<BTreeSet<_>>()
+                .len();
+            require(
+                request.replication_factor == FactorChange::Allowed || factor == target.len(),
+                ErrorCode::InvalidReplicationFactor,
+            )?;
+            let outside = |some: &[i32], all: &[i32]| -> BTreeSet<i32> {
+                some.iter()
+                    .copied()
+                    .filter(|id| !all.contains(id))
+                    .collect()
+            };
+            let (adding, removing) = (
+                outside(target, &old.replicas),
+                outside(&old.replicas, target),
+            );
+            new.replicas = target.iter().chain(&removing).copied().collect();
+            // Kafka keeps each list of an earlier reassignment, unless it has a new one.
+            for (list, wanted) in [(&mut new.adding, adding), (&mut new.removing, removing)] {
+                if !wanted.is_empty() {
+                    *list = wanted;
+                }
+            }
+        } else {
+            require(
+                !old.adding.is_empty() || !old.removing.is_empty(),
+                ErrorCode::NoReassignmentInProgress,
+            )?;
+            change = self.change_of(topic);
+            new.replicas.retain(|id| !old.adding.contains(id));
+            new.isr.retain(|id| !old.adding.contains(id));
+            if new.isr.is_empty() {
+                require(
+                    change.may_be_unclean && !new.replicas.is_empty(),
+                    ErrorCode::InvalidReplicaAssignment,
+                )?;
+                new.isr.push(new.replicas[0]);
+            }
+            new.adding.clear();
+            new.removing.clear();
+        }
+        let new = self.settle(topic, old, new, change)?;
+        Ok(self.store(topic, *number, new))
+    }
+
+    fn check_isr(&self, sender: i32, old: &Partition, wanted: &InSync) -> Outcome<()> {
+        let members: BTreeSet<i32> = wanted.isr.iter().map(|(id, _)| *id).collect();
+        require(
+            wanted.leader_epoch <= old.leader_epoch && wanted.partition_epoch <= old.epoch,
+            ErrorCode::NotController,
+        )?;
+        require(
+            wanted.leader_epoch == old.leader_epoch,
+            ErrorCode::FencedLeaderEpoch,
+        )?;
+        require(sender == old.leader, ErrorCode::InvalidRequest)?;
+        require(
+            wanted.partition_epoch == old.epoch,
+            ErrorCode::InvalidUpdateVersion,
+        )?;
+        let is_valid = members.len() == wanted.isr.len()
+            && members.contains(&sender)
+            && members.iter().all(|id| old.replicas.contains(id));
+        require(
+            is_valid && (wanted.recovery_state == 0 || (members.len() == 1 && old.is_recovering)),
+            ErrorCode::InvalidRequest,
+        )?;
+        let is_eligible = |&(id, epoch): &(i32, i64)| {
+            self.before.is_in_service(id) && (epoch == -1 || self.registration(id, epoch).is_ok())
+        };
+        require(
+            wanted.isr.iter().all(is_eligible),
+            ErrorCode::IneligibleReplica,
+        )
+    }
+
+    pub(super) fn alter_partition(&mut self, request: &AlterPartition) -> Outcome {
+        require(request.form == AlterPartitionForm::ById, Stop::NotModelled)?;
+        self.registration(request.broker, request.broker_epoch)?;
+        let topic = only(&request.topics)?;
+        let (name, wanted) = (self.name_of(topic.id)?, only(&topic.partitions)?);
+        let old = self.partition(name, wanted.partition)?;
+        self.check_isr(request.broker, old, wanted)?;
+        let isr = wanted.isr.iter().map(|(id, _)| *id).collect();
+        let new = Partition {
+            isr,
+            is_recovering: wanted.recovery_state != 0,
+            ..old.clone()
+        };
+        let new = self.settle(name, old, new, self.change_of(name))?;
+        let standing = PartitionStanding {
+            leader: new.leader,
+            leader_epoch: new.leader_epoch,
+            isr: new.isr.clone(),
+            recovery_state: new.is_recovering.into(),
+            partition_epoch: new.epoch,
+        };
+        self.store(name, wanted.partition, new);
+        require(standing.leader == old.leader, ErrorCode::NewLeaderElected)?;
+        Ok(Answer::Partition(standing))
+    }
+
+    pub(super) fn assign_directory(&mut self, request: &AssignReplicas) -> Outcome {
+        require(
+            self.can(Capability::DirectoryAssignment),
+            ErrorCode::UnsupportedVersion,
+        )?;
+        let id = request.broker;
+        self.registration(id, request.broker_epoch)?;
+        let (directory, topics) = only(&request.directories)?;
+        let (topic, numbers) = only(topics)?;
+        let (name, number) = (self.name_of(*topic)?, *only(numbers)?);
+        let old = self.partition(name, number)?;
+        require(old.replicas.contains(&id), ErrorCode::NotLeaderOrFollower)?;
+        let mut wanted = old.clone();
+        wanted.directories.insert(id, *directory);
+        let ignores_elr = self.rules().replication.eligible_leaders_at_assignment
+            == EligibleLeadersAtAssignment::Cleared;
+        let mut new = self.settle(
+            name,
+            old,
+            wanted.clone(),
+            Change {
+                ignores_elr,
+                ..Change::default()
+            },
+        )?;
+        if !self.is_online(id, *directory) {
+            // A second record takes the replica out of the ISR. It rests on the old state too.
+            let records = new.epoch.wrapping_sub(old.epoch);
+            require(
+                Partition {
+                    epoch: old.epoch,
+                    ..new
+                } == wanted,
+                Stop::NotModelled,
+            )?;
+            let without = Partition {
+                isr: old
+                    .isr
+                    .iter()
+                    .copied()
+                    .filter(|other| *other != id)
+                    .collect(),
+                ..old.clone()
+            };
+            new = self.settle(
+                name,
+                old,
+                without,
+                Change {
+                    leaves: Some(id),
+                    ..self.change_of(name)
+                },
+            )?;
+            require(new.replicas == old.replicas, Stop::NotModelled)?;
+            (new.directories, new.epoch) = (wanted.directories, new.epoch.wrapping_add(records));
+        }
+        Ok(self.store(name, number, new))
+    }
+}

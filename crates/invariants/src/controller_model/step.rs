@@ -1,0 +1,91 @@
+use std::collections::BTreeMap;
+
+use protocol::controller::{ControllerRequest, Execution};
+use records::feature::{Capability, FeatureTable};
+use releases::Rules;
+
+use super::Exchange;
+use super::answer::{Outcome, Stop, only};
+use super::brokers::Session;
+use super::metadata::Metadata;
+
+/// The handling of one request. As in Kafka, every decision rests on the metadata before it.
+pub(super) struct Step<'a> {
+    pub(super) exchange: Exchange<'a>,
+    pub(super) before: &'a Metadata,
+    pub(super) after: Metadata,
+    pub(super) sessions: &'a mut BTreeMap<i32, Session>,
+    /// The controller's metadata after the request and its response, which are read only for its free choices.
+    pub(super) actual: &'a Metadata,
+    pub(super) found: &'a Outcome,
+}
+
+impl Step<'_> {
+    /// Returns the right response, and leaves the right metadata in `after`.
+    pub(super) fn take(&mut self) -> Outcome {
+        use ControllerRequest as Request;
+        let outcome = match self.exchange.request {
+            Request::RegisterBroker(registration) => self.register(registration),
+            Request::UnregisterBroker(id) => self.unregister(id.0),
+            Request::BrokerHeartbeat(beat) => self.heartbeat(beat),
+            Request::AllocateProducerIds {
+                broker,
+                broker_epoch,
+            } => self.producer_ids(broker.0, *broker_epoch),
+            Request::CreateTopics(topics) => self.create_topic(only(
+                &protocol::controller::CreateTopics::from(&topics[..]).topics,
+            )?),
+            Request::CreateConfiguredTopics(request) => self.create_topic(only(&request.topics)?),
+            Request::CreatePartitions(request) => self.create_partitions(only(&request.topics)?),
+            Request::DeleteTopics(names) => self.delete_topic(only(names)?),
+            Request::SetConfigs(request) => self.alter_config(&request.into()),
+            Request::AlterConfigs(request) => self.alter_config(request),
+            Request::ElectLeaders(request) => self.elect_leader(request),
+            Request::Reassign(request) => self.reassign(request),
+            Request::AlterPartition(request) => self.alter_partition(request),
+            Request::AssignReplicas(request) => self.assign_directory(request),
+            Request::CreateAcls(acls) => self.create_acl(only(acls)?),
+            Request::DeleteAcls(filters) => self.delete_acls(only(filters)?),
+            Request::AlterScramCredentials(request) => self.alter_credential(request),
+            Request::AlterClientQuotas(request) => self.alter_quota(only(&request.entries)?),
+            _ => Err(Stop::NotModelled),
+        };
+        if self.is_dry_run() {
+            self.after = self.before.clone();
+        }
+        outcome
+    }
+
+    pub(super) fn is_dry_run(&self) -> bool {
+        Execution::ValidateOnly
+            == match self.exchange.request {
+                ControllerRequest::CreateConfiguredTopics(request) => request.execution,
+                ControllerRequest::CreatePartitions(request) => request.execution,
+                ControllerRequest::AlterConfigs(request) => request.execution,
+                ControllerRequest::AlterClientQuotas(request) => request.execution,
+                _ => Execution::Apply,
+            }
+    }
+
+    /// Those of the release, without the bugs that the run adds or removes.
+    pub(super) fn rules(&self) -> Rules {
+        self.exchange.config.release.rules()
+    }
+
+    pub(super) fn can(&self, capability: Capability) -> bool {
+        let table = FeatureTable::of(self.exchange.config.release.rule_set().line());
+        self.exchange.states[0]
+            .image
+            .features()
+            .metadata_version()
+            .is_some_and(|version| table.supports(version, capability))
+    }
+
+    pub(super) fn has_elr(&self) -> bool {
+        self.exchange.states[0]
+            .image
+            .features()
+            .level("eligible.leader.replicas.version")
+            > 0
+    }
+}

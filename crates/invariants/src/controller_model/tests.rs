@@ -1,0 +1,168 @@
+use image::{Delta, Dialect};
+use protocol::api_error::{ApiError, ErrorCode};
+use protocol::controller::{Acl, CreatedTopic, NewTopic, TopicProperties};
+use records::Uuid;
+use records::metadata::{
+    AccessControlEntryRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,
+    VersionedRecord,
+};
+
+use super::*;
+use crate::Symptom;
+use crate::testing::metadata_version;
+
+const ID: Uuid = Uuid::from_bytes([7; 16]);
+
+/// The brokers 1 and 2 are unfenced, and 3 is fenced. The controller writes these records.
+fn judged(
+    request: &ControllerRequest,
+    response: ControllerResponse,
+    written: Vec<MetadataRecord>,
+) -> Option<(Symptom, String)> {
+    let rules = Release::V4_4_0.rules();
+    let lines = [
+        ("process.roles", "controller"),
+        ("node.id", "1"),
+        ("listeners", "CONTROLLER://a:9093"),
+        ("controller.listener.names", "CONTROLLER"),
+        ("controller.quorum.voters", "1@a:9093"),
+    ];
+    let config = config::ServerConfig::parse(&rules, lines).unwrap();
+    let mut image = MetadataImage::default();
+    let mut state = |records: Vec<MetadataRecord>| {
+        for record in records {
+            image
+                .apply(
+                    &VersionedRecord::new(0, record),
+                    &Dialect::of(&rules),
+                    &mut Delta::default(),
+                )
+                .unwrap();
+        }
+        ControllerState::new(Time::ZERO, image.clone(), 0)
+    };
+    let brokers = (1..=3).map(|broker_id| {
+        RegisterBrokerRecord {
+            broker_id,
+            fenced: broker_id == 3,
+            ..Default::default()
+        }
+        .into()
+    });
+    let before = state(
+        [metadata_version(30).record]
+            .into_iter()
+            .chain(brokers)
+            .collect(),
+    );
+    let (after, outcome) = (state(written), Ok(response));
+    match Sessions::default().judge(
+        Exchange::new(&config, request, &outcome, [&before, &after]),
+        "it",
+    ) {
+        Verdict::Right => None,
+        Verdict::Wrong(breach) => Some((breach.symptom(), breach.to_string())),
+        Verdict::NotModelled => panic!("it is modelled"),
+    }
+}
+
+#[test]
+fn the_response_and_the_effect_must_both_be_right() {
+    let request = ControllerRequest::CreateAcls(vec![Acl::new(
+        (2, "a".into(), 3),
+        ("User:b".into(), "*".into(), 3, 3),
+    )]);
+    let written = |operation| {
+        let (resource_name, principal, host) = ("a".into(), "User:b".into(), "*".into());
+        let record = AccessControlEntryRecord {
+            id: ID,
+            resource_type: 2,
+            resource_name,
+            pattern_type: 3,
+            principal,
+            host,
+            operation,
+            permission_type: 3,
+            ..Default::default()
+        };
+        vec![record.into()]
+    };
+    let symptom = |outcome, written| {
+        judged(
+            &request,
+            ControllerResponse::AclsCreated(vec![outcome]),
+            written,
+        )
+        .map(|(symptom, _)| symptom)
+    };
+    assert_eq!(symptom(Ok(()), written(3)), None);
+    assert_eq!(symptom(Ok(()), written(4)), Some(Symptom::OtherEffect));
+    assert_eq!(symptom(Ok(()), Vec::new()), Some(Symptom::OtherEffect));
+    assert_eq!(
+        symptom(
+            Err(ApiError::new(ErrorCode::InvalidRequest, "")),
+            Vec::new()
+        ),
+        Some(Symptom::OtherResponse)
+    );
+}
+
+#[test]
+fn the_controller_may_choose_only_a_possible_placement() {
+    let request = ControllerRequest::CreateTopics(vec![NewTopic {
+        name: "a".into(),
+        partitions: 2,
+        replication_factor: 2,
+    }]);
+    let placed = |topic_id, all: &[[i32; 2]]| {
+        let properties = TopicProperties {
+            id: topic_id,
+            partitions: 2,
+            replication_factor: 2,
+            configs: Vec::new(),
+        };
+        let response = ControllerResponse::TopicsCreated(vec![CreatedTopic {
+            name: "a".into(),
+            outcome: Ok(properties),
+        }]);
+        let partitions = (0..).zip(all).map(|(partition_id, replicas)| {
+            let (leader, isr) = (replicas[0], replicas.to_vec());
+            PartitionRecord {
+                topic_id,
+                partition_id,
+                replicas: isr.clone(),
+                isr,
+                leader,
+                leader_epoch: 0,
+                partition_epoch: 0,
+                ..Default::default()
+            }
+            .into()
+        });
+        let topic = TopicRecord {
+            name: "a".into(),
+            topic_id,
+            ..Default::default()
+        }
+        .into();
+        judged(
+            &request,
+            response,
+            [topic].into_iter().chain(partitions).collect(),
+        )
+        .map(|(_, text)| text)
+    };
+    assert_eq!(placed(ID, &[[1, 2], [2, 1]]), None);
+    for (id, all, words) in [
+        (ID, &[[1, 2]][..], "missing"),
+        (ID, &[[1, 1], [2, 1]], "different usable"),
+        (ID, &[[1, 3], [2, 1]], "fenced"),
+        (ID, &[[1, 2], [1, 2]], "take turns"),
+        (Uuid::ZERO, &[[1, 2], [2, 1]], "reserved"),
+    ] {
+        assert!(
+            placed(id, all).is_some_and(|text| text.contains(words)),
+            "{words}"
+        );
+    }
+}

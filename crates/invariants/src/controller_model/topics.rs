@@ -1,0 +1,294 @@
+//! New topics and partitions, and deletions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use image::parts::configs::TOPIC;
+use protocol::api_error::ErrorCode;
+use protocol::controller::{ConfiguredTopic, NewPartitions};
+use records::Uuid;
+
+use super::answer::{Answer, Outcome, Stop, require};
+use super::metadata::Partition;
+use super::step::Step;
+use crate::admin_model::is_topic_name;
+
+const MAX_NEW_PARTITIONS: i32 = 10_000;
+/// Close to the limit of partitions, the limit of records decides.
+const MAX_MODELLED_PARTITIONS: i32 = 9_000;
+
+type Assignments = Vec<Vec<i32>>;
+
+fn check_placement(
+    placed: &[Vec<i32>],
+    factor: usize,
+    usable: &[i32],
+    unfenced: &[i32],
+) -> Outcome<()> {
+    for replicas in placed {
+        let different: BTreeSet<_> = replicas.iter().filter(|id| usable.contains(id)).collect();
+        require(
+            replicas.len() == factor && different.len() == factor,
+            Stop::Forbidden("the replicas are not enough different usable brokers"),
+        )?;
+        let is_unfenced_first = replicas
+            .iter()
+            .take(unfenced.len())
+            .all(|id| unfenced.contains(id));
+        require(
+            is_unfenced_first,
+            Stop::Forbidden("a fenced broker is placed before an unfenced one"),
+        )?;
+    }
+    let is_striped = |round: &[Vec<i32>]| {
+        round
+            .iter()
+            .map(|replicas| replicas[0])
+            .collect::<BTreeSet<_>>()
+            .len()
+            == round.len()
+    };
+    require(
+        placed.chunks(unfenced.len()).all(is_striped),
+        Stop::Forbidden("the leaders do not take turns"),
+    )?;
+    Ok(())
+}
+
+impl Step<'_> {
+    fn default_of(&self, key: &str) -> Outcome<i32> {
+        self.exchange.config.lines.get(key).map_or(Ok(1), |value| {
+            value.trim().parse().map_err(|_| Stop::NotModelled)
+        })
+    }
+
+    /// The controller's placement of these new partitions, if it is a possible one.
+    fn placement(
+        &self,
+        topic: &str,
+        numbers: std::ops::Range<i32>,
+        factor: usize,
+    ) -> Outcome<Assignments> {
+        let has_racks = self.exchange.states[0]
+            .image
+            .cluster()
+            .brokers()
+            .any(|it| it.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
+        let shuts_down = |id: &i32| {
+            self.sessions
+                .get(id)
+                .is_some_and(|it| it.shutdown.is_some())
+        };
+        let usable: BTreeMap<_, _> = self
+            .before
+            .brokers
+            .iter()
+            .filter(|(id, it)| !shuts_down(id) && !it.is_cordoned())
+            .collect();
+        let unfenced: Vec<i32> = usable
+            .iter()
+            .filter(|(_, it)| !it.is_fenced)
+            .map(|(id, _)| **id)
+            .collect();
+        require(
+            !unfenced.is_empty() && factor <= usable.len(),
+            ErrorCode::InvalidReplicationFactor,
+        )?;
+        // A new controller does not know who shuts down, so it may choose a broker that cannot lead.
+        require(
+            !has_racks && unfenced.iter().all(|id| self.before.is_in_service(*id)),
+            Stop::NotModelled,
+        )?;
+        if self.is_dry_run() || self.found.is_err() {
+            return Ok(numbers
+                .map(|_| unfenced.iter().cycle().take(factor).copied().collect())
+                .collect());
+        }
+        let placed = numbers.map(|number| {
+            self.actual
+                .partitions
+                .get(&(topic.to_owned(), number))
+                .map(|it| it.replicas.clone())
+        });
+        let placed: Assignments = placed
+            .collect::<Option<_>>()
+            .ok_or(Stop::Forbidden("a new partition is missing"))?;
+        check_placement(
+            &placed,
+            factor,
+            &usable.into_keys().copied().collect::<Vec<_>>(),
+            &unfenced,
+        )?;
+        Ok(placed)
+    }
+
+    fn check_assignments(&self, assignments: &[Vec<i32>], factor: usize) -> Outcome<()> {
+        assignments.iter().try_for_each(|replicas| {
+            self.check_replicas(replicas)?;
+            let can_lead = replicas.iter().any(|id| self.before.is_in_service(*id));
+            require(
+                replicas.len() == factor && can_lead,
+                ErrorCode::InvalidReplicaAssignment,
+            )
+        })
+    }
+
+    fn add_partitions(&mut self, topic: &str, first: i32, assignments: Assignments) {
+        for (number, replicas) in (first..).zip(assignments) {
+            let isr: Vec<i32> = replicas
+                .iter()
+                .copied()
+                .filter(|id| self.before.is_in_service(*id))
+                .collect();
+            let directories = replicas
+                .iter()
+                .map(|id| (*id, self.first_directory(*id)))
+                .collect();
+            let partition = Partition {
+                leader: isr[0],
+                replicas,
+                isr,
+                directories,
+                ..Partition::default()
+            };
+            self.after
+                .partitions
+                .insert((topic.to_owned(), number), partition);
+        }
+    }
+
+    fn first_assignments(&self, request: &ConfiguredTopic, count: i32) -> Outcome<Assignments> {
+        let (name, factor) = (&request.topic.name, request.topic.replication_factor);
+        Ok(if request.assignments.is_empty() {
+            require(
+                factor == -1 || factor > 0,
+                ErrorCode::InvalidReplicationFactor,
+            )?;
+            require(count > 0, ErrorCode::InvalidPartitions)?;
+            let factor = if factor == -1 {
+                self.default_of("default.replication.factor")?
+            } else {
+                factor
+            };
+            require(factor > 0, Stop::NotModelled)?;
+            self.placement(name, 0..count, factor.unsigned_abs() as usize)?
+        } else {
+            require(
+                (request.topic.partitions, factor) == (-1, -1),
+                ErrorCode::InvalidRequest,
+            )?;
+            require(
+                request
+                    .assignments
+                    .iter()
+                    .map(|(number, _)| *number)
+                    .eq(0..count),
+                Stop::NotModelled,
+            )?;
+            let assignments: Assignments = request
+                .assignments
+                .iter()
+                .map(|(_, replicas)| replicas.clone())
+                .collect();
+            self.check_assignments(&assignments, assignments[0].len())?;
+            assignments
+        })
+    }
+
+    pub(super) fn create_topic(&mut self, request: &ConfiguredTopic) -> Outcome {
+        let name = &request.topic.name;
+        let count = match request.topic.partitions {
+            _ if !request.assignments.is_empty() => {
+                i32::try_from(request.assignments.len()).unwrap_or(i32::MAX)
+            }
+            -1 => self.default_of("num.partitions")?,
+            count => count,
+        };
+        require(count <= MAX_NEW_PARTITIONS, ErrorCode::PolicyViolation)?;
+        require(count <= MAX_MODELLED_PARTITIONS, Stop::NotModelled)?;
+        require(
+            !self.before.topics.contains_key(name),
+            ErrorCode::TopicAlreadyExists,
+        )?;
+        let collides = self
+            .before
+            .topics
+            .keys()
+            .any(|other| other.replace('.', "_") == name.replace('.', "_"));
+        require(is_topic_name(name) && !collides, ErrorCode::InvalidTopic)?;
+        let own_configs = request
+            .configs
+            .iter()
+            .map(|(key, value)| Some((key.clone(), value.clone()?)));
+        let own_configs: BTreeMap<String, String> = own_configs
+            .collect::<Option<_>>()
+            .ok_or(ErrorCode::InvalidConfig)?;
+        self.check_topic_configs(&own_configs)?;
+        let assignments = self.first_assignments(request, count)?;
+        let id = if let Ok(Answer::Topic { id, .. }) = self.found {
+            *id
+        } else {
+            Uuid::ZERO
+        };
+        let is_new = !id.is_reserved() && self.before.topics.values().all(|other| *other != id);
+        require(
+            is_new || self.found.is_err(),
+            Stop::Forbidden("the id of the topic is reserved or taken"),
+        )?;
+        let (partitions, replication_factor) = (assignments.len(), assignments[0].len());
+        self.after.topics.insert(name.clone(), id);
+        self.after.configs.extend(
+            own_configs
+                .iter()
+                .map(|(key, value)| ((TOPIC, name.clone(), key.clone()), value.clone())),
+        );
+        self.add_partitions(name, 0, assignments);
+        Ok(Answer::Topic {
+            id,
+            partitions,
+            replication_factor,
+            own_configs,
+        })
+    }
+
+    pub(super) fn create_partitions(&mut self, request: &NewPartitions) -> Outcome {
+        require(request.count <= MAX_MODELLED_PARTITIONS, Stop::NotModelled)?;
+        let factors: Vec<usize> = self
+            .before
+            .partitions_of(&request.topic)
+            .map(|it| it.replicas.len())
+            .collect();
+        let factor = *factors.first().ok_or(ErrorCode::UnknownTopicOrPartition)?;
+        let numbers = factors.len() as i32..request.count;
+        require(!numbers.is_empty(), ErrorCode::InvalidPartitions)?;
+        require(
+            request
+                .assignments
+                .as_ref()
+                .is_none_or(|all| all.len() == numbers.len()),
+            ErrorCode::InvalidReplicaAssignment,
+        )?;
+        // Kafka takes the factor of any partition.
+        require(
+            factors.iter().all(|other| *other == factor),
+            Stop::NotModelled,
+        )?;
+        let assignments = match &request.assignments {
+            Some(all) => self.check_assignments(all, factor).map(|()| all.clone())?,
+            None => self.placement(&request.topic, numbers.clone(), factor)?,
+        };
+        self.add_partitions(&request.topic, numbers.start, assignments);
+        Ok(Answer::Done)
+    }
+
+    pub(super) fn delete_topic(&mut self, name: &str) -> Outcome {
+        require(
+            self.after.topics.remove(name).is_some(),
+            ErrorCode::UnknownTopicOrPartition,
+        )?;
+        self.after.partitions.retain(|(topic, _), _| topic != name);
+        self.after
+            .configs
+            .retain(|(kind, topic, _), _| *kind != TOPIC || topic != name);
+        Ok(Answer::Done)
+    }
+}
