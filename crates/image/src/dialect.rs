@@ -51,7 +51,11 @@ impl Dialect {
         Dialect {
             features: rules.features,
             kraft_version_record: rules.controller.kraft_version_feature_record,
-            elr_in_snapshot: rules.loader.elr_in_snapshot,
+            elr_in_snapshot: if rules.safeguards.snapshot_keeps_elr.is_present() {
+                ElrInSnapshot::WithMetadataVersion
+            } else {
+                rules.loader.elr_in_snapshot
+            },
             unnamed_listeners: rules.loader.unnamed_listeners,
             zk_migration: rules.controller.zk_migration,
             supported_configs: SupportedConfigs::of(rules.release),

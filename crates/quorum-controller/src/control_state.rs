@@ -218,6 +218,35 @@ impl ControlState {
         Ok(())
     }
 
+    /// Takes the partitions of a topic out of the index of ELRs. The empty name means all topics.
+    pub(crate) fn forget_eligible(&mut self, name: &str) {
+        for topic in self
+            .image
+            .topics()
+            .iter()
+            .filter(|topic| name.is_empty() || topic.name() == name)
+        {
+            for broker in topic.partitions().flat_map(eligible_of) {
+                self.eligible.remove_topic(*broker, topic.id());
+            }
+        }
+    }
+
+    /// Takes the partitions that [`Self::forget_topic`] leaves out of the index by directory.
+    pub(crate) fn forget_directories(&mut self, removed: &RemoveTopicRecord) {
+        for record in self
+            .partitions_of(removed)
+            .iter()
+            .filter(|record| record.isr.is_empty())
+        {
+            let at = TopicPartition {
+                topic: removed.topic_id,
+                partition: record.partition_id,
+            };
+            self.move_between_directories(at, &record.directories, &[]);
+        }
+    }
+
     fn note_ambiguous_name(&mut self, name: &str) {
         if let Some(plain) = unified_name(name) {
             self.ambiguous_names

@@ -156,6 +156,39 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         apply: |rules| rules.safeguards.update_is_checked_first = Safeguard::Missing,
     },
     Quirk {
+        id: "STALE-ELR-INDEX",
+        affects: between(Release::V4_0_0, Release::Kip1170),
+        field: "safeguards.cleared_elr_leaves_index",
+        summary: "If a topic is deleted after its ELRs were cleared, the controller resigns whenever a broker of these ELRs \
+                  registers after an unclean shutdown. The broker cannot start.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (removeTopicElrs); \
+                 docs/findings/stale-elr-index.md",
+        scenario: Some("simulations/findings/stale-elr-index.scenario"),
+        apply: |rules| rules.safeguards.cleared_elr_leaves_index = Safeguard::Missing,
+    },
+    Quirk {
+        id: "STALE-DIRECTORY-INDEX",
+        affects: between(Release::V4_0_0, Release::Kip1170),
+        field: "safeguards.deleted_partition_leaves_index",
+        summary: "If a partition is deleted while its ISR is empty, the controller later resigns at each heartbeat that reports the \
+                  failure of one of its log directories.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java (replay of RemoveTopicRecord); \
+                 docs/findings/stale-directory-index.md",
+        scenario: Some("simulations/findings/stale-directory-index.scenario"),
+        apply: |rules| rules.safeguards.deleted_partition_leaves_index = Safeguard::Missing,
+    },
+    Quirk {
+        id: "ELR-NOT-IN-SNAPSHOT",
+        affects: between(Release::V4_0_0, Release::Kip1170),
+        field: "safeguards.snapshot_keeps_elr",
+        summary: "After ELR is disabled, a snapshot omits the ELRs that partitions still have. A controller that loads it elects no \
+                  leader for an offline partition.",
+        source: "metadata/src/main/java/org/apache/kafka/metadata/PartitionRegistration.java (toRecord); \
+                 docs/findings/elr-not-in-snapshot.md",
+        scenario: Some("simulations/findings/elr-not-in-snapshot.scenario"),
+        apply: |rules| rules.safeguards.snapshot_keeps_elr = Safeguard::Missing,
+    },
+    Quirk {
         id: "LATE-REGISTRATION",
         affects: &Release::ALL,
         field: "safeguards.replaced_broker_registers_again",

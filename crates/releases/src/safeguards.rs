@@ -51,6 +51,15 @@ rules! {
         /// Does the controller check all features of an update before raft upgrades kraft.version?
         update_is_checked_first: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java";
+        /// Does a controller that clears the ELRs of a topic also take them out of its index by broker?
+        cleared_elr_leaves_index: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Does a deleted partition leave the controller's index by log directory even if its ISR is empty?
+        deleted_partition_leaves_index: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Does a snapshot contain the ELRs that partitions still have after the feature was disabled?
+        snapshot_keeps_elr: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/metadata/PartitionRegistration.java";
         /// Does a broker that was never unfenced register again if another registration has replaced its own?
         replaced_broker_registers_again: Safeguard = Present;
             "server/src/main/java/org/apache/kafka/server/BrokerLifecycleManager.java";

@@ -29,6 +29,8 @@ const LOST: &[Symptom] = &[
     CommittedReplaced,
     LeaderIncomplete,
 ];
+/// A replica misses where its log diverges.
+const WRONG_EPOCHS: &[Symptom] = &[LogsDiffer, CommittedReplaced, EpochsIncomplete];
 /// The log has no metadata.version.
 const UNVERSIONED: &[Symptom] = &[
     ActiveWithoutVersion,
@@ -42,6 +44,7 @@ const WRONG_VOTERS: &[Symptom] = &[
     WrongResult,
     SeveralVoterChanges,
     RemovedLeaderStays,
+    UnheardLeaderStays,
     SnapshotVoters,
     SnapshotWithoutVoters,
     NoMajority,
@@ -60,16 +63,14 @@ impl Signature {
             "CLOCK-GOES-BACK" => (&[&[ClockBehind]], &[]),
             "FORGOTTEN-TRANSACTION" => (&[], &[Exit::Transaction]),
             "LEADER-WITHOUT-ADDRESS" => (&[], &[Exit::Assertion(Assertion::IsFollower)]),
-            "MISSING-EPOCHS" => (
-                &[&[LogsDiffer, CommittedReplaced, EpochsIncomplete], DIVERGED],
-                &[],
-            ),
+            "MISSING-EPOCHS" => (&[WRONG_EPOCHS, DIVERGED], &[]),
             "OWN-VOTE-OF-NO-VOTER" | "KAFKA-17067" => (&[], &[Exit::Assertion(Assertion::IsVoter)]),
             "PARTIAL-BOOTSTRAP" => (&[UNVERSIONED], &[Exit::NoMetadataVersion, Exit::Controller]),
             "KAFKA-13966" | "KAFKA-20839" => (&[UNVERSIONED], &[Exit::NoMetadataVersion]),
-            "RECORD-AFTER-CHECKPOINT" => (&[&[ImageDiffers]], &[]),
+            "RECORD-AFTER-CHECKPOINT" | "ELR-NOT-IN-SNAPSHOT" => (&[&[ImageDiffers]], &[]),
             "TIMED-OUT-REMOVAL" => (&[&[NodeBehind]], &[]),
             "LATE-REGISTRATION" => (&[&[NoProgress]], &[]),
+            "STALE-ELR-INDEX" => (&[&[UnexpectedError, OtherEffect]], &[]),
             "REFUSED-UPGRADE" => (&[&[WrongResponse]], &[]),
             "UNSYNCED-TAIL" => (&[LOST, DIVERGED], &[]),
             "KAFKA-12619" => (&[LOST, DIVERGED, &[HighWatermarkDecreased]], &[]),
@@ -103,7 +104,7 @@ impl Signature {
             "KAFKA-14300" => (&[&[SnapshotOverdue]], &[]),
             "KAFKA-15076" => (&[&[ListenerSkipsSnapshot, OtherBootstrapSource]], &[]),
             "KAFKA-15078" => (&[&[ReplicaSkipsSnapshot]], &[]),
-            "KAFKA-17304" => (&[&[UnexpectedError]], &[]),
+            "KAFKA-17304" | "STALE-DIRECTORY-INDEX" => (&[&[UnexpectedError]], &[]),
             "KAFKA-17636" => (&[&[FormattedCredential]], &[]),
             "KAFKA-17794" | "KAFKA-17868" => (&[&[FormatAccepted, FormattedLevel]], &[]),
             "KAFKA-19719" => (&[&[FormatRefused]], &[]),

@@ -41,6 +41,22 @@ impl Controller {
             MetadataRecord::RegisterBroker(record) => self.is_registered(record.broker_id),
             _ => false,
         };
+        let safeguards = &self.rules.safeguards;
+        match &record.record {
+            MetadataRecord::ClearElr(cleared)
+                if safeguards.cleared_elr_leaves_index.is_present() =>
+            {
+                self.offsets
+                    .state_mut()
+                    .forget_eligible(&cleared.topic_name);
+            }
+            MetadataRecord::RemoveTopic(removed)
+                if safeguards.deleted_partition_leaves_index.is_present() =>
+            {
+                self.offsets.state_mut().forget_directories(removed);
+            }
+            _ => {}
+        }
         self.offsets.state_mut().apply(record, offset, &dialect)?;
         self.tell_heartbeats(now, &record.record, was_registered);
         Ok(())
