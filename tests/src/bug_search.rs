@@ -20,7 +20,7 @@ use simulator::search::Failure;
 use crate::repository::root;
 
 /// The profiles that are searched.
-const PROFILES: [&str; 12] = [
+const PROFILES: [&str; 14] = [
     "setup",
     "admin",
     "storage",
@@ -33,6 +33,8 @@ const PROFILES: [&str; 12] = [
     "calm",
     "snapshot",
     "tiny",
+    "metadata",
+    "voters",
 ];
 
 const WITH_BROKERS: &str = "brokers";

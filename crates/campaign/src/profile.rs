@@ -20,10 +20,12 @@ const FILES: [(&str, &str); 6] = [
 ];
 
 /// Profiles with cheap seeds get more turns, so that each gets a fair part of the time.
-const MIX: [(&str, usize); 14] = [
+const MIX: [(&str, usize); 16] = [
     ("setup", 24),
     ("admin", 24),
     ("bootstrap", 24),
+    ("metadata", 12),
+    ("voters", 12),
     ("storage", 10),
     ("quorum", 6),
     ("membership", 5),

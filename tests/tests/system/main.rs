@@ -37,6 +37,7 @@ mod limits_page;
 mod lived;
 mod lived_directories;
 mod loading;
+mod metadata_requests;
 mod museum_page;
 mod mutants;
 mod new_releases;

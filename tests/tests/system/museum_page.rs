@@ -73,8 +73,8 @@ fn every_scenario_shows_its_bug_and_holds_without_it() {
 /// Bugs that no recorded seed finds, so that only their scenarios test them. A bug that random runs stop finding must not
 /// get here unnoticed.
 const ONLY_IN_SCENARIOS: &str =
-    "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 LATE-REGISTRATION LEADER-WITHOUT-ADDRESS
-    OLD-LEADER-ADDRESS OWN-VOTE-OF-NO-VOTER REFUSED-UPGRADE TIMED-OUT-REMOVAL VOTERS-AFTER-CHECKPOINT";
+    "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 LATE-REGISTRATION OLD-LEADER-ADDRESS
+    REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
 #[test]
 fn the_recorded_seeds_still_find_their_bugs() {

@@ -87,33 +87,57 @@ fn a_stall_is_told_from_a_wait_that_cannot_end() {
 /// Each of these seeds shows correct behaviour, or a known bug, in a rare situation.
 #[test]
 fn rare_situations_are_no_new_failures() {
-    for (seed, situation) in [
+    for (profile, seed, situation) in [
         (
+            "admin",
             10_164,
             "a controller is unregistered before the response to its registration",
         ),
-        (26_921, "a controller renounces after its own abort"),
         (
+            "admin",
+            26_921,
+            "a controller renounces after its own abort",
+        ),
+        (
+            "brokers",
             105_201,
             "two processes of a broker register at a paused controller",
         ),
-        (109_900, "a refused update names kraft.version"),
-        (112_167, "a leader is paused before its activation"),
-        (127_484, "the loser of an election restarts"),
-        (136_589, "the records of an activation are never appended"),
-        (146_558, "a leader counts fetches from before its pause"),
-        (158_185, "a deposed controller refuses a request"),
-        (158_405, "the power fails before a voter set is synced"),
+        ("admin", 109_900, "a refused update names kraft.version"),
         (
+            "snapshot",
+            112_167,
+            "a leader is paused before its activation",
+        ),
+        ("calm", 127_484, "the loser of an election restarts"),
+        (
+            "admin",
+            136_589,
+            "the records of an activation are never appended",
+        ),
+        (
+            "admin",
+            146_558,
+            "a leader counts fetches from before its pause",
+        ),
+        ("admin", 158_185, "a deposed controller refuses a request"),
+        (
+            "membership",
+            158_405,
+            "the power fails before a voter set is synced",
+        ),
+        (
+            "swarm",
             1_009_711,
             "a static voter hears of a leader that has joined",
         ),
-        (21_747, "a leader has moved"),
+        ("membership", 21_747, "a leader has moved"),
+        ("admin", 2_484_338, "a deposed controller accepts a dry run"),
     ] {
         let answer = ask(&[
             "explore",
             "--profile",
-            "all",
+            profile,
             "--new-only",
             "--no-failures",
             "--seeds",
@@ -121,4 +145,15 @@ fn rare_situations_are_no_new_failures() {
         ]);
         assert_eq!(answer.code, 0, "{situation}: {}", answer.out);
     }
+}
+
+#[test]
+fn a_thread_that_never_waits_is_paused_and_reported() {
+    let scenario = |timeout| {
+        format!(
+            "controllers 1 2 3\nstrict\nset controller.quorum.election.timeout.ms {timeout}\nformat all\nisolate 1\nstart 1\nrun 1h\n"
+        )
+    };
+    assert_eq!(violations(&scenario(1000)), []);
+    assert_eq!(violations(&scenario(0)), [("LIVE-5", Symptom::BusyLoop)]);
 }

@@ -5,7 +5,7 @@ use records::NodeId;
 use releases::Release;
 
 use super::director::{Director, Supervision};
-use engine::run::{Run, Setting};
+use engine::run::Run;
 use scenario::Command;
 use scenario::action::{Action, Declaration, Nodes, ProcessAction};
 use scenario::verbs::judging::Judging;
@@ -23,30 +23,6 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Makes a cluster from some declarations and disk actions, without starting a process. `releases` contains the
-    /// release of each node's next process.
-    pub(crate) fn new(
-        preamble: Vec<Command>,
-        releases: BTreeMap<NodeId, Release>,
-        supervision: Supervision,
-    ) -> Self {
-        let mut setting = Setting::default();
-        for command in &preamble {
-            if let Command::Declaration(declaration) = command {
-                setting.take(declaration, &(0..0));
-            }
-        }
-        let mut run = Run::new(setting).expect("every release takes a plain configuration");
-        for command in &preamble {
-            if let Command::Action(format) = command {
-                run.perform(format, &(0..0))
-                    .expect("every release formats a plain configuration");
-            }
-        }
-        run.take_said();
-        Self::over(run, preamble, releases, supervision)
-    }
-
     /// Takes over a prepared run. `preamble` contains the commands that prepared it.
     pub fn over(
         run: Run,

@@ -147,6 +147,11 @@ impl Director {
         self.faults = Some(faults);
     }
 
+    /// Counts a fault that the caller has planned.
+    pub(crate) fn count_fault(&mut self) {
+        self.faults_done += 1;
+    }
+
     /// Number of faults so far.
     pub fn faults_done(&self) -> u64 {
         self.faults_done

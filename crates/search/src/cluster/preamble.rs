@@ -1,7 +1,12 @@
 //! The first commands of a run: its declarations, and the formatting of its nodes.
 
+use std::convert::Infallible;
+use std::rc::Rc;
+
 use config::AutoJoin;
+use determinism::RecentResults;
 use engine::run::setting::address;
+use engine::run::{Run, Setting};
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind};
@@ -15,7 +20,31 @@ impl ClusterShape {
     /// Makes the cluster with formatted nodes, and starts none of them.
     pub fn cluster(&self, supervision: Supervision) -> Cluster {
         let releases = self.releases().chain(self.brokers.iter().copied());
-        Cluster::new(self.preamble(), releases.collect(), supervision)
+        let preamble = self.preamble();
+        Cluster::over(
+            formatted(&preamble),
+            preamble,
+            releases.collect(),
+            supervision,
+        )
+    }
+
+    /// The same, forked from the formatted world that all seeds with this shape share. They then have the same directory ids.
+    pub(crate) fn forked_cluster(&self, supervision: Supervision) -> Cluster {
+        thread_local!(static FORMATTED: RecentResults<Rc<Run>> = const { RecentResults::new() });
+        let mut preamble = self.preamble();
+        preamble.insert(1, Command::Declaration(Declaration::FormatSeed(1)));
+        let without_seed = &preamble[1..];
+        let key: Vec<String> = without_seed.iter().map(ToString::to_string).collect();
+        let format = || Ok::<_, Infallible>(Rc::new(formatted(without_seed)));
+        let Ok(run) = FORMATTED.with(|recent| recent.get_or(key.join("\n").as_bytes(), format));
+        let releases = self.releases().chain(self.brokers.iter().copied());
+        Cluster::over(
+            run.fork(self.seed),
+            preamble,
+            releases.collect(),
+            supervision,
+        )
     }
 
     /// The commands that describe the world and format every node.
@@ -132,4 +161,23 @@ impl ClusterShape {
             )
         }
     }
+}
+
+/// Performs declarations and disk actions.
+fn formatted(preamble: &[Command]) -> Run {
+    let mut setting = Setting::default();
+    for command in preamble {
+        if let Command::Declaration(declaration) = command {
+            setting.take(declaration, &(0..0));
+        }
+    }
+    let mut run = Run::new(setting).expect("every release takes a plain configuration");
+    for command in preamble {
+        if let Command::Action(format) = command {
+            run.perform(format, &(0..0))
+                .expect("every release formats a plain configuration");
+        }
+    }
+    run.take_said();
+    run
 }

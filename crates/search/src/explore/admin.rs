@@ -46,7 +46,7 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
         let version = (oldest >= releases::Release::V3_9_0).then(|| "3.9-IV0".to_owned());
         shape = shape.formatted_by(oldest, version);
     }
-    let mut cluster = shape.cluster(Supervision::OfAll);
+    let mut cluster = shape.forked_cluster(Supervision::OfAll);
     bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
     let faults = Faults::among(
@@ -76,7 +76,7 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
 
 /// The requests may replace all first voters, so these must know the other nodes. For some seeds, an observer is configured with only
 /// one of the voters.
-fn bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
+pub(super) fn bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
     let all: Vec<String> = cluster.ids().into_iter().map(address).collect();
     let setting = cluster.run.setting();
     let first = if setting.observers.is_empty() {

@@ -6,11 +6,11 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::{Release, Rules};
-use scenario::action::{Change, ClientAction, NodeSelector, Nodes};
-use scenario::condition::{Count, Fact, PartitionState};
+use scenario::action::{Change, ClientAction, FileRef, NodeSelector, Nodes, ProcessAction};
+use scenario::condition::{Clause, Count, Fact, PartitionState, Sense};
 use scenario::{Condition, Spanned};
 
-use super::liveness::{self, LIVENESS_BOUND, LIVES};
+use super::liveness::{self, LIVENESS_BOUND, LIVES, PROMPT};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, Faults, Strikes, Supervision, has_segment_key};
 
@@ -22,6 +22,11 @@ const SETTINGS: [(&str, &str); 3] = [
     ("broker.heartbeat.interval.ms", "1000"),
     ("leader.imbalance.check.interval.seconds", "7"),
 ];
+
+const TOPICS: u64 = 4;
+const MAX_PARTITIONS: u64 = 4;
+const SESSION: Time = Time::from_secs(3);
+const HEARTBEAT: Time = Time::from_secs(1);
 
 /// `min.insync.replicas` changes only before the faults: later it can leave a partition without a leader for good
 /// (`docs/findings/cleared-elr.md`).
@@ -93,6 +98,9 @@ pub(super) fn seed(
         }
         recovered_in =
             liveness::phase(&mut cluster).and_then(|quorum| Some(quorum + serve(&mut cluster)?));
+        if recovered_in.is_some() {
+            sessions_are_kept(&mut cluster, &mut rng);
+        }
     }
     liveness::outcome(cluster, seed, drawn, recovered_in)
 }
@@ -107,14 +115,85 @@ fn serve(cluster: &mut Cluster) -> Option<Time> {
     )
 }
 
+/// Without faults, a broker is fenced only when its session has ended, and a controlled shutdown does not wait for that.
+fn sessions_are_kept(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
+    // Requests that were lost before the faults ended still have to time out.
+    cluster.run_for(SESSION + SESSION);
+    serve(cluster)?;
+    cluster.stay(
+        Fact::Unfenced(Nodes(vec![Spanned::made(NodeSelector::Brokers)])),
+        SESSION + HEARTBEAT,
+        BROKERS_SERVE,
+    );
+    folders_follow_replicas(cluster)?;
+    let separate: Vec<NodeId> = cluster
+        .ids()
+        .into_iter()
+        .filter(|id| !cluster.run.has_role(*id, ProcessRole::Controller))
+        .collect();
+    let id = *rng.pick(&separate)?;
+    cluster.director.hold(id);
+    if rng.chance(1, 2) {
+        cluster.act(ProcessAction::Crash(Nodes::one(id)));
+        cluster.wait(
+            Fact::Fenced(Nodes::one(id)),
+            SESSION + HEARTBEAT,
+            Some(BROKERS_SERVE),
+        )?;
+    } else {
+        cluster.act(ProcessAction::Stop(Nodes::one(id), None));
+        let gone = Condition::all([Fact::Fenced(Nodes::one(id)), Fact::Down(Nodes::one(id))]);
+        cluster.wait(gone, SESSION, Some(PROMPT))?;
+    }
+    cluster.let_go(id, Time::ZERO);
+    cluster.run_for(HEARTBEAT);
+    serve(cluster)
+}
+
+/// Each broker has the folders of its replicas, and none of a deleted partition.
+fn folders_follow_replicas(cluster: &mut Cluster) -> Option<Time> {
+    let topics = cluster.run.active_node()?.image().topics();
+    let mut clauses = Vec::new();
+    for id in &cluster.run.setting().brokers {
+        for (topic, number) in (0..TOPICS).flat_map(|topic| {
+            (0..MAX_PARTITIONS as i32).map(move |number| (format!("t{topic}"), number))
+        }) {
+            let partition = topics
+                .named(&topic)
+                .and_then(|topic| topic.partition(number));
+            let sense = if partition.is_some_and(|it| it.replicas.contains(&id.0)) {
+                Sense::Holds
+            } else {
+                Sense::HoldsNot
+            };
+            let file = FileRef {
+                node: NodeSelector::Number(*id),
+                path: format!("{topic}-{number}/partition.metadata"),
+            };
+            clauses.push(Clause {
+                sense,
+                fact: Fact::File(Spanned::made(file)),
+            });
+        }
+    }
+    // One condition with all clauses would fill a page.
+    let mut conditions = clauses.into_iter().map(|clause| Condition {
+        clauses: vec![clause],
+    });
+    match conditions.find(|condition| !cluster.run.holds(condition)) {
+        Some(unmet) => cluster.wait(unmet, HEARTBEAT, Some(BROKERS_SERVE)),
+        None => Some(Time::ZERO),
+    }
+}
+
 fn change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
     let made = |text: &str| Spanned::made(text.to_owned());
-    let topic = made(&format!("t{}", rng.below(4)));
+    let topic = made(&format!("t{}", rng.below(TOPICS)));
     let release = *rng.pick(releases).expect("some release is explored");
     match rng.below(10) {
         0..5 => cluster.act(ClientAction::CreateTopic {
             name: topic,
-            partitions: rng.range(1, 4) as u32,
+            partitions: rng.range(1, MAX_PARTITIONS) as u32,
         }),
         5 => cluster.act(ClientAction::DeleteTopic(topic)),
         6..8 => {

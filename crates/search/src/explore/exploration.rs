@@ -10,11 +10,12 @@ use super::reached::{self, Reached};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
-use super::{admin, brokers, membership, setup, storage};
+use super::{admin, brokers, membership, metadata, setup, storage, voters};
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
 };
 use engine::run::Quirks;
+use scenario::action::QuorumKind;
 use scenario::condition::Fact;
 
 /// The longest pause between the first start of a process and the last.
@@ -145,6 +146,20 @@ impl Exploration {
             }
             SeedKind::Profile(Profile::Admin) => {
                 admin::seed(seed, self.shape(seed, &[1, 3, 3, 3, 4]), &self.rules)
+            }
+            SeedKind::Profile(Profile::Metadata) => {
+                metadata::seed(seed, self.shape(seed, &[1, 1, 1, 3]), &self.rules)
+            }
+            SeedKind::Profile(Profile::Voters) => {
+                let chosen = (
+                    self.selection.quorum.or(Some(QuorumKind::Dynamic)),
+                    self.selection.voters,
+                );
+                voters::seed(
+                    seed,
+                    ClusterShape::drawn(seed, &[3, 3, 4], (&self.rules, &self.quirks), chosen),
+                    &self.rules,
+                )
             }
             SeedKind::Profile(Profile::Storage) => {
                 storage::seed(seed, self.shape(seed, &[1, 3, 3]), &self.rules)

@@ -14,7 +14,7 @@ use scenario::{Condition, Spanned};
 pub(super) const LIVES: &str = "LIVE-1";
 
 pub(super) const ALL_LIVE: &str = "LIVE-3";
-const PROMPT: &str = "LIVE-4";
+pub(super) const PROMPT: &str = "LIVE-4";
 
 /// `ControllerRegistrationManager` doubles its backoff up to 120 s, and each attempt times out after 5 s.
 const MAX_REGISTRATION_BACKOFF: Time = Time::from_secs(123);

@@ -28,6 +28,7 @@ mod disk_damage;
 mod exploration;
 mod liveness;
 mod membership;
+mod metadata;
 mod outcome;
 mod profile;
 mod reached;
@@ -43,6 +44,7 @@ mod storage;
 mod tampering;
 #[cfg(test)]
 mod tests;
+mod voters;
 mod workload;
 
 pub use exploration::{Exploration, ImpossibleSelection};

@@ -20,10 +20,14 @@ pub enum Profile {
     Admin,
     /// Snapshots, retention and clock jumps, with files that are damaged anywhere.
     Storage,
+    /// Requests about brokers, partitions, configs and security, one at a time, with failovers between them.
+    Metadata,
+    /// Changes of the voters, each with a fault at the same moment.
+    Voters,
 }
 
 impl Profile {
-    pub const ALL: [Profile; 8] = [
+    pub const ALL: [Profile; 10] = [
         Profile::Bootstrap,
         Profile::Quorum,
         Profile::Membership,
@@ -32,6 +36,8 @@ impl Profile {
         Profile::Setup,
         Profile::Admin,
         Profile::Storage,
+        Profile::Metadata,
+        Profile::Voters,
     ];
 
     /// The name on the command line.
@@ -45,6 +51,8 @@ impl Profile {
             Profile::Setup => "setup",
             Profile::Admin => "admin",
             Profile::Storage => "storage",
+            Profile::Metadata => "metadata",
+            Profile::Voters => "voters",
         }
     }
 }
@@ -58,7 +66,7 @@ impl fmt::Display for Profile {
 /// No such profile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin and storage"
+    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata and voters"
 )]
 pub struct UnknownProfile(String);
 

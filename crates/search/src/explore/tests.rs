@@ -175,3 +175,26 @@ fn seeds_of_profile_quorum_are_scenarios() {
 fn seeds_of_profile_membership_are_scenarios() {
     seeds_are_scenarios(Profile::Membership);
 }
+
+#[test]
+fn a_forked_seed_is_the_run_of_its_scenario() {
+    let shape = |seed| {
+        crate::cluster::ClusterShape::plain(seed, QuorumKind::Dynamic, 3, &Release::V4_4_0.rules())
+    };
+    let hash = |mut cluster: crate::cluster::Cluster| {
+        cluster.start_all(|| determinism::Time::ZERO);
+        cluster.run_for(determinism::Time::from_secs(5));
+        let outcome = super::SeedOutcome::of(cluster, 0, String::new(), None);
+        let replayed = engine::playback::run(
+            &outcome.scenario(),
+            &engine::playback::Options::default(),
+            &mut |_: &str| Err(String::new()),
+        )
+        .unwrap();
+        assert_eq!(replayed.hash, outcome.hash);
+        outcome.hash
+    };
+    let [one, other] =
+        [1, 2].map(|seed| hash(shape(seed).forked_cluster(crate::cluster::Supervision::OfAll)));
+    assert_ne!(one, other);
+}

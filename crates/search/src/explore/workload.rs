@@ -95,7 +95,7 @@ impl Workload {
             ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
         };
         let started = || {
-            let mut cluster = shape(voters).cluster(Supervision::OfAll);
+            let mut cluster = shape(voters).forked_cluster(Supervision::OfAll);
             cluster.start_all(|| Time::ZERO);
             cluster
         };
@@ -121,7 +121,7 @@ impl Workload {
                 let run = |situation: Situation| {
                     let voters = situation.drawn_sizes().first().copied().unwrap_or(3);
                     let shape = shape(voters).with_settings(&RIG);
-                    let mut cluster = shape.cluster(Supervision::OfAll);
+                    let mut cluster = shape.forked_cluster(Supervision::OfAll);
                     cluster
                         .run
                         .change_rules(|rules| rules.max_fetch_wait_ms = RIG_FETCH_WAIT_MS);

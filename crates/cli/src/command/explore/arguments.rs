@@ -26,7 +26,8 @@ first start of one to five controllers with faults at every stage; quorum, one o
 raft, then random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults; \
 brokers, clusters with brokers and topics that are upgraded under faults; combined, the same with combined nodes; \
 setup, options of the storage tool and configurations; admin, valid and invalid requests under faults; storage, snapshots, \
-retention and damaged files. \
+retention and damaged files; metadata, requests about brokers, partitions, configs and security, one at a time; voters, changes \
+of the voters that each meet a fault. \
 After these faults comes a phase without any, in which a controller must become active and every node must catch up. Profile upgrade, upgrade paths through all releases, \
 with a crash or a cut at most steps, must end as asked, or with a cause that is known; with --beyond, each has one \
 unsupported step.\n\n\

@@ -1,0 +1,443 @@
+//! Requests about brokers, partitions, configs and security. Most fit the leader's metadata, so that runs reach deep states.
+
+use determinism::Rng;
+use image::MetadataImage;
+use quorum_controller::request::{
+    Acl, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
+    FactorChange, ResourceKind,
+};
+use records::NodeId;
+use records::metadata::PartitionRecord;
+use scenario::Spanned;
+use scenario::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
+
+pub(crate) const BROKERS: [NodeId; 4] = [NodeId(101), NodeId(102), NodeId(103), NodeId(104)];
+const UNKNOWN_BROKER: NodeId = NodeId(109);
+const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
+/// Keys with their values, of which the last is invalid.
+const TOPIC_CONFIGS: [(&str, &[&str]); 10] = [
+    ("min.insync.replicas", &["1", "2", "2", "3", "0"]),
+    ("min.insync.replicas", &["1", "2", "3", "x"]),
+    (
+        "unclean.leader.election.enable",
+        &["true", "TRUE", "false", "yes"],
+    ),
+    ("retention.ms", &["-1", "0", "1000", "-2"]),
+    ("compression.type", &["lz4", "producer", "zip"]),
+    ("compression.gzip.level", &["-1", "1", "9", "0"]),
+    ("min.cleanable.dirty.ratio", &["0", "1", "1.5"]),
+    (
+        "cleanup.policy",
+        &["compact", "delete", "compact,delete", "keep"],
+    ),
+    (
+        "leader.replication.throttled.replicas",
+        &["0:101", "0:101,1:102", "*", "0:", "0:x"],
+    ),
+    ("no.such.config", &["1"]),
+];
+/// A controller does not validate these.
+const BROKER_CONFIGS: [(&str, &[&str]); 3] = [
+    ("min.insync.replicas", &["1", "2", "3"]),
+    ("unclean.leader.election.enable", &["true", "false"]),
+    ("log.retention.ms", &["1000"]),
+];
+const HOSTS: [&str; 12] = [
+    "*",
+    "*",
+    "*",
+    "10.0.0.1",
+    "10.0.0.0/32",
+    "10.0.0.0/33",
+    "10.0.0/8",
+    "10.0.0.256/8",
+    "2001:db8::/128",
+    "2001:db8::/129",
+    "x/8",
+    "",
+];
+const QUOTAS: [&str; 5] = [
+    "producer_byte_rate",
+    "consumer_byte_rate",
+    "request_percentage",
+    "connection_creation_rate",
+    "no_such_rate",
+];
+
+/// Draws one request.
+pub(crate) struct MetadataRequests<'a> {
+    pub(crate) rng: &'a mut Rng,
+    pub(crate) image: &'a MetadataImage,
+}
+
+impl<'a> MetadataRequests<'a> {
+    /// The kinds of requests that [`Self::drawn`] knows.
+    pub(crate) const KINDS: u64 = 16;
+
+    pub(crate) fn drawn(&mut self, kind: u64) -> ClientAction {
+        ClientAction::Metadata(match kind {
+            0 | 1 => return self.heartbeat(),
+            2 => self.registration(),
+            3 if self.rng.chance(1, 5) => {
+                return ClientAction::DeleteTopic(Spanned::made(self.topic()));
+            }
+            3 => self.new_topic(),
+            4 => self.new_partitions(),
+            5 | 6 => self.isr(),
+            7 => self.reassignment(),
+            8 => {
+                let (topic, partition, _) = self.partition();
+                MetadataRequest::ElectLeader {
+                    topic,
+                    partition,
+                    kind: self.pick(&[ElectionKind::Preferred, ElectionKind::Unclean]),
+                }
+            }
+            9 => {
+                let (topic, partition, known) = self.partition();
+                let broker = self.replica(known);
+                MetadataRequest::AssignDirectory {
+                    topic,
+                    partition,
+                    broker,
+                    directory: self.pick(&[1, 1, 2, 2, 3]),
+                }
+            }
+            10 | 11 => self.configs(),
+            12 => self.acl(),
+            13 => self.quota(),
+            14 if self.rng.chance(1, 4) => MetadataRequest::AllocateProducerIds(self.broker()),
+            14 => MetadataRequest::AlterCredential {
+                user: self.text(&["alice", "alice", "bob", ""]),
+                mechanism: self.pick(&[1, 2]),
+                iterations: self.pick(&[
+                    None,
+                    None,
+                    Some(4095),
+                    Some(4096),
+                    Some(16_384),
+                    Some(16_385),
+                ]),
+            },
+            _ => return ClientAction::BrokerHeartbeat(self.pick(&BROKERS)),
+        })
+    }
+
+    fn pick<T: Copy>(&mut self, all: &[T]) -> T {
+        *self.rng.pick(all).expect("there is a choice")
+    }
+
+    fn text(&mut self, all: &[&str]) -> String {
+        self.pick(all).to_owned()
+    }
+
+    fn execution(&mut self) -> Execution {
+        if self.rng.chance(1, 8) {
+            Execution::ValidateOnly
+        } else {
+            Execution::Apply
+        }
+    }
+
+    fn broker(&mut self) -> NodeId {
+        if self.rng.chance(1, 20) {
+            UNKNOWN_BROKER
+        } else {
+            self.pick(&BROKERS)
+        }
+    }
+
+    fn brokers(&mut self, count: usize) -> Vec<NodeId> {
+        let mut all = BROKERS.to_vec();
+        let mut some: Vec<NodeId> = (0..count.clamp(1, all.len()))
+            .map(|_| all.remove(self.rng.below(all.len() as u64) as usize))
+            .collect();
+        if self.rng.chance(1, 10) {
+            some.push(self.broker());
+        }
+        some
+    }
+
+    fn replica(&mut self, of: Option<&PartitionRecord>) -> NodeId {
+        let replica = of
+            .and_then(|it| self.rng.pick(&it.replicas))
+            .filter(|_| self.rng.chance(9, 10));
+        replica.map_or_else(|| self.broker(), |id| NodeId(*id))
+    }
+
+    fn topic(&mut self) -> String {
+        self.partition().0
+    }
+
+    fn partition(&mut self) -> (String, i32, Option<&'a PartitionRecord>) {
+        let all: Vec<_> = self
+            .image
+            .topics()
+            .iter()
+            .flat_map(|topic| topic.partitions().map(move |it| (topic.name(), it)))
+            .collect();
+        match self.rng.pick(&all).filter(|_| self.rng.chance(14, 15)) {
+            Some((name, it)) => ((*name).to_owned(), it.partition_id, Some(it)),
+            None => (self.text(&TOPICS), self.pick(&[0, 9]), None),
+        }
+    }
+
+    fn heartbeat(&mut self) -> ClientAction {
+        let (broker, choice) = (self.broker(), self.rng.below(16));
+        let wish = match choice {
+            0..3 => BrokerWish::Fence,
+            3..8 => BrokerWish::ShutDown,
+            8 => BrokerWish::FenceAndShutDown,
+            _ => BrokerWish::Serve,
+        };
+        let is_fenced = self
+            .image
+            .cluster()
+            .broker(broker)
+            .is_some_and(|it| it.fenced);
+        ClientAction::Metadata(MetadataRequest::Heartbeat {
+            broker,
+            wish,
+            is_behind: choice == 9 || choice == 10 || (choice == 11 && is_fenced),
+            is_stale: choice == 12,
+            offline: (choice == 11 && !is_fenced).then(|| self.pick(&[1, 2])),
+            cordoned: (choice > 12).then(|| (1..=self.pick(&[0, 0, 1, 2])).collect()),
+        })
+    }
+
+    fn registration(&mut self) -> MetadataRequest {
+        let broker = self.pick(&BROKERS);
+        if self.rng.chance(1, 6) {
+            return MetadataRequest::UnregisterBroker(broker);
+        }
+        let incarnation = self.pick(&[
+            Incarnation::AfterCrash,
+            Incarnation::AfterCrash,
+            Incarnation::AfterShutdown,
+            Incarnation::Same,
+        ]);
+        MetadataRequest::RegisterBroker {
+            broker,
+            directories: self.pick(&[0, 1, 1, 2, 2, 2]),
+            incarnation,
+        }
+    }
+
+    fn config(&mut self, all: &[(&str, &[&str])]) -> (String, String) {
+        let (key, values) = self.pick(all);
+        (key.to_owned(), self.text(values))
+    }
+
+    fn new_topic(&mut self) -> MetadataRequest {
+        let (is_placed, factor) = (self.rng.chance(2, 3), self.pick(&[1, 2, 2, 3, 3, 3, 4]));
+        let odd = self.rng.below(24);
+        MetadataRequest::CreateTopic {
+            name: self.text(&TOPICS),
+            partitions: (is_placed || odd == 0).then(|| {
+                if odd == 1 {
+                    self.pick(&[0, 10_001])
+                } else {
+                    self.pick(&[1, 2, 3, 6])
+                }
+            }),
+            replication_factor: is_placed.then(|| {
+                if odd == 2 {
+                    self.pick(&[-2, 0, 5])
+                } else if odd < 6 {
+                    -1
+                } else {
+                    factor as i32
+                }
+            }),
+            assignments: (0..if is_placed { 0 } else { self.rng.range(1, 2) })
+                .map(|_| self.brokers(factor))
+                .collect(),
+            configs: (0..self.pick(&[0, 0, 1, 2]))
+                .map(|_| self.config(&TOPIC_CONFIGS))
+                .collect(),
+            execution: self.execution(),
+        }
+    }
+
+    fn new_partitions(&mut self) -> MetadataRequest {
+        let (topic, _, known) = self.partition();
+        let current = self
+            .image
+            .topics()
+            .named(&topic)
+            .map_or(0, |it| it.partitions().count() as i32);
+        let more = if current > 8 {
+            0
+        } else {
+            self.pick(&[-1, 0, 1, 1, 2])
+        };
+        let assigned = self.pick(&[0, 0, 0, more, more, 1]);
+        let assignments = (0..assigned)
+            .map(|_| self.brokers(known.map_or(1, |it| it.replicas.len())))
+            .collect();
+        MetadataRequest::CreatePartitions {
+            topic,
+            count: current + more,
+            assignments,
+            execution: self.execution(),
+        }
+    }
+
+    fn isr(&mut self) -> MetadataRequest {
+        use WrongEpoch::{NewLeader, NewPartition, OldBroker, OldLeader, OldPartition, OldReplica};
+        let (topic, partition, known) = self.partition();
+        let is_in_service = |id: &i32| {
+            self.image
+                .cluster()
+                .broker(NodeId(*id))
+                .is_some_and(|it| !it.fenced && !it.in_controlled_shutdown)
+        };
+        let keeps = self.rng.range(1, 4);
+        let members = known
+            .iter()
+            .flat_map(|it| it.replicas.iter().map(move |id| (*id, *id == it.leader)));
+        let members = members
+            .filter(|(id, leads)| *leads || (is_in_service(id) && self.rng.chance(keeps, 4)));
+        let mut isr: Vec<NodeId> = members.map(|(id, _)| NodeId(id)).collect();
+        let odd = self.rng.below(16);
+        if odd == 0 {
+            isr.clear();
+        }
+        if isr.is_empty() || odd == 1 {
+            isr.push(self.replica(known));
+        }
+        MetadataRequest::AlterPartition {
+            topic,
+            partition,
+            isr,
+            is_recovering: odd == 2
+                || (odd > 10 && known.is_some_and(|it| it.leader_recovery_state != 0)),
+            sender: (odd == 3).then(|| self.replica(known)),
+            wrong_epoch: (odd == 4 || odd == 5).then(|| {
+                self.pick(&[
+                    OldLeader,
+                    NewLeader,
+                    OldPartition,
+                    NewPartition,
+                    OldBroker,
+                    OldReplica,
+                ])
+            }),
+        }
+    }
+
+    fn reassignment(&mut self) -> MetadataRequest {
+        let (topic, partition, known) = self.partition();
+        let is_moving = known
+            .is_some_and(|it| !it.adding_replicas.is_empty() || !it.removing_replicas.is_empty());
+        let count = self.pick(&[1, 2, 3, 3, 4]);
+        let factor = self.pick(&[
+            FactorChange::Allowed,
+            FactorChange::Allowed,
+            FactorChange::Refused,
+        ]);
+        let target = (!self.rng.chance(if is_moving { 6 } else { 1 }, 10))
+            .then(|| (self.brokers(count), factor));
+        MetadataRequest::Reassign {
+            topic,
+            partition,
+            target,
+        }
+    }
+
+    fn configs(&mut self) -> MetadataRequest {
+        use ConfigOperation::{Append, Delete, Set, Subtract};
+        let (kind, name) = match self.rng.below(8) {
+            0 => (ResourceKind::Broker, String::new()),
+            1 => (ResourceKind::Broker, self.text(&["1", "2", "101", "109"])),
+            _ => (ResourceKind::Topic, self.topic()),
+        };
+        let count = self.pick(&[1, 1, 2]);
+        let change = |_| {
+            let (key, value) = self.config(if kind == ResourceKind::Topic {
+                &TOPIC_CONFIGS
+            } else {
+                &BROKER_CONFIGS
+            });
+            let is_list = key == "cleanup.policy" || key.ends_with("throttled.replicas");
+            let operation = if is_list || self.rng.chance(1, 20) {
+                self.pick(&[Set, Delete, Append, Append, Subtract])
+            } else {
+                self.pick(&[Set, Set, Set, Delete])
+            };
+            ConfigChange::new(key, operation, (operation != Delete).then_some(value))
+        };
+        let changes = (0..count).map(change).collect();
+        MetadataRequest::AlterConfig {
+            resource: ConfigResource { kind, name },
+            changes,
+            execution: self.execution(),
+        }
+    }
+
+    fn acl(&mut self) -> MetadataRequest {
+        let name = self.text(&["a", "a", "ab", "ab", "b", "*", ""]);
+        let principal = self.text(&["User:alice", "User:alice", "User:alice", "User:bob", "bob"]);
+        let (resource, operation, permission) = (
+            self.pick(&[2, 2, 2, 7]),
+            self.pick(&[2, 3, 3, 15]),
+            self.pick(&[2, 3, 3]),
+        );
+        if self.rng.chance(2, 3) {
+            return MetadataRequest::CreateAcl(Acl::new(
+                (resource, name, self.pick(&[3, 4])),
+                (principal, self.text(&HOSTS), operation, permission),
+            ));
+        }
+        let [resource, operation, permission] =
+            [resource, operation, permission].map(|code| self.pick(&[1, 1, code]));
+        let [name, principal, host] = [(name, 3), (principal, 1), ("*".to_owned(), 1)]
+            .map(|(text, odds)| self.rng.chance(odds, 4).then_some(text));
+        MetadataRequest::DeleteAcls(Acl::new(
+            (resource, name, self.pick(&[1, 2, 2, 3, 4])),
+            (principal, host, operation, permission),
+        ))
+    }
+
+    fn quota(&mut self) -> MetadataRequest {
+        let key = self.text(&QUOTAS);
+        let is_of_address = (key == "connection_creation_rate") == self.rng.chance(7, 8);
+        let kinds: &[&str] = if is_of_address {
+            self.pick(&[&["ip"][..], &["ip"], &["ip"], &["ip", "user"]])
+        } else {
+            self.pick(&[&["user"][..], &["user", "client-id"], &["client-id"]])
+        };
+        let part = |kind: &&str| {
+            let names: &[&str] = if *kind == "ip" {
+                &["10.0.0.1", "10.0.0.1", "localhost", "nowhere"]
+            } else {
+                &["app", "app", "app", "app", ""]
+            };
+            (
+                (*kind).to_owned(),
+                self.rng.chance(2, 3).then(|| self.text(names)),
+            )
+        };
+        let entity = kinds.iter().map(part).collect();
+        let value = self.rng.chance(3, 4).then(|| {
+            self.pick(&[
+                1.0,
+                1.0,
+                1024.0,
+                0.5,
+                0.0,
+                -1.0,
+                2_147_483_647.0,
+                2_147_483_648.0,
+                1e19,
+            ])
+            .into()
+        });
+        MetadataRequest::AlterQuota {
+            key,
+            value,
+            entity,
+            execution: self.execution(),
+        }
+    }
+}

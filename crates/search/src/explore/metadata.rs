@@ -1,0 +1,126 @@
+//! Profile `metadata`: one request at a time, so that LIN-3 knows its exact effect. Failovers test what the next controller has
+//! replayed, loaded from a snapshot or reverted.
+
+use determinism::{Rng, Time};
+use quorum_controller::request::Execution;
+use releases::{Release, Rules};
+use scenario::Spanned;
+use scenario::action::{
+    Change, ClientAction, Incarnation, MetadataRequest, NetworkAction, Nodes, ProcessAction,
+};
+use scenario::condition::Fact;
+
+use super::liveness::{self, ALL_LIVE, LIVENESS_BOUND, LIVES};
+use super::outcome::SeedOutcome;
+use crate::cluster::{Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision};
+
+/// Short sessions end between two requests, and no linger makes requests cheap.
+const SETTINGS: [(&str, &[&str]); 6] = [
+    ("broker.session.timeout.ms", &["300", "300", "9000"]),
+    ("broker.heartbeat.interval.ms", &["100"]),
+    ("controller.quorum.append.linger.ms", &["0", "25"]),
+    (
+        "metadata.log.max.record.bytes.between.snapshots",
+        &["1000", "4000", "20971520"],
+    ),
+    ("default.replication.factor", &["1", "2", "3"]),
+    ("min.insync.replicas", &["1", "2", "2"]),
+];
+/// Before SCRAM and the kept leader epoch, before directories, and before eligible leaders.
+const OLD_VERSIONS: [&str; 3] = ["3.4-IV0", "3.6-IV2", "3.9-IV0"];
+
+pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+    let mut rng = Rng::from_seed(seed).fork("metadata");
+    let settings =
+        SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
+    let mut shape = shape.with_settings(&settings);
+    let oldest = rules.iter().map(|rules| rules.release).min();
+    if let Some(oldest) = oldest.filter(|oldest| *oldest >= Release::V3_9_0 && rng.chance(1, 4)) {
+        let is_static = shape.quorum() == scenario::action::QuorumKind::Static;
+        let version = rng.pick(&OLD_VERSIONS[if is_static { 0 } else { 2 }..]);
+        shape = shape.formatted_by(oldest, version.map(|it| (*it).to_owned()));
+    }
+    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+    cluster.start_all(|| Time::ZERO);
+    let served = serve(&mut cluster, &mut rng);
+    let drawn = format!("{shape}; {} requests judged", cluster.run.judged_requests());
+    let recovered_in = served.and_then(|()| liveness::phase(&mut cluster));
+    liveness::outcome(cluster, seed, drawn, recovered_in)
+}
+
+fn ask(cluster: &mut Cluster, request: impl Into<scenario::Action>) -> Option<Time> {
+    cluster.act(request);
+    cluster.run_for(Time::ZERO);
+    cluster.wait(Fact::Answered, LIVENESS_BOUND, Some(ALL_LIVE))
+}
+
+fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
+    liveness::all_catch_up(cluster)?;
+    for broker in SCRIPTED_BROKERS {
+        let directories = rng.range(1, 2) as u32;
+        ask(
+            cluster,
+            MetadataRequest::RegisterBroker {
+                broker,
+                directories,
+                incarnation: Incarnation::AfterCrash,
+            },
+        )?;
+        ask(cluster, ClientAction::BrokerHeartbeat(broker))?;
+    }
+    // Each seed omits some kinds, so that the others meet more often. Heartbeats bring brokers back, and topics are needed.
+    let mut kinds: Vec<u64> = (0..MetadataRequests::KINDS)
+        .filter(|_| rng.chance(1, 2))
+        .collect();
+    kinds.extend([3, MetadataRequests::KINDS - 1]);
+    for _ in 0..rng.range(60, 200) {
+        let image = cluster.run.leading_node()?.image();
+        let kind = if image.topics().is_empty() && rng.chance(1, 2) {
+            3
+        } else {
+            *rng.pick(&kinds)?
+        };
+        let request = MetadataRequests { rng, image }.drawn(kind);
+        match rng.below(80) {
+            0 | 1 => failover(cluster, rng, request)?,
+            2 => ask(cluster, feature_update(rng))?,
+            _ => ask(cluster, request)?,
+        };
+        cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
+    }
+    Some(())
+}
+
+fn feature_update(rng: &mut Rng) -> ClientAction {
+    let (feature, level, change) = match rng.below(3) {
+        0 => ("metadata.version", "23", Change::Upgrade),
+        1 => ("eligible.leader.replicas.version", "1", Change::Upgrade),
+        _ => ("eligible.leader.replicas.version", "0", Change::Downgrade),
+    };
+    let [feature, level] = [feature, level].map(|text| Spanned::made(text.to_owned()));
+    ClientAction::UpdateFeature {
+        feature,
+        level,
+        change,
+        execution: Execution::Apply,
+    }
+}
+
+/// The leader is lost while it may have applied a request that is not committed.
+fn failover(cluster: &mut Cluster, rng: &mut Rng, request: ClientAction) -> Option<Time> {
+    let leader = Nodes::one(cluster.run.leader()?);
+    cluster.act(request);
+    cluster.run_for(Time::from_micros(rng.range(4_000, 14_000)));
+    cluster.director.count_fault();
+    match rng.below(4) {
+        0 => cluster.act(ProcessAction::Crash(leader)),
+        1 => cluster.act(ProcessAction::Crash(Nodes::all())),
+        2 => cluster.act(ClientAction::MeetBug),
+        _ => cluster.act(NetworkAction::Isolate(leader)),
+    }
+    cluster.run_for(Time::from_secs(4));
+    cluster.act(NetworkAction::Heal);
+    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
+    liveness::all_catch_up(cluster)
+}

@@ -1,0 +1,125 @@
+//! Profile `voters`: each change of the voters meets a fault. Independent faults and changes seldom come that close.
+
+use determinism::{Rng, Time};
+use disk::Operation;
+use records::NodeId;
+use releases::Rules;
+use scenario::Action;
+use scenario::action::{
+    ClientAction, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
+};
+use scenario::condition::Fact;
+
+use super::admin::bootstrap_servers;
+use super::liveness::{self, LIVENESS_BOUND, LIVES};
+use super::outcome::SeedOutcome;
+use crate::cluster::{Cluster, ClusterShape, Supervision, add, led, outsiders, remove};
+
+/// The lengths of faults in ms: short; shorter than a fetch timeout; longer than a request timeout but too short for the leader to
+/// resign; and long.
+const LENGTHS: [(u64, u64); 4] = [(10, 200), (500, 1_500), (2_000, 2_900), (7_000, 9_000)];
+
+pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+    let mut rng = Rng::from_seed(seed).fork("voters");
+    let mut shape = shape
+        .with_observers(rng.range(1, 2), rules)
+        .with_drawn_pieces(rules);
+    if rng.chance(1, 2) {
+        shape = shape.with_settings(&[
+            ("metadata.log.max.record.bytes.between.snapshots", "1"),
+            ("metadata.max.idle.interval.ms", "0"),
+        ]);
+    }
+    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+    bootstrap_servers(&mut cluster, &mut rng);
+    for id in cluster.run.setting().observers.clone() {
+        if rng.chance(1, 4) {
+            cluster.director.count_fault();
+            cluster.act(crash_at_append(Nodes::one(id)));
+        }
+    }
+    cluster.start_all(|| Time::ZERO);
+    let mut recovered_in = recover(&mut cluster, Time::from_secs(4));
+    for _ in 0..rng.range(3, 6) {
+        recovered_in = recovered_in.and_then(|_| round(&mut cluster, &mut rng));
+    }
+    liveness::outcome(cluster, seed, shape.to_string(), recovered_in)
+}
+
+fn crash_at_append(nodes: Nodes) -> Action {
+    ProcessAction::CrashAt(
+        nodes,
+        DiskPoint {
+            what: Some((Operation::Append, "*.log".to_owned())),
+            nth: 1,
+        },
+    )
+    .into()
+}
+
+fn recover(cluster: &mut Cluster, after: Time) -> Option<Time> {
+    cluster.run_for(after);
+    cluster.director.end_faults(&cluster.run);
+    let recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
+    liveness::all_catch_up(cluster)?;
+    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
+    Some(recovered_in)
+}
+
+fn round(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
+    let (leader, (voters, _)) = (cluster.run.leader()?, led(&cluster.run)?);
+    let followers: Vec<NodeId> = voters
+        .iter()
+        .map(|key| key.id)
+        .filter(|id| *id != leader)
+        .collect();
+    let follower = rng.pick(&followers).copied().unwrap_or(leader);
+    // Two voters stay: docs/findings/leader-of-two-removes-itself.md.
+    let (subject, request) = match rng.pick(&outsiders(&cluster.ids(), &voters)) {
+        Some(id) if voters.len() < 3 || rng.chance(1, 3) => (*id, add(*id)),
+        _ if voters.len() < 3 => (leader, ClientAction::DescribeQuorum),
+        _ if rng.chance(1, 2) => (leader, remove(leader)),
+        _ => (follower, remove(follower)),
+    };
+    let victims = match rng.below(4) {
+        0 if !followers.is_empty() => Nodes::some(followers),
+        1 => Nodes::one(subject),
+        2 => Nodes::one(leader),
+        _ => Nodes::one(follower),
+    };
+    let fault: Action = match rng.below(6) {
+        0 => ProcessAction::Pause(victims, None).into(),
+        1 => ProcessAction::Crash(victims).into(),
+        2 => crash_at_append(victims),
+        3 => {
+            let which = Which::Next {
+                count: 1_000,
+                after: rng.below(4) as u32,
+            };
+            NetworkAction::Single {
+                fate: MessageFate::Dropped,
+                kind: MessageKind::FetchResponse,
+                link: None,
+                which,
+            }
+            .into()
+        }
+        _ => NetworkAction::Isolate(victims).into(),
+    };
+    // The write before the change can be committed without it, and cause a snapshot.
+    let write = ClientAction::BrokerHeartbeat(NodeId(101 + rng.below(50) as i32));
+    for (action, within_ms) in [(write.into(), 10), (request.into(), 40), (fault, 60)] {
+        let at = cluster.run.now() + Time::from_micros(rng.below(within_ms * 1_000));
+        cluster.director.act_at(at, action);
+    }
+    cluster.director.count_fault();
+    let (min, max) = *rng.pick(&LENGTHS)?;
+    let recovered_in = recover(cluster, Time::from_millis(60 + rng.range(min, max)))?;
+    if rng.chance(1, 2) {
+        let restarted = *rng.pick(&[subject, follower])?;
+        cluster.director.count_fault();
+        cluster.act(ProcessAction::Crash(Nodes::one(restarted)));
+        return recover(cluster, Time::from_millis(100));
+    }
+    Some(recovered_in)
+}

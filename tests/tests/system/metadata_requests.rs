@@ -1,0 +1,148 @@
+//! The commands about brokers, partitions, configs and security, and LIN-3, which judges them.
+
+use determinism::Time;
+use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};
+use releases::{Release, Rules};
+use simulator::explore::{Exploration, Profile};
+use simulator::invariants::Symptom;
+use simulator::run::{Quirks, Run, Setting};
+use simulator::scenario::{Command, parse, parse_command};
+
+const SETUP: &str = "controllers 1\nstrict\nformat all\nstart all\nregister-broker 11\nregister-broker 12 directories 2\n\
+    register-broker 13\nbroker-heartbeat 11\nbroker-heartbeat 12\nbroker-heartbeat 13\n";
+
+type Change = fn(&mut Rules);
+
+/// Performs one command each second.
+fn run(commands: &str, change: Change) -> Run {
+    let (mut setting, mut actions) = (Setting::default(), Vec::new());
+    for line in [SETUP, commands].concat().lines() {
+        match parse_command(line).expect("a command") {
+            Command::Declaration(declaration) => setting.take(&declaration, &(0..0)),
+            Command::Action(action) => actions.push(action),
+            other => panic!("{other}"),
+        }
+    }
+    setting.change_rules(change);
+    let mut run = Run::new(setting).expect("a cluster");
+    for action in &actions {
+        run.perform(action, &(0..0)).expect("a possible action");
+        run.run_for(Time::from_secs(1));
+    }
+    run
+}
+
+fn symptoms(run: &Run) -> Vec<(&'static str, Symptom)> {
+    let violations = run.observer().invariants().violations();
+    violations
+        .iter()
+        .map(|it| (it.id, it.breach.symptom()))
+        .collect()
+}
+
+#[test]
+fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
+    let cases: [(&str, Change, Symptom); 4] = [
+        (
+            "create-topic a on 11 12\nbroker-heartbeat 12 fence\nreassign a 0 to 12 11 13\nalter-partition a 0 isr 11 13",
+            |rules| rules.replication.reassignment_end = ReassignmentEnd::AllInSync,
+            Symptom::OtherEffect,
+        ),
+        (
+            "create-topic a on 11\nbroker-heartbeat 13 cordon 1\nreassign a 0 to 13",
+            |rules| rules.replication.cordoned_assignment = CordonedAssignment::Accepted,
+            Symptom::OtherResponse,
+        ),
+        (
+            "create-topic a on 12 11 config min.insync.replicas 2\nbroker-heartbeat 11 fence\nassign-directory a 0 broker 12 directory 2",
+            |rules| {
+                rules.replication.eligible_leaders_at_assignment =
+                    EligibleLeadersAtAssignment::Cleared;
+            },
+            Symptom::OtherEffect,
+        ),
+        (
+            "create-topic a on 11\nbroker-heartbeat 11 fence\nregister-broker 12 amend\nreassign a 0 to 11 12\nunregister-broker 11",
+            |rules| {
+                rules.replication.eligible_leaders = releases::replication::EligibleLeaders::Never;
+            },
+            Symptom::OtherEffect,
+        ),
+    ];
+    for (commands, change, symptom) in cases {
+        let right = run(commands, |_| ());
+        assert_eq!(symptoms(&right), [], "{commands}");
+        assert_eq!(
+            right.judged_requests(),
+            6 + commands.lines().count() as u64,
+            "{commands}"
+        );
+        assert_eq!(
+            symptoms(&run(commands, change)),
+            [("LIN-3", symptom)],
+            "{commands}"
+        );
+    }
+}
+
+/// Otherwise the profile could pass because nothing is compared.
+#[test]
+fn the_profile_has_most_of_its_requests_judged() {
+    let releases = [Release::V4_4_0];
+    let exploration = Exploration::new(
+        Profile::Metadata,
+        &releases,
+        Quirks::default().without_known_bugs(&releases),
+    )
+    .unwrap();
+    let (mut sent, mut judged) = (0, 0);
+    for seed in 1..=10 {
+        let outcome = exploration.seed(seed);
+        let text = outcome.scenario().to_string();
+        sent += text.matches("run until answered").count();
+        judged += outcome
+            .drawn
+            .rsplit(' ')
+            .nth(2)
+            .unwrap()
+            .parse::<usize>()
+            .unwrap();
+        assert_eq!(parse(&text).unwrap().to_string(), text);
+    }
+    assert!(sent > 600 && judged * 10 > sent * 8, "{judged} of {sent}");
+}
+
+#[test]
+fn each_option_is_printed_as_it_is_read() {
+    for line in [
+        "create-topic \"a b\" partitions 2 replication-factor -1 on 1 2 on 2 1 config k \"\" config on dry-run dry-run",
+        "create-partitions a 3 on 1 dry-run",
+        "alter-config cluster set a b delete c append d e subtract f g",
+        "alter-config broker 7 delete dry-run",
+        "reassign a 0 to 1 2 same-factor",
+        "reassign cancel 0 cancel",
+        "elect-leader a 1 unclean",
+        "create-acl deny User:a describe-configs transactional-id prefixed prefixed host 10.0.0.0/8",
+        "delete-acls",
+        "delete-acls allow principal User:a operation read resource topic name a match host *",
+        "set-quota request_percentage 0.5 for default-client-id user for dry-run",
+        "delete-quota connection_creation_rate for ip localhost",
+        "set-credential a SCRAM-SHA-512 iterations 8192",
+        "delete-credential a SCRAM-SHA-256",
+        "register-broker 1 directories 0 clean",
+        "broker-heartbeat 1 fence shutdown behind stale offline 2 cordon",
+        "alter-partition a 0 isr 1 2 recovering from 2 with old-replica-epoch",
+        "assign-directory a 0 broker 1 directory 2",
+        "allocate-producer-ids 1",
+    ] {
+        assert_eq!(parse_command(line).unwrap().to_string(), line);
+    }
+    for line in [
+        "set-quota a NaN for user b",
+        "set-quota a 1 for user b default-user",
+        "register-broker 1 directories 1001",
+        "reassign a 0 to",
+    ] {
+        assert!(parse_command(line).is_err(), "{line}");
+    }
+}
