@@ -157,3 +157,10 @@ fn a_thread_that_never_waits_is_paused_and_reported() {
     assert_eq!(violations(&scenario(1000)), []);
     assert_eq!(violations(&scenario(0)), [("LIVE-5", Symptom::BusyLoop)]);
 }
+
+#[test]
+fn a_topic_whose_records_do_not_fit_into_a_batch_may_be_refused() {
+    let text = "controllers 1\nstrict\nformat all\nstart all\nrun 1s\nbroker-heartbeat 11\nrun 1s\nbroker-heartbeat 11\nrun 1s\n\
+                create-topic a partitions 10000\nrun 1s\n";
+    assert_eq!(violations(text), []);
+}

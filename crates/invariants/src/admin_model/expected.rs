@@ -162,7 +162,8 @@ impl State {
         let has_replicas = self.brokers.len() >= server.replication_factor
             && self.brokers.values().any(|broker| !broker.is_fenced);
         match partitions {
-            _ if partitions > MAX_NEW_PARTITIONS => &[
+            // The topic needs a record too.
+            _ if partitions >= MAX_NEW_PARTITIONS => &[
                 Errors::POLICY_VIOLATION,
                 Errors::INVALID_REPLICATION_FACTOR,
                 Errors::TOPIC_ALREADY_EXISTS,
