@@ -13,20 +13,9 @@ use records::feature::Capability;
 use super::answer::{Answer, Outcome, Stop, require};
 use super::metadata::{Broker, Metadata, Partition};
 use super::partition::{Change, NO_LEADER};
-use super::step::Step;
+use super::step::{Session, Step};
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
-
-/// The model sees requests from outside, so it knows only ranges for times and offsets.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Session {
-    /// When the controller last heard of this registration.
-    heard: Option<Range<Time>>,
-    /// The metadata offset in the last heartbeat.
-    offset: Option<i64>,
-    /// The last record of the write that began its controlled shutdown.
-    pub(super) shutdown: Option<Range<i64>>,
-}
 
 pub(super) fn at_activation(metadata: &Metadata, before: Time) -> BTreeMap<i32, Session> {
     let session = |broker: &Broker| Session {

@@ -1,13 +1,25 @@
 use std::collections::BTreeMap;
+use std::ops::Range;
 
+use determinism::Time;
 use protocol::controller::{ControllerRequest, Execution};
 use records::feature::{Capability, FeatureTable};
 use releases::Rules;
 
-use super::Exchange;
 use super::answer::{Outcome, Stop, only};
-use super::brokers::Session;
+use super::exchange::Exchange;
 use super::metadata::Metadata;
+
+/// The model sees requests from outside, so it knows only ranges for times and offsets.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Session {
+    /// When the controller last heard of this registration.
+    pub(super) heard: Option<Range<Time>>,
+    /// The metadata offset in the last heartbeat.
+    pub(super) offset: Option<i64>,
+    /// The last record of the write that began its controlled shutdown.
+    pub(super) shutdown: Option<Range<i64>>,
+}
 
 /// The handling of one request. As in Kafka, every decision rests on the metadata before it.
 pub(super) struct Step<'a> {

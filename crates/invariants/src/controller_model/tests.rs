@@ -1,6 +1,7 @@
-use image::{Delta, Dialect};
+use determinism::Time;
+use image::{Delta, Dialect, MetadataImage};
 use protocol::api_error::{ApiError, ErrorCode};
-use protocol::controller::{Acl, CreatedTopic, NewTopic, TopicProperties};
+use protocol::controller::{Acl, ControllerResponse, CreatedTopic, NewTopic, TopicProperties};
 use records::Uuid;
 use records::metadata::{
     AccessControlEntryRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,

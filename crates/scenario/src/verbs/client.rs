@@ -8,6 +8,7 @@ use quorum_controller::request::Execution;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
+use super::metadata::{execution, request};
 use crate::action::{Change, ClientAction};
 use crate::grammar::{Input, Parsed, after, keyword, node_number, release, text};
 use crate::nodes::node;
@@ -66,7 +67,7 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
 fn others(input: &mut Input<'_>) -> Parsed<ClientAction> {
     let topic = || text("a topic");
     alt((
-        super::metadata::request,
+        request,
         keyword("meet-bug").value(ClientAction::MeetBug),
         after("start-broker", (node_number, opt(after("on", release))))
             .map(|(id, release)| ClientAction::StartBroker(id.value, release)),
@@ -79,14 +80,6 @@ fn others(input: &mut Input<'_>) -> Parsed<ClientAction> {
         .map(|(topic, key, value)| ClientAction::SetTopicConfig { topic, key, value }),
     ))
     .parse_next(input)
-}
-
-pub(super) fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
-    let dry_run = opt(keyword("dry-run")).parse_next(input)?;
-    Ok(match dry_run {
-        Some(_) => Execution::ValidateOnly,
-        None => Execution::Apply,
-    })
 }
 
 impl fmt::Display for ClientAction {

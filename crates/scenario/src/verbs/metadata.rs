@@ -8,7 +8,6 @@ use records::{Float64, NodeId};
 use winnow::combinator::{alt, opt, repeat};
 use winnow::prelude::*;
 
-use super::client::execution;
 use crate::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
 use crate::grammar::{
     Input, Parsed, after, keyword, node_number, number, one_of, ordinal, refuse, spanned, text,
@@ -65,6 +64,14 @@ pub(super) fn request(input: &mut Input<'_>) -> Parsed<ClientAction> {
         alt((of_topics, of_acls, of_users, of_brokers)).map(ClientAction::Metadata),
     ))
     .parse_next(input)
+}
+
+pub(super) fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
+    let dry_run = opt(keyword("dry-run")).parse_next(input)?;
+    Ok(match dry_run {
+        Some(_) => Execution::ValidateOnly,
+        None => Execution::Apply,
+    })
 }
 
 fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<String> {
