@@ -1,5 +1,6 @@
 use determinism::Time;
 use disk::Disk;
+use releases::raft::RequestTracking;
 
 use super::Replica;
 use super::open::CLEANING_INTERVAL_MS;
@@ -89,9 +90,17 @@ impl Replica {
             }
         };
         let cleaning_ms = self.maybe_clean(cx)?;
+        // 3.7 waits without a limit after a request. The network client reports its timeout, and that wakes the thread
+        // (`3.7:raft/…/KafkaNetworkChannel.java`).
+        let wakes_ms = match self.shared.rules.raft.request_tracking {
+            RequestTracking::PerVoter => {
+                cleaning_ms.min(self.shared.config.request_timeout_ms.into())
+            }
+            RequestTracking::Shared => cleaning_ms,
+        };
         let schedule = &mut self.shared.schedule;
         schedule.since = now;
-        schedule.due = due.min(later(now, cleaning_ms));
+        schedule.due = due.min(later(now, wakes_ms));
         schedule.waiting.timeout_ms = Some(timeout_ms.min(cleaning_ms));
         Ok(())
     }
