@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::ops::{ControlFlow, Range};
-use std::sync::{Mutex, mpsc};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Mutex;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::{Duration, Instant};
 
 use rayon::ThreadPool;
 use rayon::prelude::*;
@@ -73,7 +76,19 @@ impl Jobs {
         numbers: Range<u64>,
         may_begin: impl Fn() -> bool + Sync,
         run: impl Fn(u64) -> R + Sync,
+        take: impl FnMut(R) -> ControlFlow<()>,
+    ) -> u64 {
+        self.stream_watched(numbers, may_begin, run, take, (Duration::MAX, |_| ()))
+    }
+
+    /// Like [`Self::stream`]. `is_slow` is called once for each number whose result has been awaited for longer than `patience`.
+    pub(crate) fn stream_watched<R: Send>(
+        &self,
+        numbers: Range<u64>,
+        may_begin: impl Fn() -> bool + Sync,
+        run: impl Fn(u64) -> R + Sync,
         mut take: impl FnMut(R) -> ControlFlow<()>,
+        (patience, mut is_slow): (Duration, impl FnMut(u64)),
     ) -> u64 {
         let first = numbers.start;
         let numbers = Mutex::new(numbers);
@@ -90,24 +105,40 @@ impl Jobs {
                 let (next, run) = (&next, &run);
                 scope.spawn(move || {
                     while let Some(number) = next() {
-                        let result = until_interrupted(|| run(number));
+                        // Otherwise the other jobs would go on to the end, and none of their results would be taken.
+                        let result =
+                            catch_unwind(AssertUnwindSafe(|| until_interrupted(|| run(number))));
                         if self.interrupted() || sender.send((number, result)).is_err() {
                             return;
                         }
                     }
                 });
             }
+            // Moved here, so that the jobs end when it is dropped.
+            let results = results;
             let (mut waiting, mut taken) = (BTreeMap::new(), 0);
-            for (number, result) in results {
-                waiting.insert(number, result);
+            let mut awaited_since = Some(Instant::now());
+            loop {
+                match results.recv_timeout(patience) {
+                    Ok((number, Ok(result))) => drop(waiting.insert(number, result)),
+                    Ok((number, Err(_))) => panic!("seed or task {number} has panicked"),
+                    Err(RecvTimeoutError::Timeout) => {}
+                    Err(RecvTimeoutError::Disconnected) => return taken,
+                }
                 while let Some(result) = waiting.remove(&(first + taken)) {
                     taken += 1;
                     if take(result).is_break() {
                         return taken;
                     }
+                    awaited_since = Some(Instant::now());
+                }
+                if awaited_since
+                    .take_if(|since| since.elapsed() >= patience)
+                    .is_some()
+                {
+                    is_slow(first + taken);
                 }
             }
-            taken
         })
     }
 
@@ -146,7 +177,40 @@ pub const MOST_JOBS: i64 = MAX_JOBS;
 
 #[cfg(test)]
 mod tests {
+    use std::ops::ControlFlow;
+    use std::sync::Barrier;
+    use std::time::Duration;
+
     use super::Jobs;
+
+    #[test]
+    fn a_run_that_does_not_end_is_named() {
+        let named = Barrier::new(2);
+        let taken = Jobs::new(Some(2)).unwrap().stream_watched(
+            5..9,
+            || true,
+            |number| number == 7 && named.wait().is_leader(),
+            |_| ControlFlow::Continue(()),
+            (Duration::from_millis(1), |number| {
+                if number == 7 {
+                    named.wait();
+                }
+            }),
+        );
+        assert_eq!(taken, 4);
+    }
+
+    #[test]
+    #[should_panic(expected = "seed or task 3 has panicked")]
+    fn a_panic_is_named_and_ends_the_other_jobs() {
+        let run = |number| assert_ne!(number, 3);
+        Jobs::new(Some(2)).unwrap().stream(
+            1..u64::MAX,
+            || true,
+            run,
+            |()| ControlFlow::Continue(()),
+        );
+    }
 
     #[test]
     fn the_first_is_the_same_with_one_job_and_with_four() {

@@ -30,6 +30,9 @@ pub enum Ended {
 /// does not either.
 const SEEDS_WITH_THE_SAME_RULES: u64 = 128;
 
+/// Most seeds take milliseconds. No invariant can end one whose simulated code loops within an event.
+const PATIENCE: Duration = Duration::from_mins(2);
+
 /// Runs seeds, some at once, until Ctrl-C or until its time is over.
 #[non_exhaustive]
 pub struct Runner {
@@ -43,6 +46,8 @@ pub struct Runner {
     pub until_saturated: bool,
     /// The rules for which a seed is searched in which they decide something.
     pub rules: Vec<RuleInForce>,
+    /// Called with a seed that has not ended within this time.
+    pub on_slow_seed: fn(u64, Duration),
 }
 
 impl Runner {
@@ -55,6 +60,7 @@ impl Runner {
             has_failed: AtomicBool::new(false),
             until_saturated: false,
             rules: Vec::new(),
+            on_slow_seed: |_, _| (),
         })
     }
 
@@ -127,11 +133,12 @@ impl Runner {
                 ControlFlow::Continue(())
             }
         };
-        let taken = self.jobs.stream(
+        let taken = self.jobs.stream_watched(
             seeds.from..seeds.to,
             || !self.is_over(),
             |seed| campaign.seed(seed, &open),
             take,
+            (PATIENCE, |seed| (self.on_slow_seed)(seed, PATIENCE)),
         );
         if is_saturated {
             Ended::Saturated

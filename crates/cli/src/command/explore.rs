@@ -91,6 +91,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     check(args)?;
     let args = &args.with_default_release();
     let mut runner = Runner::new(args.jobs, args.length)?;
+    runner.on_slow_seed = page::slow_seed;
     if args.writes_failures() {
         runner.for_shrinking = args.length.unwrap_or_default() / 4;
     }

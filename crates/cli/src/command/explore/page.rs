@@ -34,6 +34,14 @@ pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, before: &Summ
     }
 }
 
+/// The console is borrowed by the code that waits for this seed, so the warning goes to standard error directly.
+pub(super) fn slow_seed(seed: u64, waited: std::time::Duration) {
+    let seconds = waited.as_secs();
+    eprintln!(
+        "warning: seed {seed} has run for {seconds} s, and may never end; --seeds {seed} runs it alone"
+    );
+}
+
 /// A line for each failure and each cause that no earlier seed had.
 pub(super) fn news(args: &ExploreArgs, result: &SeedResult, before: &Summary) -> Vec<String> {
     if args.seeds.count() == 1 {
