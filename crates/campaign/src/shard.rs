@@ -112,7 +112,12 @@ impl ShardFile {
                 .expected("a file that `explore --shard I/N --out FILE` wrote")
                 .found(visible(&found))
         };
-        let text = files::text_file::read(path, MAX_SHARD_BYTES).map_err(unreadable)?;
+        let text = files::text_file::read(path, MAX_SHARD_BYTES).map_err(|why| {
+            Diagnosis::new("the file of a shard cannot be read")
+                .at(path.display().to_string())
+                .found(visible(&why))
+                .advice("name the files that `explore --shard I/N --out FILE` wrote")
+        })?;
         let document: Value =
             serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
         format_version::of_json(&document).map_err(|newer| newer.at(path))?;
@@ -184,11 +189,14 @@ impl ShardFile {
             .chain(others.keys())
             .find(|key| own.get(*key) != others.get(*key));
         if let Some(key) = option {
-            let shown = |options: &serde_json::Map<String, Value>| {
-                visible(&options.get(key).unwrap_or(&Value::Null).to_string())
-                    .chars()
-                    .take(60)
-                    .collect::<String>()
+            let [own, others] = [own.get(key), others.get(key)]
+                .map(|value| value.unwrap_or(&Value::Null).to_string());
+            // The text of a profile is long, and may differ only at its end.
+            let same = own.chars().zip(others.chars()).take_while(|(a, b)| a == b);
+            let skipped = same.count().saturating_sub(30);
+            let shown = |text: &str| {
+                let part: String = text.chars().skip(skipped).take(60).collect();
+                format!("{}{}", if skipped > 0 { "…" } else { "" }, visible(&part))
             };
             Some(format!(
                 "`{}` {}, not {}",

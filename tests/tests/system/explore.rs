@@ -238,7 +238,7 @@ fn mistakes_are_told() {
         (&["--voters", "6"], "6 is not in 1..=5"),
         (
             &["--for", "0s"],
-            "no seed would run; name a time such as 60s",
+            "nothing would run; name a time such as 60s",
         ),
         (&["--for=-2s"], "`-2s` is negative"),
     ] {

@@ -207,5 +207,6 @@ fn what_explaining_looks_like() {
     session.run(&["explain", "KAFKA-20839"]);
     session.run(&["explain", "controller.empty_log_test"]);
     session.run(&["explain", "empty_log"]);
+    session.run(&["explain", "MUTANT-VOTE-NOT-STORED"]);
     compare("explain", session.finish());
 }

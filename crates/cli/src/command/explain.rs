@@ -4,7 +4,7 @@ mod page;
 
 use clap::Args;
 use invariants::Invariants;
-use releases::{QUIRKS, Quirk, Release, RuleRow, Rules};
+use releases::{Mutant, QUIRKS, Quirk, Release, RuleRow, Rules};
 use serde_json::{Value, json};
 
 use crate::output_args::{OutputArgs, OutputForm};
@@ -32,6 +32,7 @@ enum Subject {
     Release(Release),
     Rule(Vec<RuleRow>),
     Quirk(&'static Quirk),
+    Mutant(Mutant),
     Invariants(Vec<ExplainedInvariant>),
 }
 
@@ -65,6 +66,9 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     }
     if let Ok(quirk) = Quirk::named(name) {
         return Ok(Subject::Quirk(quirk));
+    }
+    if let Some(mutant) = Mutant::named(name) {
+        return Ok(Subject::Mutant(mutant));
     }
     let mut invariants = Invariants::catalogue();
     if name != "invariants" {
@@ -115,6 +119,13 @@ fn tell(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
         Subject::Release(release) => tell_release(*release, console),
         Subject::Rule(rows) => rows.iter().try_for_each(|row| tell_rule(row, console)),
         Subject::Quirk(quirk) => tell_quirk(quirk, console),
+        Subject::Mutant(mutant) => {
+            let (name, summary) = (console.paint(Tone::Strong, mutant.name()), mutant.summary());
+            Ok(writeln!(
+                console.out,
+                "{name}\n  {summary}\n  no release has it; --with adds it"
+            )?)
+        }
         Subject::Invariants(invariants) => tell_invariants(invariants, console),
     }
 }
@@ -303,6 +314,7 @@ fn document(subject: &Subject) -> Value {
         Subject::Rule(rows) => {
             json!({ "rules": rows.iter().map(rule_document).collect::<Vec<_>>() })
         }
+        Subject::Mutant(mutant) => json!({ "mutant": mutant.name(), "summary": mutant.summary() }),
         Subject::Quirk(quirk) => json!({
             "quirk": quirk.id,
             "summary": quirk.summary,

@@ -267,7 +267,7 @@ impl ExploreArgs {
 pub(crate) fn length(text: &str) -> Result<Duration, String> {
     let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
     match time.as_micros() {
-        0 => Err("no seed would run; name a time such as 60s".to_owned()),
+        0 => Err("nothing would run; name a time such as 60s".to_owned()),
         micros => Ok(Duration::from_micros(micros)),
     }
 }
