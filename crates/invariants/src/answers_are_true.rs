@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use records::control::{ControlRecord, VotersRecord};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
@@ -34,6 +35,8 @@ pub struct AnswersAreTrue {
     topics: BTreeMap<Uuid, String>,
     /// The configurations of topics, by topic and key.
     configs: BTreeMap<String, BTreeMap<String, String>>,
+    /// If the log does not begin at offset 0: the newest image and its offset, for the topics that only a snapshot has.
+    loaded: Option<(i64, MetadataImage)>,
     /// Whether a metadata transaction is open. Only an activation writes one.
     in_transaction: bool,
 }
@@ -63,7 +66,7 @@ impl Checker for AnswersAreTrue {
     }
 
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
         match seen.what {
             Observed::Asked { number, wish } => {
                 let open = Open {
@@ -76,6 +79,16 @@ impl Checker for AnswersAreTrue {
             }
             Observed::Answered { number, answer } => self.answered(number, answer),
             Observed::Committed(batch) => self.committed(batch),
+            Observed::Image(known) if !logs.begins_at_zero() => {
+                if self
+                    .loaded
+                    .as_ref()
+                    .is_none_or(|(offset, _)| *offset < known.offset)
+                {
+                    self.loaded = Some((known.offset, known.image.clone()));
+                }
+                Ok(())
+            }
             _ => Ok(()),
         }
     }
@@ -125,7 +138,8 @@ impl AnswersAreTrue {
             | AdminChange::EditTopicConfig(..) => false,
             AdminChange::SetTopicConfig(topic, key, value) => {
                 let known = self.configs.get(topic).and_then(|configs| configs.get(key));
-                known == Some(value)
+                let loaded = || self.loaded.as_ref()?.1.configs().get(TOPIC, topic, key);
+                known.map(String::as_str).or_else(loaded) == Some(value)
             }
         }
     }
@@ -163,7 +177,18 @@ impl AnswersAreTrue {
                     self.changed(&AdminChange::CreateTopic(record.name.clone()))
                 }
                 MetadataRecord::RemoveTopic(record) => {
-                    let Some(name) = self.topics.remove(&record.topic_id) else {
+                    let loaded = || {
+                        Some(
+                            self.loaded
+                                .as_ref()?
+                                .1
+                                .topics()
+                                .with_id(record.topic_id)?
+                                .name()
+                                .to_owned(),
+                        )
+                    };
+                    let Some(name) = self.topics.remove(&record.topic_id).or_else(loaded) else {
                         return Ok(());
                     };
                     self.configs.remove(&name);

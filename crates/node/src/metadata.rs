@@ -55,7 +55,7 @@ fn told_version(version: MetadataVersion) -> ToldFeatures {
 impl PublishedFeatures {
     /// The features for a client.
     pub(crate) fn told(&self, rules: &Rules) -> ToldFeatures {
-        if self.epoch.is_some() {
+        if self.epoch.is_some() && !mutant!(rules, FeaturesStayUnknown) {
             return told(self.epoch, &self.features);
         }
         if mutant!(rules, UnknownFeaturesAreGuessed) {

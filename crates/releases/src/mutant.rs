@@ -201,6 +201,8 @@ mutants! {
             "An active controller tells its clients features that are not committed.";
         UnknownFeaturesAreGuessed "UNKNOWN-FEATURES-ARE-GUESSED" in "node/src/metadata.rs":
             "A node that knows no metadata tells its clients the newest metadata.version.";
+        FeaturesStayUnknown "FEATURES-STAY-UNKNOWN" in "node/src/metadata.rs":
+            "A node that has loaded the metadata tells its clients that it does not know the features.";
     }
     Resignation {
         CheckQuorumCountsObservers "CHECK-QUORUM-COUNTS-OBSERVERS" in "raft/src/role/leader.rs":

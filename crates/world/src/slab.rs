@@ -22,6 +22,10 @@ impl<T> Slab<T> {
         u32::try_from(self.slots.len() - 1).expect("fewer than 2^32 messages are in flight")
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.slots.len() - self.free.len()
+    }
+
     pub(super) fn remove(&mut self, key: u32) -> T {
         self.free.push(key);
         self.slots[key as usize]

@@ -149,6 +149,12 @@ impl World {
         &mut self.network
     }
 
+    /// The number of messages on the links, without those that wait for a paused process.
+    pub fn messages_in_transit(&self) -> usize {
+        let parked = self.machines.iter().map(|machine| machine.parked.len());
+        self.messages.len() - parked.sum::<usize>()
+    }
+
     /// Processes that start from now on run their broker role too, and controllers let the sessions of brokers expire.
     pub fn run_brokers(&mut self) {
         self.parts = Parts::AllRoles;

@@ -6,6 +6,7 @@ use releases::{Release, Rules};
 use simulator::explore::{Exploration, Profile};
 use simulator::invariants::Symptom;
 use simulator::run::{Quirks, Run, Setting};
+use simulator::scenario::run::{Options, attempt};
 use simulator::scenario::{Command, parse, parse_command};
 
 const SETUP: &str = "controllers 1\nstrict\nformat all\nstart all\nregister-broker 11\nregister-broker 12 directories 2\n\
@@ -99,17 +100,41 @@ fn the_profile_has_most_of_its_requests_judged() {
     for seed in 1..=10 {
         let outcome = exploration.seed(seed);
         let text = outcome.scenario().to_string();
-        sent += text.matches("run until answered").count();
-        judged += outcome
-            .drawn
-            .rsplit(' ')
-            .nth(2)
-            .unwrap()
-            .parse::<usize>()
-            .unwrap();
+        sent += text.matches("run until answered").count() as u64;
+        let replayed = attempt(&outcome.scenario(), &Options::default(), &mut |_| {
+            Err(String::new())
+        });
+        judged += replayed.unwrap().0.judged_requests();
         assert_eq!(parse(&text).unwrap().to_string(), text);
     }
     assert!(sent > 600 && judged * 10 > sent * 8, "{judged} of {sent}");
+}
+
+#[test]
+fn a_run_warns_of_what_it_has_not_checked() {
+    let warned_lines = |first: &str, rest: &str| {
+        let text = format!(
+            "controllers 1\n{first}\nformat all\nstart all\nrun 1s\nregister-broker 11\nrun 1s\n{rest}\nrun 1s\n"
+        );
+        let outcome =
+            simulator::scenario::run::run(&parse(&text).unwrap(), &Options::default(), &mut |_| {
+                Err(String::new())
+            });
+        let warnings = outcome.unwrap().warnings;
+        warnings
+            .iter()
+            .map(|it| it.place(&text).line)
+            .collect::<Vec<_>>()
+    };
+    assert!(warned_lines("strict", "broker-heartbeat 11").is_empty());
+    // LIN-3 cannot judge requests that overlap.
+    assert_eq!(
+        warned_lines("strict", "register-broker 12\nregister-broker 13"),
+        [6]
+    );
+    let silent = "broker-heartbeat 11\nrun 1s\nexpect partitions offline 0";
+    assert_eq!(warned_lines("", silent), [10]);
+    assert!(warned_lines("brokers 21", silent).is_empty());
 }
 
 #[test]

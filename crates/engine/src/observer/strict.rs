@@ -1,12 +1,14 @@
-//! The strict properties of a process: EXIT-1, EXIT-2, DUR-3, SNAP-5 and SNAP-6.
+//! The strict properties of a process: EXIT-1, EXIT-2, DUR-3, SNAP-5, SNAP-6, and a part of FEAT-1.
+
+use std::collections::BTreeMap;
 
 use determinism::Time;
-use invariants::{Breach, StrictProperty};
+use invariants::{Breach, Observed, StrictProperty};
 use node::{Callback, ExitReason, Lifecycle, Node};
 use raft::{Assertion, Role};
 use raft_log::batch::MAX_BATCH_SIZE_BYTES;
 use records::control::ControlRecord;
-use records::feature::UnstableFeatureVersions;
+use records::feature::{METADATA_VERSION, UnstableFeatureVersions};
 use records::metadata::MetadataRecord;
 
 use super::log_reader;
@@ -143,6 +145,7 @@ impl Look<'_> {
         if self.now >= seen.strict.next_look && !self.machine.is_paused() {
             seen.strict.next_look = self.now + LOOK;
             if !self.has_disk_fault() {
+                self.features_are_current(node);
                 self.voters_and_epochs(seen, node);
                 self.snapshots_continue(seen, node);
                 self.cleaning_continues(seen, node);
@@ -209,6 +212,30 @@ impl Look<'_> {
                 StrictProperty::SnapshotsAreUsed,
                 Breach::ReplicaSkipsSnapshot { leader },
             );
+        }
+    }
+
+    /// A response may have the features of any earlier offset. The node itself must tell those of the records that it has loaded.
+    fn features_are_current(&mut self, node: &Node) {
+        let Some(loader) = node.loader().filter(|it| {
+            !it.is_catching_up() && it.faults().is_empty() && it.next_event_at().is_none()
+        }) else {
+            return;
+        };
+        let (features, levels) = (loader.image().features(), &node.told_features().levels);
+        let Some(version) = features.metadata_version() else {
+            return;
+        };
+        let mut expected: BTreeMap<&str, i16> = features.levels().collect();
+        expected.insert(METADATA_VERSION, version.0);
+        // A wrong image is a violation of SNAP-3.
+        if !levels
+            .iter()
+            .map(|(name, level)| (name.as_str(), *level))
+            .eq(expected)
+        {
+            let epoch = Some(loader.provenance().last_contained_offset);
+            self.check(Observed::ToldFeatures { epoch, levels });
         }
     }
 

@@ -6,6 +6,7 @@ use releases::{Release, Variation};
 use super::keeper::{Keeper, Occasion};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
 use super::recorder::Recorder;
+use super::sessions::without_sessions;
 use super::stage::Stage;
 use crate::run::{Files, Quirks, Run, Setting};
 use scenario::action::{Action, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind};
@@ -237,6 +238,8 @@ impl<'l, 's> Executor<'l, 's> {
                 .map(super::stage::WaitingCommand::in_vain),
         );
         warnings.extend(run.in_vain());
+        warnings.extend(run.unjudged_requests());
+        warnings.extend(without_sessions(scenario, &run));
         let recorded = stage.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();
         let observer = run.observer();

@@ -16,6 +16,7 @@ mod looking;
 mod outcome;
 mod recorder;
 mod session;
+mod sessions;
 mod show;
 mod stage;
 mod table;
@@ -33,6 +34,6 @@ pub use looking::look;
 pub use outcome::{Left, Mismatch, ScenarioOutcome, Verdict};
 pub use recorder::{Changed, MAX_RECORDED_BYTES, StateChange};
 pub use session::Session;
-pub use trial::{Trial, attempt, finished, trial};
+pub use trial::{Trial, attempt, finished, finished_with_warnings, trial};
 
 pub use crate::run::Files;

@@ -79,19 +79,27 @@ pub fn finished(
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<Run, Problem> {
+    finished_with_warnings(scenario, options, load).map(|(run, _)| run)
+}
+
+/// Like [`finished`], with the commands that had no effect.
+pub fn finished_with_warnings(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+) -> Result<(Run, Vec<Problem>), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     for statement in scenario.statements() {
         executor.statement(statement)?;
+        // An invariant reports only its first violation, so even an expected one would hide all later ones.
+        if let Some(violation) = executor.run.observer().invariants().violations().first() {
+            let what = format!("the scenario itself fails: {violation}");
+            return Err(Problem::new(statement.command.span.clone(), what)
+                .suggesting("`kraftsim run` shows how"));
+        }
     }
     let Executor { run, stage, .. } = executor;
-    // An invariant reports only its first violation, so even an expected one would hide all later ones.
-    if let Some(violation) = run.observer().invariants().violations().first() {
-        return Err(
-            Problem::new(0..0, format!("the scenario itself fails: {violation}"))
-                .suggesting("`kraftsim run` shows how"),
-        );
-    }
     let waiting = stage
         .waiting
         .first()
@@ -109,5 +117,5 @@ pub fn finished(
         .chain(waiting)
         .chain(watching)
         .next()
-        .map_or(Ok(run), Err)
+        .map_or(Ok((run, stage.warnings)), Err)
 }

@@ -1,6 +1,8 @@
 //! What an administrator asks for and is told, in the terms of the invariants.
 
-use quorum_controller::request::{ConfigOperation, Execution, ResourceKind};
+use quorum_controller::request::{
+    ConfigChange, ConfigOperation, ConfigResource, Execution, ResourceKind,
+};
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, UpdateFeatures};
 use raft::message::{Errors, Request, Response};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
@@ -28,6 +30,13 @@ pub(super) enum Purpose {
     CheckOnly,
 }
 
+fn purpose(execution: Execution) -> Purpose {
+    match execution {
+        Execution::Apply => Purpose::Change,
+        Execution::ValidateOnly => Purpose::CheckOnly,
+    }
+}
+
 /// The single change for which a request asks; `None` if there are several, or if no invariant knows such a change.
 pub(super) fn wish(question: &AdminRequest) -> Option<(AdminChange, Purpose)> {
     match question {
@@ -44,12 +53,29 @@ pub(super) fn wish(question: &AdminRequest) -> Option<(AdminChange, Purpose)> {
                 return None;
             };
             let name = update.feature.clone();
-            let purpose = match execution {
-                Execution::Apply => Purpose::Change,
-                Execution::ValidateOnly => Purpose::CheckOnly,
-            };
             let is_known = ![KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
-            is_known.then_some((AdminChange::SetFeature(name, update.level), purpose))
+            is_known.then_some((
+                AdminChange::SetFeature(name, update.level),
+                purpose(*execution),
+            ))
+        }
+        AdminRequest::Controller(ControllerRequest::CreateConfiguredTopics(request)) => {
+            let [new] = request.topics.as_slice() else {
+                return None;
+            };
+            let wish = AdminChange::CreateTopic(new.topic.name.clone());
+            Some((wish, purpose(request.execution)))
+        }
+        AdminRequest::Controller(ControllerRequest::AlterConfigs(request)) => {
+            let [(topic, changes)] = request.resources.as_slice() else {
+                return None;
+            };
+            let [change] = changes.as_slice() else {
+                return None;
+            };
+            config_change(topic, change)
+                .filter(|wish| matches!(wish, AdminChange::SetTopicConfig(..)))
+                .map(|wish| (wish, purpose(request.execution)))
         }
         AdminRequest::Controller(request) => {
             let wish = match request {
@@ -76,7 +102,22 @@ pub(super) fn wish(question: &AdminRequest) -> Option<(AdminChange, Purpose)> {
     }
 }
 
-/// The changes of a request whose one response does not say which of them happen.
+/// `None` if the change gives no topic a new value.
+fn config_change(resource: &ConfigResource, change: &ConfigChange) -> Option<AdminChange> {
+    let (topic, key) = (resource.name.clone(), change.name.clone());
+    match change.operation {
+        _ if resource.kind != ResourceKind::Topic => None,
+        ConfigOperation::Set => Some(AdminChange::SetTopicConfig(
+            topic,
+            key,
+            change.value.clone()?,
+        )),
+        ConfigOperation::Delete => None,
+        _ => Some(AdminChange::EditTopicConfig(topic, key)),
+    }
+}
+
+/// The changes that a request can cause. Except for its [`wish`], the response does not say which of them happen.
 fn possible_changes(question: &AdminRequest) -> Vec<AdminChange> {
     let mut changes = Vec::new();
     match question {
@@ -108,17 +149,8 @@ fn possible_changes(question: &AdminRequest) -> Vec<AdminChange> {
         AdminRequest::Controller(ControllerRequest::AlterConfigs(request))
             if request.execution == Execution::Apply =>
         {
-            for (topic, all) in request
-                .resources
-                .iter()
-                .filter(|(it, _)| it.kind == ResourceKind::Topic)
-            {
-                changes.extend(all.iter().map(|it| match (it.operation, it.value.clone()) {
-                    (ConfigOperation::Set, Some(value)) => {
-                        AdminChange::SetTopicConfig(topic.name.clone(), it.name.clone(), value)
-                    }
-                    _ => AdminChange::EditTopicConfig(topic.name.clone(), it.name.clone()),
-                }));
+            for (topic, all) in &request.resources {
+                changes.extend(all.iter().filter_map(|it| config_change(topic, it)));
             }
         }
         _ => {}
@@ -131,7 +163,8 @@ impl Run {
     pub fn ask(&mut self, node: NodeId, question: AdminRequest, command: String) {
         let (wish, kind) = (wish(&question), kind(&question));
         let modelled = self.modelled(node, &question);
-        let possible = possible_changes(&question);
+        let mut possible = possible_changes(&question);
+        possible.retain(|change| wish.as_ref().is_none_or(|(wish, _)| wish != change));
         let number = self.send(node, question);
         if let Some((request, server)) = &modelled {
             let now = self.now();
@@ -233,5 +266,41 @@ fn meaning(answer: &AdminResponse) -> Answer {
         AdminResponse::Raft(_) | AdminResponse::Told(_) | AdminResponse::Disconnected => {
             Answer::SaysNothing
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use quorum_controller::request::AlterConfigs;
+
+    use super::*;
+
+    #[test]
+    fn only_an_edit_of_a_list_excuses_any_value() {
+        let request = |operation, execution| {
+            let topic = ConfigResource {
+                kind: ResourceKind::Topic,
+                name: "t".to_owned(),
+            };
+            let change = ConfigChange::new("k".to_owned(), operation, Some("v".to_owned()));
+            let request = AlterConfigs::new(vec![(topic, vec![change])], execution);
+            AdminRequest::Controller(ControllerRequest::AlterConfigs(request))
+        };
+        let [topic, key, value] = ["t", "k", "v"].map(str::to_owned);
+        assert_eq!(
+            possible_changes(&request(ConfigOperation::Append, Execution::Apply)),
+            [AdminChange::EditTopicConfig(topic.clone(), key.clone())]
+        );
+        assert_eq!(
+            possible_changes(&request(ConfigOperation::Delete, Execution::Apply)),
+            []
+        );
+        assert_eq!(
+            wish(&request(ConfigOperation::Set, Execution::ValidateOnly)),
+            Some((
+                AdminChange::SetTopicConfig(topic, key, value),
+                Purpose::CheckOnly
+            ))
+        );
     }
 }

@@ -5,6 +5,7 @@ use invariants::{Breach, StrictProperty};
 use records::NodeId;
 
 use super::Run;
+use super::pace::Pace;
 
 /// One thread that never waits has 50,000 events a second, and a busy cluster a few thousand.
 const EVENTS: u64 = 16_384;
@@ -14,14 +15,32 @@ impl Run {
     /// After an event on this node.
     #[inline]
     pub(super) fn watch_pace(&mut self, node: Option<NodeId>) {
-        if !self.world.events().is_multiple_of(EVENTS) || !self.setting().is_strict {
+        if !self.setting().is_strict {
             return;
         }
+        if let Some(node) = node {
+            self.pace.count(node);
+        }
+        if self.world.events().is_multiple_of(EVENTS) {
+            self.judge_pace();
+        }
+    }
+
+    fn judge_pace(&mut self) {
         let (now, messages) = (self.now(), self.world.messages_sent());
-        let (since, messages_before) = std::mem::replace(&mut self.pace, (now, messages));
+        let next = Pace {
+            since: now,
+            messages_before: messages,
+            busiest: (None, 0),
+        };
+        let pace = std::mem::replace(&mut self.pace, next);
         // Before an election, Kafka fetches as fast as the network allows, but it waits for each response.
-        let (elapsed, waits) = (now.since(since), messages - messages_before > EVENTS / 4);
-        if let Some(node) = node.filter(|_| elapsed < MIN_TIME && !waits) {
+        let connections =
+            2 * self.world.machines().count().pow(2) + self.world.unanswered() as usize;
+        let waits = messages - pace.messages_before > EVENTS / 4
+            && self.world.messages_in_transit() <= connections;
+        let elapsed = now.since(pace.since);
+        if let Some(node) = pace.busiest.0.filter(|_| elapsed < MIN_TIME && !waits) {
             let breach = Breach::BusyLoop {
                 events: EVENTS,
                 millis: elapsed.as_millis(),

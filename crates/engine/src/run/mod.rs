@@ -14,6 +14,7 @@ mod broker_processes;
 mod busy_loop;
 mod facts;
 mod liveness;
+mod pace;
 mod partitions;
 mod perform;
 mod quirks;

@@ -6,6 +6,7 @@ use records::NodeId;
 use releases::Rules;
 
 use super::answers::{code, words};
+use super::pace::Pace;
 use super::registered_brokers::RegisteredBrokers;
 use super::roles::Roles;
 use super::said::Said;
@@ -65,9 +66,11 @@ pub struct Run {
     pub(super) turns: u64,
     pub(super) registered: RegisteredBrokers,
     pub(super) sequential: Sequential,
+    /// The requests to the controller since the first metadata request, and how many of them LIN-3 has judged.
+    pub(super) sent_requests: u64,
     pub(super) judged_requests: u64,
-    /// The time and the number of messages when the pace of events was last measured.
-    pub(super) pace: (Time, u64),
+    pub(super) first_metadata_request: Option<Span>,
+    pub(super) pace: Pace,
 }
 
 impl Run {
@@ -117,8 +120,10 @@ impl Run {
             turns: 0,
             registered: RegisteredBrokers::default(),
             sequential: Sequential::default(),
+            sent_requests: 0,
             judged_requests: 0,
-            pace: (Time::ZERO, 0),
+            first_metadata_request: None,
+            pace: Pace::default(),
         }
     }
 

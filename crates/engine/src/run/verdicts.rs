@@ -5,6 +5,7 @@ use invariants::controller_model::{ControllerState, Exchange, Sessions, Verdict}
 use node::{Node, Thread};
 use quorum_controller::RequestError;
 use records::NodeId;
+use scenario::Problem;
 use world::{AdminRequest, AdminResponse};
 
 use super::Run;
@@ -14,6 +15,19 @@ impl Run {
     /// The number of requests that LIN-3 has compared with its model.
     pub fn judged_requests(&self) -> u64 {
         self.judged_requests
+    }
+
+    /// A warning, if a strict run has requests that LIN-3 has not judged.
+    pub(crate) fn unjudged_requests(&self) -> Option<Problem> {
+        let (judged, sent) = (self.judged_requests, self.sent_requests);
+        let span = self
+            .first_metadata_request
+            .clone()
+            .filter(|_| judged < sent)?;
+        let what = format!(
+            "LIN-3 has judged only {judged} of the {sent} requests from here on; it needs a pause before each: see docs/invariants.md"
+        );
+        Some(Problem::new(span, what))
     }
 
     /// The process of a node with the epoch and the state of its controller, if that is active.
@@ -52,6 +66,7 @@ impl Run {
                 (is_idle && epoch > self.sequential.unknown_until)
                     .then(|| (epoch, request.clone(), before))
             });
+        self.sent_requests += u64::from(self.sequential.is_enabled && request.is_some());
         let changes_sessions = request.is_some_and(Sessions::depend_on);
         let number = self.world.ask(id, question);
         let open = idle.map(|(epoch, request, before)| Open {

@@ -69,6 +69,7 @@ impl Run {
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
             ClientAction::Metadata(request) => {
                 self.sequential.is_enabled = true;
+                self.first_metadata_request.get_or_insert(span.clone());
                 self.metadata_request(leader, request)
                     .map(AdminRequest::Controller)
             }
@@ -179,7 +180,7 @@ impl Run {
             let incarnation = if amends {
                 broker.incarnation_id
             } else {
-                Uuid::from_bytes(self.world().stream(&purpose).bytes16())
+                self.drawn_id(&purpose)
             };
             let endpoints = broker.end_points.into_iter().map(|end_point| Endpoint {
                 name: end_point.name,

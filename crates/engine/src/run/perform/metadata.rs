@@ -143,7 +143,7 @@ impl Run {
         })
     }
 
-    fn drawn_id(&self, purpose: &str) -> Uuid {
+    pub(super) fn drawn_id(&self, purpose: &str) -> Uuid {
         Uuid::from_bytes(self.world().stream(purpose).bytes16())
     }
 }

@@ -1,0 +1,47 @@
+//! Warns of conditions that can hold only because the sessions of brokers do not expire.
+
+use scenario::condition::Fact;
+use scenario::verbs::judging::Judging;
+use scenario::verbs::time::Timing;
+use scenario::{Command, Problem, Scenario};
+use world::Machine;
+
+use crate::run::Run;
+
+/// A warning at the first condition about partitions, if Kafka would fence a broker that this run leaves unfenced.
+pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem> {
+    if !run.setting().brokers.is_empty() {
+        return None;
+    }
+    let statements = scenario.all_statements();
+    let first = statements
+        .iter()
+        .find(|statement| is_about_partitions(&statement.command.value))?;
+    let nodes = run.world().machines().filter_map(Machine::last_node);
+    let silent = nodes
+        .flat_map(|node| node.image().cluster().brokers())
+        .find(|known| !known.fenced && run.brokers().all(|one| one.id().0 != known.broker_id))?;
+    let what = format!(
+        "sessions expire only in a cluster with `brokers`: broker {} stays unfenced without heartbeats, and keeps its partitions",
+        silent.broker_id
+    );
+    Some(Problem::new(first.command.span.clone(), what))
+}
+
+fn is_about_partitions(command: &Command) -> bool {
+    match command {
+        Command::Judging(Judging::Expect(condition, _) | Judging::Never(condition))
+        | Command::Timing(
+            Timing::RunUntil(condition, ..)
+            | Timing::RunWhile(condition, ..)
+            | Timing::When(condition, _),
+        ) => condition
+            .clauses
+            .iter()
+            .any(|clause| matches!(clause.fact, Fact::Partitions(..))),
+        Command::Timing(Timing::At(_, later) | Timing::After(_, later)) => {
+            is_about_partitions(later)
+        }
+        _ => false,
+    }
+}
