@@ -161,6 +161,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         }
         Err(problem) => return refused(console, &problem),
     };
+    super::run::page::warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
         search.reductions = Reductions::Off;
     }

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, finished};
+use engine::playback::{Options, finished_with_warnings};
 use scenario::{Problem, Scenario};
 
 use super::bounds::{Bounds, Budget};
@@ -35,6 +35,8 @@ pub struct Exhaustion {
     pub reductions: Reductions,
     /// Whether results have the fingerprints of their end states.
     pub keeps_ends: bool,
+    /// The commands of the scenario that have no effect on the path without deviations.
+    pub warnings: Vec<Problem>,
     bounds: Bounds,
     /// Every [`KEPT`]th state of the path without deviations.
     trunk: Vec<State>,
@@ -50,7 +52,8 @@ impl Exhaustion {
         given: &Given,
         bounds: Bounds,
     ) -> Result<Self, NoStart> {
-        let run = finished(scenario, options, &mut files_of(given)).map_err(NoStart::Scenario)?;
+        let (run, warnings) = finished_with_warnings(scenario, options, &mut files_of(given))
+            .map_err(NoStart::Scenario)?;
         let began = run.now();
         let release = |machine: &world::Machine| {
             if machine.starts() > 0 {
@@ -90,6 +93,7 @@ impl Exhaustion {
         let mut search = Exhaustion {
             reductions: Reductions::On,
             keeps_ends: false,
+            warnings,
             bounds,
             trunk: Vec::new(),
             tasks: 0,
@@ -105,6 +109,7 @@ impl Exhaustion {
             }
             if walk.is_end(&state) {
                 search.tasks = task + 1;
+                search.warnings.extend(state.cluster.run.in_vain());
                 return Ok(search);
             }
             step(&mut state);
@@ -123,7 +128,6 @@ impl Exhaustion {
             reductions,
             keeps_ends,
             window_end,
-
             settled: super::walk::settled(),
             must_stop,
             visited: BTreeSet::new(),

@@ -93,17 +93,39 @@ fn a_counterexample_is_a_scenario_with_the_same_hash() {
 #[test]
 fn a_fault_that_stays_in_force_is_a_counterexample_by_itself() {
     let window = determinism::Time::from_millis(2);
-    let search = search(
-        &format!("{THREE}isolate 1\nisolate 2\n"),
-        Bounds {
+    for (fault, invariant) in [
+        ("isolate 1\nisolate 2", "LIVE-1"),
+        ("isolate 3", "LIVE-3"),
+        ("pause 3", "LIVE-3"),
+        ("drop fetch-response 1 to 3", "LIVE-3"),
+        ("isolate 3\ncreate-acl allow User:a read topic t", "LIVE-3"),
+    ] {
+        let bounds = Bounds {
             window,
             ..bounds(0, 0)
-        },
-    );
-    let found = searched(&search, 0, 0..search.tasks())
-        .counterexample
-        .unwrap();
-    assert_eq!((found.violation.id, found.deviations.len()), ("LIVE-1", 0));
+        };
+        let search = search(&format!("{THREE}{fault}\n"), bounds);
+        let found = searched(&search, 0, 0..search.tasks()).counterexample;
+        let found = found.map(|found| (found.violation.id, found.deviations.len()));
+        assert_eq!(found, Some((invariant, 0)), "{fault}");
+    }
+}
+
+#[test]
+fn a_path_ends_only_when_the_last_follower_has_the_records() {
+    let tasks = |delay| {
+        let text =
+            format!("{THREE}delay any 1 to 3 by {delay}\ncreate-acl allow User:a read topic t\n");
+        search(&text, bounds(0, 0)).tasks()
+    };
+    assert!(tasks("900ms") > tasks("1ms") + 5);
+}
+
+#[test]
+fn a_fault_without_effect_is_a_warning() {
+    let warnings = |rest| search(&format!("{ONE}{rest}"), bounds(0, 0)).warnings.len();
+    assert_eq!(warnings(""), 0);
+    assert_eq!(warnings("isolate all\ncrash 1 at append 300 of *.log\n"), 2);
 }
 
 #[test]

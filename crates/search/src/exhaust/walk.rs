@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use determinism::{Fingerprint, Time};
 use invariants::Violation;
 use records::NodeId;
-use scenario::action::Nodes;
-use scenario::condition::Fact;
+use scenario::action::{NodeSelector, Nodes};
+use scenario::condition::{Count, Fact};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition};
+use scenario::{Command, Condition, Spanned};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, advance, look_ahead, next_instant};
@@ -99,8 +99,18 @@ pub(super) struct Walk<'a> {
     pub(super) searched: Searched,
 }
 
+/// `caught-up` alone holds for a node that does not know that it lags.
+fn settled_facts() -> [Fact; 4] {
+    [
+        Fact::Working,
+        Fact::CaughtUp(Nodes::all()),
+        Fact::Answered,
+        Fact::Quiet,
+    ]
+}
+
 pub(super) fn settled() -> Condition {
-    Condition::all([Fact::Working, Fact::CaughtUp(Nodes::all()), Fact::Answered])
+    Condition::all(settled_facts())
 }
 
 fn fingerprint(cluster: &Cluster) -> Fingerprint {
@@ -220,17 +230,21 @@ impl Walk<'_> {
             self.searched.is_incomplete = true;
             return;
         }
-        if deviations.is_empty()
-            && cluster.violations().is_empty()
-            && cluster.run.holds(&self.settled)
-        {
+        let mut settled = settled();
+        if deviations.is_empty() && cluster.violations().is_empty() && cluster.run.holds(&settled) {
             // The scenario may leave a fault in force that no timer has noticed yet.
             let later = cluster.run.now() + NOTICE_TIME;
             advance(&mut cluster, later, |_| false);
             deadline = later + LIVENESS_BOUND;
-            advance(&mut cluster, deadline, |run| run.holds(&self.settled));
+            let (offset, all) = (
+                cluster.run.high_watermark(),
+                Spanned::made(NodeSelector::All),
+            );
+            let committed = Fact::Committed(Count::AtLeast(offset), Some(all));
+            settled = Condition::all(settled_facts().into_iter().chain([committed]));
+            advance(&mut cluster, deadline, |run| run.holds(&settled));
         }
-        let is_open = cluster.violations().is_empty() && !cluster.run.holds(&settled());
+        let is_open = cluster.violations().is_empty() && !cluster.run.holds(&settled);
         if is_open {
             advance(&mut cluster, deadline, |_| false);
         }
@@ -238,7 +252,7 @@ impl Walk<'_> {
             .director
             .write_down(Timing::RunFor(cluster.run.now().since(began)).into());
         if is_open && cluster.run.holds(&Fact::Working.into()) {
-            cluster.expect(settled(), "LIVE-3");
+            cluster.expect(settled, "LIVE-3");
         } else if is_open {
             cluster.expect(Fact::Working, "LIVE-1");
         }

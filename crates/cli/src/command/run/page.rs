@@ -7,11 +7,12 @@ use engine::describe::visible;
 use engine::observer::ActivationRow;
 use engine::playback::Mismatch;
 use records::NodeId;
-use scenario::Place;
+use scenario::{Place, Problem};
 
 use super::report::{RunReport, cause_words};
 use engine::describe::shell;
 use files::problems::rendered;
+use files::scenarios::ScenarioText;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
@@ -138,16 +139,24 @@ fn summary(
     Ok(())
 }
 
+pub(crate) fn warnings(
+    console: &mut Console,
+    source: &ScenarioText,
+    warnings: &[Problem],
+) -> std::io::Result<()> {
+    let (name, text) = (visible(&source.name), source.shown());
+    warnings.iter().try_for_each(|warning| {
+        let (Place { line, .. }, message) = (warning.place(&text), visible(&warning.message));
+        writeln!(console.err, "{name}:{line}: warning: {message}")
+    })
+}
+
 /// Prints the failed expectations, and the commands without effect.
 pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let (name, text) = (&*visible(&report.source.name), &report.source.shown());
     let file = shell::path(&report.source.path);
     let file = visible(&file);
-    for warning in &report.outcome.warnings {
-        let Place { line, .. } = warning.place(text);
-        let message = visible(&warning.message);
-        writeln!(console.err, "{name}:{line}: warning: {message}")?;
-    }
+    warnings(console, &report.source, &report.outcome.warnings)?;
     for failure in &report.outcome.failures {
         write!(
             console.out,
