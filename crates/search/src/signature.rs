@@ -75,7 +75,9 @@ impl Signature {
             "UNSYNCED-TAIL" => (&[LOST, DIVERGED], &[]),
             "KAFKA-12619" => (&[LOST, DIVERGED, &[HighWatermarkDecreased]], &[]),
             "VOTERS-AFTER-CHECKPOINT" => (&[WRONG_VOTERS, &[NoActiveController]], &[]),
-            "VOTERS-AFTER-TRUNCATION" | "KAFKA-17973" => (&[WRONG_VOTERS], &[]),
+            // A node registers only with a leader that is among its voters.
+            "VOTERS-AFTER-TRUNCATION" => (&[WRONG_VOTERS, &[NodeBehind]], &[]),
+            "KAFKA-17973" => (&[WRONG_VOTERS], &[]),
             "KAFKA-3968" | "KAFKA-17332" => (&[&[NotDurable], LOST, DIVERGED], &[]),
             "KAFKA-12181" => (&[&[NoProgress, NoActiveController]], &[]),
             "KAFKA-13104" => (&[&[Contract, NoActiveController]], &[]),

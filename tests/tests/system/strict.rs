@@ -149,13 +149,54 @@ fn rare_situations_are_no_new_failures() {
 
 #[test]
 fn a_thread_that_never_waits_is_paused_and_reported() {
-    let scenario = |timeout| {
-        format!(
-            "controllers 1 2 3\nstrict\nset controller.quorum.election.timeout.ms {timeout}\nformat all\nisolate 1\nstart 1\nrun 1h\n"
+    let busy = |setting: &str, start: &str| {
+        let text = format!(
+            "controllers 1 2 3\nstrict\nset {setting}\nset controller.quorum.retry.backoff.ms 0\nformat all\n{start}\nrun 1min\n"
+        );
+        let scenario = parse(&text).expect("it is a scenario");
+        let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+        let violations = outcome.expect("it runs").violations.into_iter();
+        violations
+            .map(|one| (one.id, one.node.map(|node| node.0)))
+            .collect::<Vec<_>>()
+    };
+    let election = |ms| {
+        busy(
+            &format!("2 controller.quorum.election.timeout.ms {ms}"),
+            "isolate 2\nstart all",
         )
     };
-    assert_eq!(violations(&scenario(1000)), []);
-    assert_eq!(violations(&scenario(0)), [("LIVE-5", Symptom::BusyLoop)]);
+    assert_eq!(election(1000), []);
+    assert_eq!(election(0), [("LIVE-5", Some(2))]);
+    let flood = busy("controller.quorum.request.timeout.ms 0", "start all");
+    assert!(matches!(flood[..], [("LIVE-5", _)]), "{flood:?}");
+}
+
+/// Each seed is close to a limit of one of its releases, such as a level that only the others know.
+#[test]
+fn mixed_releases_give_no_new_failures() {
+    for (releases, seed) in [
+        ("3.9.2,4.0.2,4.3.1", 5_000_035),
+        ("3.9.2,4.0.2,4.3.1", 5_000_051),
+        ("3.9.2,4.0.2,4.3.1", 5_000_072),
+        ("4.1.1,4.2.2,4.4.0", 5_000_305),
+        ("3.7.2,3.8.1", 5_001_458),
+        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_001_294),
+        ("3.7.2,3.9.0,4.1.0,4.3.2", 5_002_074),
+    ] {
+        let line = format!(
+            "explore --profile all --new-only --no-failures --kafka {releases} --seeds {seed}"
+        );
+        let answer = ask(&line.split(' ').collect::<Vec<_>>());
+        assert_eq!(answer.code, 0, "{}", answer.out);
+    }
+}
+
+#[test]
+fn an_observer_of_3_7_fetches_again_after_lost_requests() {
+    let text = "controllers 1\nrelease 3.7.2\nbrokers 11\nformat all\nstart all\nrun 5s\nisolate 11\nrun 10s\nheal\n\
+                run until committed at-least 30 on 11 within 5s else LIVE-3\n";
+    assert_eq!(violations(text), []);
 }
 
 #[test]
@@ -163,4 +204,35 @@ fn a_topic_whose_records_do_not_fit_into_a_batch_may_be_refused() {
     let text = "controllers 1\nstrict\nformat all\nstart all\nrun 1s\nbroker-heartbeat 11\nrun 1s\nbroker-heartbeat 11\nrun 1s\n\
                 create-topic a partitions 10000\nrun 1s\n";
     assert_eq!(violations(text), []);
+}
+
+#[test]
+fn a_topic_that_only_a_snapshot_has_may_be_changed() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let scenario = |name: &str, text: &str, options: &[&str]| {
+        let file = folder.path().join(name);
+        std::fs::write(&file, text).expect("it is written");
+        ask(&[&["run", &file.to_string_lossy()], options].concat()).out
+    };
+    let first = "controllers 1\nset metadata.log.max.record.bytes.between.snapshots 1\nformat all\nstart all\nrun 1s\n\
+                 repeat 2\nbroker-heartbeat 11\nrun 1s\nend\ncreate-topic t\nrun 1s\nset-topic-config t retention.ms 5\nrun 2s\n\
+                 stop 1\nremove 1:__cluster_metadata-0/00000000000000000000.log\n";
+    scenario(
+        "first.scenario",
+        first,
+        &["--keep", &folder.path().join("kept").to_string_lossy()],
+    );
+    let text = "controllers 1\nload 1 from kept/first/node-1\nstart all\nrun 2s\nset-topic-config t retention.ms 5\nrun 1s\n\
+                delete-topic t\nrun 1s\n";
+    let out = scenario("second.scenario", text, &[]);
+    assert!(
+        out.contains("`delete-topic t`: NONE") && !out.contains("LIN-1"),
+        "{out}"
+    );
+    let early = scenario(
+        "second.scenario",
+        text,
+        &["--with", "MUTANT-ANSWER-BEFORE-COMMIT"],
+    );
+    assert!(early.contains("LIN-1 violated"), "{early}");
 }

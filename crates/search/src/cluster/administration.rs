@@ -108,7 +108,7 @@ impl Administration {
         let leader = run.leading_node();
         let readers = self.releases.iter().copied();
         let readers: Vec<Release> = readers
-            .filter(|release| leader.is_some_and(|leader| can_read(*release, leader)))
+            .filter(|release| leader.is_some_and(|leader| can_read(*release, leader, run)))
             .collect();
         for id in ids {
             let own = run
@@ -123,17 +123,32 @@ impl Administration {
     }
 }
 
+/// Whether a process of this release can run with this level of a feature.
+pub(crate) fn supports(release: Release, name: &str, level: i16) -> bool {
+    let supported = release
+        .rules()
+        .features
+        .supported_features(UnstableFeatureVersions::Disabled);
+    let mut known = supported.iter();
+    (level == 0 && name != METADATA_VERSION)
+        || known.any(|(known, range)| *known == name && range.contains(level))
+}
+
 /// Whether a process of this release can start with the metadata that a leader knows.
-fn can_read(release: Release, leader: &Node) -> bool {
-    let (table, features) = (release.rules().features, leader.image().features());
-    let supported = table.supported_features(UnstableFeatureVersions::Disabled);
-    let is_supported = |(name, level): (&str, i16)| {
-        let mut known = supported.iter();
-        level == 0 || known.any(|(known, range)| *known == name && range.contains(level))
+fn can_read(release: Release, leader: &Node, run: &Run) -> bool {
+    let features = leader.image().features();
+    let knows_version = match features.metadata_version() {
+        Some(version) => supports(release, METADATA_VERSION, version.0),
+        // The oldest release has formatted the directories.
+        None => run
+            .world()
+            .machines()
+            .any(|machine| machine.rules().release <= release),
     };
-    let version = features.metadata_version();
-    version.is_none_or(|version| table.metadata_version(version).is_some())
-        && features.levels().all(is_supported)
+    knows_version
+        && features
+            .levels()
+            .all(|(name, level)| supports(release, name, level))
 }
 
 pub(crate) fn add(id: NodeId) -> ClientAction {

@@ -3,6 +3,7 @@
 use determinism::{Rng, Time};
 use disk::Operation;
 use records::NodeId;
+use releases::raft::VoterRecords;
 
 use super::fault_kind::FaultKind;
 use super::faults::{FaultContract, Faults};
@@ -41,6 +42,8 @@ struct Drawn {
     many: u64,
     coin: bool,
     up: bool,
+    /// Before 3.9, a vote request does not name its receiver, so a wrong host name lets one vote count twice.
+    may_misroute: bool,
     dangers: Dangers,
 }
 
@@ -80,6 +83,10 @@ impl Faults {
             many,
             coin,
             up: run.is_up(id),
+            may_misroute: run
+                .world()
+                .machines()
+                .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
             dangers: match self.contract {
                 FaultContract::Left => Dangers::Both,
                 FaultContract::Kept if self.fragile.contains(&id) => Dangers::PowerLoss,
@@ -214,7 +221,8 @@ impl Drawn {
                     })
                 };
                 let wrong = rng.pick(&self.others).copied().map(selector);
-                let wrong = wrong.filter(|wrong| self.coin && *wrong != that());
+                let wrong =
+                    wrong.filter(|wrong| self.coin && self.may_misroute && *wrong != that());
                 (vec![resolve(wrong)], vec![resolve(Some(that()))])
             }
             FaultKind::Slow => {

@@ -11,9 +11,10 @@ use records::metadata::PartitionRecord;
 use scenario::Spanned;
 use scenario::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
 
+use super::requests::TOPICS;
+
 pub(crate) const BROKERS: [NodeId; 4] = [NodeId(101), NodeId(102), NodeId(103), NodeId(104)];
 const UNKNOWN_BROKER: NodeId = NodeId(109);
-const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
 /// Keys with their values, of which the last is invalid.
 const TOPIC_CONFIGS: [(&str, &[&str]); 10] = [
     ("min.insync.replicas", &["1", "2", "2", "3", "0"]),
@@ -73,15 +74,17 @@ pub(crate) struct MetadataRequests<'a> {
 impl<'a> MetadataRequests<'a> {
     /// The kinds of requests that [`Self::drawn`] knows.
     pub(crate) const KINDS: u64 = 16;
+    pub(crate) const TOPIC: u64 = 3;
+    pub(crate) const PLAIN_HEARTBEAT: u64 = Self::KINDS - 1;
 
     pub(crate) fn drawn(&mut self, kind: u64) -> ClientAction {
         ClientAction::Metadata(match kind {
             0 | 1 => return self.heartbeat(),
             2 => self.registration(),
-            3 if self.rng.chance(1, 5) => {
+            Self::TOPIC if self.rng.chance(1, 5) => {
                 return ClientAction::DeleteTopic(Spanned::made(self.topic()));
             }
-            3 => self.new_topic(),
+            Self::TOPIC => self.new_topic(),
             4 => self.new_partitions(),
             5 | 6 => self.isr(),
             7 => self.reassignment(),

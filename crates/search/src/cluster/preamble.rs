@@ -19,14 +19,8 @@ use super::shape::ClusterShape;
 impl ClusterShape {
     /// Makes the cluster with formatted nodes, and starts none of them.
     pub fn cluster(&self, supervision: Supervision) -> Cluster {
-        let releases = self.releases().chain(self.brokers.iter().copied());
         let preamble = self.preamble();
-        Cluster::over(
-            formatted(&preamble),
-            preamble,
-            releases.collect(),
-            supervision,
-        )
+        self.over(formatted(&preamble), preamble, supervision)
     }
 
     /// The same, forked from the formatted world that all seeds with this shape share. They then have the same directory ids.
@@ -38,13 +32,12 @@ impl ClusterShape {
         let key: Vec<String> = without_seed.iter().map(ToString::to_string).collect();
         let format = || Ok::<_, Infallible>(Rc::new(formatted(without_seed)));
         let Ok(run) = FORMATTED.with(|recent| recent.get_or(key.join("\n").as_bytes(), format));
+        self.over(run.fork(self.seed), preamble, supervision)
+    }
+
+    fn over(&self, run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
         let releases = self.releases().chain(self.brokers.iter().copied());
-        Cluster::over(
-            run.fork(self.seed),
-            preamble,
-            releases.collect(),
-            supervision,
-        )
+        Cluster::over(run, preamble, releases.collect(), supervision)
     }
 
     /// The commands that describe the world and format every node.

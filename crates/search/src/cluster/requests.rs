@@ -8,10 +8,10 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Spanned;
 use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
 
-use super::administration::{add, remove};
+use super::administration::{add, remove, supports};
 
 /// Few names, so that requests meet. Two of them collide in metrics, and two are illegal.
-const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
+pub(super) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
 const CONFIGS: [&str; 5] = [
     "min.insync.replicas",
     "max.message.bytes",
@@ -93,6 +93,18 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         ])?,
         _ => *rng.pick(&[0, 0, 1, 1, 1, 2, 3])?,
     };
+    // The controller does not check a node that is not registered, and that node would never start again.
+    let feature = if name == RELEASE_VERSION {
+        METADATA_VERSION
+    } else {
+        name
+    };
+    let is_known = |release| supports(release, feature, level);
+    let mut releases = run
+        .world()
+        .machines()
+        .map(|machine| machine.rules().release);
+    let strands_a_node = is_known(leader.rules().release) && !releases.all(is_known);
     Some(ClientAction::UpdateFeature {
         feature: Spanned::made(name.to_owned()),
         level: Spanned::made(level.to_string()),
@@ -103,7 +115,7 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
             Change::Downgrade,
             Change::UnsafeDowngrade,
         ])?,
-        execution: if rng.chance(1, 5) {
+        execution: if rng.chance(1, 5) || strands_a_node {
             Execution::ValidateOnly
         } else {
             Execution::Apply

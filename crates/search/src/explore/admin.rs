@@ -7,7 +7,7 @@ use scenario::Spanned;
 use scenario::action::{ClientAction, Declaration};
 use scenario::condition::Fact;
 
-use super::liveness::{self, ALL_LIVE, LIVENESS_BOUND, LIVES};
+use super::liveness::{self, LIVENESS_BOUND, LIVES};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Clients, Cluster, ClusterShape, Faults, Supervision, any_request};
 
@@ -112,10 +112,8 @@ fn calm(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     liveness::all_catch_up(cluster)?;
     for _ in 0..rng.below(12) {
         if let Some(request) = any_request(rng, &cluster.run) {
-            cluster.act(request);
+            liveness::ask(cluster, request)?;
         }
-        cluster.run_for(Time::ZERO);
-        cluster.wait(Fact::Answered, LIVENESS_BOUND, Some(ALL_LIVE))?;
         cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
     }
     liveness::handover_is_prompt(cluster)?;

@@ -25,6 +25,7 @@ const SETTINGS: [(&str, &str); 3] = [
 
 const TOPICS: u64 = 4;
 const MAX_PARTITIONS: u64 = 4;
+/// As in [`SETTINGS`].
 const SESSION: Time = Time::from_secs(3);
 const HEARTBEAT: Time = Time::from_secs(1);
 
@@ -120,11 +121,7 @@ fn sessions_are_kept(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     // Requests that were lost before the faults ended still have to time out.
     cluster.run_for(SESSION + SESSION);
     serve(cluster)?;
-    cluster.stay(
-        Fact::Unfenced(Nodes(vec![Spanned::made(NodeSelector::Brokers)])),
-        SESSION + HEARTBEAT,
-        BROKERS_SERVE,
-    );
+    nobody_is_fenced(cluster);
     folders_follow_replicas(cluster)?;
     let separate: Vec<NodeId> = cluster
         .ids()
@@ -134,20 +131,33 @@ fn sessions_are_kept(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let id = *rng.pick(&separate)?;
     cluster.director.hold(id);
     if rng.chance(1, 2) {
-        cluster.act(ProcessAction::Crash(Nodes::one(id)));
-        cluster.wait(
-            Fact::Fenced(Nodes::one(id)),
-            SESSION + HEARTBEAT,
-            Some(BROKERS_SERVE),
-        )?;
+        session_expires(cluster, id);
     } else {
-        cluster.act(ProcessAction::Stop(Nodes::one(id), None));
-        let gone = Condition::all([Fact::Fenced(Nodes::one(id)), Fact::Down(Nodes::one(id))]);
-        cluster.wait(gone, SESSION, Some(PROMPT))?;
+        shutdown_is_prompt(cluster, id);
     }
     cluster.let_go(id, Time::ZERO);
     cluster.run_for(HEARTBEAT);
     serve(cluster)
+}
+
+fn nobody_is_fenced(cluster: &mut Cluster) {
+    let brokers = Nodes(vec![Spanned::made(NodeSelector::Brokers)]);
+    cluster.stay(Fact::Unfenced(brokers), SESSION + HEARTBEAT, BROKERS_SERVE);
+}
+
+fn session_expires(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
+    cluster.act(ProcessAction::Crash(Nodes::one(id)));
+    cluster.wait(
+        Fact::Fenced(Nodes::one(id)),
+        SESSION + HEARTBEAT,
+        Some(BROKERS_SERVE),
+    )
+}
+
+fn shutdown_is_prompt(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
+    cluster.act(ProcessAction::Stop(Nodes::one(id), None));
+    let gone = Condition::all([Fact::Fenced(Nodes::one(id)), Fact::Down(Nodes::one(id))]);
+    cluster.wait(gone, SESSION, Some(PROMPT))
 }
 
 /// Each broker has the folders of its replicas, and none of a deleted partition.
@@ -219,6 +229,61 @@ fn change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
             cluster
                 .director
                 .next_runs(id, releases.iter().copied().fold(release, Release::max));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use scenario::action::QuorumKind;
+    use scenario::{Command, parse_command};
+
+    use super::*;
+    use crate::cluster::FIRST_BROKER;
+
+    /// The first invariant that `check` reports after these commands, in a cluster with one broker.
+    fn violated(commands: &str, check: fn(&mut Cluster)) -> Option<&'static str> {
+        let shape = ClusterShape::plain(1, QuorumKind::Static, 1, &Release::V4_4_0.rules());
+        let shape = shape
+            .with_brokers(&[Release::V4_4_0], false)
+            .with_settings(&SETTINGS);
+        let mut cluster = shape.cluster(Supervision::OfAll);
+        cluster.start_all(|| Time::ZERO);
+        serve(&mut cluster).unwrap();
+        cluster.director.hold(BROKER);
+        for line in commands.replace('B', &BROKER.to_string()).lines() {
+            let Ok(Command::Action(action)) = parse_command(line) else {
+                panic!("{line} is no action");
+            };
+            cluster.act(action);
+            cluster.run_for(Time::from_millis(100));
+        }
+        check(&mut cluster);
+        cluster.violations().first().map(|one| one.id)
+    }
+
+    const BROKER: NodeId = NodeId(FIRST_BROKER);
+
+    #[test]
+    fn each_check_of_a_broker_at_rest_can_fail() {
+        let checks: [(fn(&mut Cluster), _, _); 4] = [
+            (nobody_is_fenced, "isolate B", BROKERS_SERVE),
+            (
+                |it| _ = session_expires(it, BROKER),
+                "pause 1",
+                BROKERS_SERVE,
+            ),
+            (|it| _ = shutdown_is_prompt(it, BROKER), "isolate B", PROMPT),
+            (
+                |it| _ = folders_follow_replicas(it),
+                "pause B",
+                BROKERS_SERVE,
+            ),
+        ];
+        for (check, fault, expected) in checks {
+            assert_eq!(violated("create-topic t0", check), None, "{fault}");
+            let commands = format!("create-topic t0\n{fault}");
+            assert_eq!(violated(&commands, check), Some(expected), "{fault}");
         }
     }
 }

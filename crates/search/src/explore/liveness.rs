@@ -2,10 +2,11 @@
 
 use determinism::Time;
 use records::NodeId;
+use records::metadata::MetadataRecord;
 use releases::raft::HighWatermarkNews;
 
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, led};
+use crate::cluster::{Cluster, led, supports};
 use scenario::action::{NodeSelector, Nodes, ProcessAction};
 use scenario::condition::{Count, Fact};
 use scenario::{Condition, Spanned};
@@ -41,6 +42,13 @@ pub(super) fn recovery(cluster: &mut Cluster, broken: Option<&str>) -> Option<Ti
     let more = beyond(cluster.run.high_watermark());
     cluster.wait(Fact::Committed(more, None), LIVENESS_BOUND, broken)?;
     Some(cluster.run.now().since(began))
+}
+
+/// Sends a request, and waits until no request is open.
+pub(super) fn ask(cluster: &mut Cluster, request: impl Into<scenario::Action>) -> Option<Time> {
+    cluster.act(request);
+    cluster.run_for(Time::ZERO);
+    cluster.wait(Fact::Answered, LIVENESS_BOUND, Some(ALL_LIVE))
 }
 
 /// More than this offset.
@@ -99,12 +107,24 @@ fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
         || voters.voter_keys().any(|voter| voter.id == id)
 }
 
+/// A rollback can race with the upgrade of a feature.
+fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
+    let release = cluster.machine(id).rules().release;
+    let is_older = |machine: &world::Machine| release < machine.rules().release;
+    let committed = cluster.run.observer().invariants().logs().committed();
+    let mut records = committed
+        .iter()
+        .flat_map(invariants::CommittedBatch::metadata);
+    cluster.run.world().machines().any(is_older)
+        && records.any(|it| matches!(&it.record, MetadataRecord::FeatureLevel(it) if !supports(release, &it.name, it.feature_level)))
+}
+
 /// Waits until every node has all that is committed now.
 pub(super) fn all_catch_up(cluster: &mut Cluster) -> Option<Time> {
     let (able, lost): (Vec<_>, Vec<_>) = cluster
         .ids()
         .into_iter()
-        .partition(|id| knows_a_voter(cluster, *id));
+        .partition(|id| knows_a_voter(cluster, *id) && !is_too_old(cluster, *id));
     let able = if lost.is_empty() {
         Nodes::all()
     } else {

@@ -10,7 +10,7 @@ use scenario::action::{
 };
 use scenario::condition::Fact;
 
-use super::liveness::{self, ALL_LIVE, LIVENESS_BOUND, LIVES};
+use super::liveness::{self, LIVENESS_BOUND, LIVES, ask};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision};
 
@@ -48,12 +48,6 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
     liveness::outcome(cluster, seed, drawn, recovered_in)
 }
 
-fn ask(cluster: &mut Cluster, request: impl Into<scenario::Action>) -> Option<Time> {
-    cluster.act(request);
-    cluster.run_for(Time::ZERO);
-    cluster.wait(Fact::Answered, LIVENESS_BOUND, Some(ALL_LIVE))
-}
-
 fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.wait(Fact::Working, LIVENESS_BOUND, Some(LIVES))?;
     liveness::all_catch_up(cluster)?;
@@ -73,11 +67,11 @@ fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let mut kinds: Vec<u64> = (0..MetadataRequests::KINDS)
         .filter(|_| rng.chance(1, 2))
         .collect();
-    kinds.extend([3, MetadataRequests::KINDS - 1]);
+    kinds.extend([MetadataRequests::TOPIC, MetadataRequests::PLAIN_HEARTBEAT]);
     for _ in 0..rng.range(60, 200) {
         let image = cluster.run.leading_node()?.image();
         let kind = if image.topics().is_empty() && rng.chance(1, 2) {
-            3
+            MetadataRequests::TOPIC
         } else {
             *rng.pick(&kinds)?
         };

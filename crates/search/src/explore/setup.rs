@@ -14,7 +14,7 @@ use scenario::condition::Fact;
 
 use super::liveness::{self, ALL_LIVE, LIVENESS_BOUND, LIVES};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, Supervision};
+use crate::cluster::{Cluster, ClusterShape, Supervision, supports};
 
 pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &Quirks) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");
@@ -99,7 +99,10 @@ fn formatted(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
             && format
                 .features
                 .iter()
-                .all(|(name, _)| name != KRAFT_VERSION);
+                .all(|(name, _)| name != KRAFT_VERSION)
+            && shape
+                .releases()
+                .all(|(_, release)| release == tool || can_start(release, &format, tool));
         cluster.act(DiskAction::Format(format));
         cluster.run_for(Time::ZERO);
         let has_files = |machine: &world::Machine| {
@@ -115,6 +118,17 @@ fn formatted(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     }
     cluster.act(DiskAction::Format(plain));
     cluster
+}
+
+/// Whether another release supports the levels that the tool is given.
+fn can_start(release: Release, format: &Format, tool: Release) -> bool {
+    let named = format.metadata_version.as_ref();
+    let version = named.and_then(|name| tool.rules().features.metadata_version_named(name));
+    version.is_none_or(|info| supports(release, METADATA_VERSION, info.version.0))
+        && format
+            .features
+            .iter()
+            .all(|(name, level)| supports(release, name, *level))
 }
 
 fn drawn_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {

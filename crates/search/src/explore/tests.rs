@@ -137,10 +137,10 @@ fn every_situation_holds_with_three_voters_and_with_five() {
 }
 
 /// The run of a seed, written as a scenario and run as one, has the same events and the same hash.
-fn seeds_are_scenarios(profile: Profile) {
+fn seeds_are_scenarios(profile: Profile, seeds: u64) {
     let both = [Release::V4_3_1, Release::V4_4_0];
     let exploration = of(profile, &both, planted());
-    for seed in 1..=200 {
+    for seed in 1..=seeds {
         let outcome = exploration.seed(seed);
         let text = outcome.scenario().to_string();
         let readable = |problem: Problem| problem.render("seed", &text);
@@ -163,38 +163,28 @@ fn seeds_are_scenarios(profile: Profile) {
 
 #[test]
 fn seeds_of_profile_bootstrap_are_scenarios() {
-    seeds_are_scenarios(Profile::Bootstrap);
+    seeds_are_scenarios(Profile::Bootstrap, 200);
 }
 
 #[test]
 fn seeds_of_profile_quorum_are_scenarios() {
-    seeds_are_scenarios(Profile::Quorum);
+    seeds_are_scenarios(Profile::Quorum, 200);
 }
 
 #[test]
 fn seeds_of_profile_membership_are_scenarios() {
-    seeds_are_scenarios(Profile::Membership);
+    seeds_are_scenarios(Profile::Membership, 200);
 }
 
 #[test]
-fn a_forked_seed_is_the_run_of_its_scenario() {
-    let shape = |seed| {
-        crate::cluster::ClusterShape::plain(seed, QuorumKind::Dynamic, 3, &Release::V4_4_0.rules())
-    };
-    let hash = |mut cluster: crate::cluster::Cluster| {
-        cluster.start_all(|| determinism::Time::ZERO);
-        cluster.run_for(determinism::Time::from_secs(5));
-        let outcome = super::SeedOutcome::of(cluster, 0, String::new(), None);
-        let replayed = engine::playback::run(
-            &outcome.scenario(),
-            &engine::playback::Options::default(),
-            &mut |_: &str| Err(String::new()),
-        )
-        .unwrap();
-        assert_eq!(replayed.hash, outcome.hash);
-        outcome.hash
-    };
-    let [one, other] =
-        [1, 2].map(|seed| hash(shape(seed).forked_cluster(crate::cluster::Supervision::OfAll)));
-    assert_ne!(one, other);
+fn seeds_of_forked_profiles_and_of_brokers_are_scenarios() {
+    for profile in [
+        Profile::Admin,
+        Profile::Metadata,
+        Profile::Voters,
+        Profile::Brokers,
+        Profile::Combined,
+    ] {
+        seeds_are_scenarios(profile, 8);
+    }
 }
