@@ -281,7 +281,11 @@ impl Checker {
             node.span.clone(),
             format!("there is no node {node} in this world"),
         )
-        .suggesting(format!("it has {}", members.join(" "))))
+        .suggesting(if members.is_empty() {
+            "declare the nodes first, as in `controllers 1 2 3`".to_owned()
+        } else {
+            format!("it has {}", members.join(" "))
+        }))
     }
 
     fn node(&self, node: &Spanned<NodeSelector>) -> Checked {

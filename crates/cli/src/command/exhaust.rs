@@ -28,7 +28,7 @@ use crate::release_args::{QuirkArgs, release_parser};
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
 numbers of faults, those with the fewest first. A path ends when a controller is active and every node has caught up, which must \
-happen within 60 s after its last fault. All invariants are checked. docs/exhaustive-search.md explains the bounds.\n\n\
+happen within 60 s after its last fault, and again after one more record. All invariants are checked. docs/exhaustive-search.md explains the bounds.\n\n\
 Exit status: 0 no violation within the bounds; 1 a violation; 2 bad usage, or the scenario gives no start; 130 incomplete, because \
 of --for, --max-memory or Ctrl-C.";
 

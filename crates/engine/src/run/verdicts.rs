@@ -25,7 +25,7 @@ impl Run {
             .clone()
             .filter(|_| judged < sent)?;
         let what = format!(
-            "LIN-3 has judged only {judged} of the {sent} requests from here on; it needs a pause before each: see docs/invariants.md"
+            "LIN-3 has judged only {judged} of the {sent} requests from here on; it needs Kafka 4.1.1 or later and a pause before each request, and models not all: see docs/invariants.md"
         );
         Some(Problem::new(span, what))
     }

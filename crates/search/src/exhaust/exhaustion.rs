@@ -6,7 +6,7 @@ use scenario::{Problem, Scenario};
 
 use super::bounds::{Bounds, Budget};
 use super::deviation::{advance, look_ahead};
-use super::walk::{Reductions, Searched, State, Walk};
+use super::walk::{NOTICE_TIME, Reductions, Searched, State, Walk};
 use crate::cluster::{Cluster, Supervision};
 use crate::shrink::{Given, files_of};
 
@@ -109,6 +109,8 @@ impl Exhaustion {
             }
             if walk.is_end(&state) {
                 search.tasks = task + 1;
+                let later = state.cluster.run.now() + NOTICE_TIME;
+                advance(&mut state.cluster, later, |_| false);
                 search.warnings.extend(state.cluster.run.in_vain());
                 return Ok(search);
             }

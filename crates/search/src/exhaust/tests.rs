@@ -112,6 +112,31 @@ fn a_fault_that_stays_in_force_is_a_counterexample_by_itself() {
 }
 
 #[test]
+fn a_node_that_is_stuck_in_a_cluster_at_rest_is_a_counterexample() {
+    let stuck = |first: &str, last: &str, drops| {
+        let text = format!(
+            "controllers 1 2 3\n{first}\nformat all\nstart all\nrun until quiet within 20s\n{last}\n"
+        );
+        let window = determinism::Time::from_millis(600);
+        let search = search(
+            &text,
+            Bounds {
+                window,
+                ..bounds(0, drops)
+            },
+        );
+        let found = searched(&search, drops, 0..search.tasks()).counterexample;
+        found.map(|found| found.violation.id)
+    };
+    let without_no_ops = "set metadata.max.idle.interval.ms 0";
+    assert_eq!(stuck(without_no_ops, "", 1), None);
+    assert_eq!(stuck(without_no_ops, "pause 3", 0), Some("LIVE-3"));
+    // The timer that would repeat a lost fetch stands still.
+    assert_eq!(stuck("", "clock 3 back 1h", 0), None);
+    assert_eq!(stuck("", "clock 3 back 1h", 1), Some("LIVE-3"));
+}
+
+#[test]
 fn a_path_ends_only_when_the_last_follower_has_the_records() {
     let tasks = |delay| {
         let text =

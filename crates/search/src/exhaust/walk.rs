@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use determinism::{Fingerprint, Time};
 use invariants::Violation;
 use records::NodeId;
-use scenario::action::{NodeSelector, Nodes};
-use scenario::condition::{Count, Fact};
+use scenario::action::{ClientAction, Nodes};
+use scenario::condition::Fact;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Spanned};
+use scenario::{Command, Condition};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, advance, look_ahead, next_instant};
@@ -16,7 +16,7 @@ use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
 
 /// Longer than the default timeouts of raft and of a broker's session.
-const NOTICE_TIME: Time = Time::from_secs(20);
+pub(super) const NOTICE_TIME: Time = Time::from_secs(20);
 
 /// Whether the search leaves out paths that lead to the same states as others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,17 +100,13 @@ pub(super) struct Walk<'a> {
 }
 
 /// `caught-up` alone holds for a node that does not know that it lags.
-fn settled_facts() -> [Fact; 4] {
-    [
+pub(super) fn settled() -> Condition {
+    Condition::all([
         Fact::Working,
         Fact::CaughtUp(Nodes::all()),
         Fact::Answered,
         Fact::Quiet,
-    ]
-}
-
-pub(super) fn settled() -> Condition {
-    Condition::all(settled_facts())
+    ])
 }
 
 fn fingerprint(cluster: &Cluster) -> Fingerprint {
@@ -216,6 +212,15 @@ impl Walk<'_> {
         !self.visited.insert(fingerprint.value())
     }
 
+    /// Waits until the cluster has settled again, and returns the deadline for that.
+    fn settle(&self, cluster: &mut Cluster) -> Time {
+        let deadline = cluster.run.now() + LIVENESS_BOUND;
+        advance(cluster, deadline, |run| run.holds(&self.settled));
+        // A scenario cannot stop within an instant.
+        advance(cluster, cluster.run.now(), |_| false);
+        deadline
+    }
+
     /// Judges the end of a path.
     pub(super) fn finish(&mut self, state: State) {
         let mut deadline = self.deadline(&state);
@@ -230,21 +235,20 @@ impl Walk<'_> {
             self.searched.is_incomplete = true;
             return;
         }
-        let mut settled = settled();
-        if deviations.is_empty() && cluster.violations().is_empty() && cluster.run.holds(&settled) {
+        let is_well =
+            |cluster: &Cluster| cluster.violations().is_empty() && cluster.run.holds(&self.settled);
+        if deviations.is_empty() && is_well(&cluster) {
             // The scenario may leave a fault in force that no timer has noticed yet.
             let later = cluster.run.now() + NOTICE_TIME;
             advance(&mut cluster, later, |_| false);
-            deadline = later + LIVENESS_BOUND;
-            let (offset, all) = (
-                cluster.run.high_watermark(),
-                Spanned::made(NodeSelector::All),
-            );
-            let committed = Fact::Committed(Count::AtLeast(offset), Some(all));
-            settled = Condition::all(settled_facts().into_iter().chain([committed]));
-            advance(&mut cluster, deadline, |run| run.holds(&settled));
+            deadline = self.settle(&mut cluster);
         }
-        let is_open = cluster.violations().is_empty() && !cluster.run.holds(&settled);
+        // A path that has not used up its budget was judged at a smaller depth.
+        if budget.total == 0 && is_well(&cluster) {
+            write_a_record(&mut cluster);
+            deadline = self.settle(&mut cluster);
+        }
+        let is_open = cluster.violations().is_empty() && !is_well(&cluster);
         if is_open {
             advance(&mut cluster, deadline, |_| false);
         }
@@ -252,7 +256,7 @@ impl Walk<'_> {
             .director
             .write_down(Timing::RunFor(cluster.run.now().since(began)).into());
         if is_open && cluster.run.holds(&Fact::Working.into()) {
-            cluster.expect(settled, "LIVE-3");
+            cluster.expect(settled(), "LIVE-3");
         } else if is_open {
             cluster.expect(Fact::Working, "LIVE-1");
         }
@@ -273,6 +277,19 @@ impl Walk<'_> {
                 ..Searched::default()
             });
         }
+    }
+}
+
+/// A node that is stuck lacks no record until there is a new one. The registration of a new broker is one on every release.
+fn write_a_record(cluster: &mut Cluster) {
+    let brokers = cluster.run.active_node().map(|node| node.image().cluster());
+    let is_free = |id: &NodeId| {
+        brokers.is_none_or(|all| all.broker(*id).is_none())
+            && cluster.run.world().machine(*id).is_none()
+    };
+    if let Some(id) = (1_000..i32::MAX).map(NodeId).find(is_free) {
+        cluster.act(ClientAction::BrokerHeartbeat(id));
+        advance(cluster, cluster.run.now(), |_| false);
     }
 }
 
