@@ -3,10 +3,10 @@
 use disk::SharedFiles;
 use releases::{Release, Variation};
 
+use super::broker_sessions::without_sessions;
 use super::keeper::{Keeper, Occasion};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
 use super::recorder::Recorder;
-use super::sessions::without_sessions;
 use super::stage::Stage;
 use crate::run::{Files, Quirks, Run, Setting};
 use scenario::action::{Action, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind};

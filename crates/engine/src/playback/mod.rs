@@ -6,6 +6,7 @@
 //! conditions of `never`), `timing` and `write` (commands that take time), `looking`, `show` and `table` (printed
 //! output), [`ScenarioOutcome`]; `keeper` and [`History`] (going back in a run); `recorder` (files and metadata for pages); [`Session`] (a scenario that is made while it runs).
 
+mod broker_sessions;
 mod executor;
 mod external;
 mod history;
@@ -16,7 +17,6 @@ mod looking;
 mod outcome;
 mod recorder;
 mod session;
-mod sessions;
 mod show;
 mod stage;
 mod table;
