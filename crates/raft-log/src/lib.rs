@@ -33,6 +33,7 @@ pub mod legacy;
 pub mod log;
 pub mod partition_metadata;
 pub mod quorum_state;
+mod safety_steps;
 mod text;
 mod varint;
 

@@ -3,15 +3,26 @@
 use std::collections::BTreeMap;
 
 use node::Node;
-use records::NodeId;
+use raft::Role;
 use records::feature::{
     KRAFT_VERSION, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions, VersionRange,
 };
+use records::{NodeId, ReplicaKey};
 use releases::Rules;
 
-use super::diagnose::{is_led, key_of};
 use engine::run::{Run, version_name};
-use world::Machine;
+use world::{Machine, World};
+
+/// Whether the leader that a node knows runs, and leads. A node remembers a leader that is gone until it votes for another one.
+pub(crate) fn is_led(world: &World, node: &Node) -> bool {
+    let leader = node.leader_and_epoch().leader;
+    let leader = leader.and_then(|id| world.machine(id)?.node());
+    leader.is_some_and(|leader| leader.replica().role() == Role::Leader)
+}
+
+pub(crate) fn key_of(node: &Node) -> ReplicaKey {
+    ReplicaKey::new(node.id(), node.replica().config().directory_id)
+}
 
 /// What is finalized, and who votes, as the leader's replica and its committed metadata say.
 #[derive(Clone, Debug, PartialEq, Eq)]

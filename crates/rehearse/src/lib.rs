@@ -22,6 +22,7 @@ mod rollback;
 mod run;
 mod timings;
 mod tools;
+mod trial;
 pub mod upgrade;
 mod words;
 

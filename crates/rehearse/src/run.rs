@@ -4,7 +4,8 @@ use determinism::Time;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 
-use super::diagnose::{findings, is_led};
+use super::diagnose::findings;
+use super::facts::is_led;
 use super::facts::{QuorumFacts, replaced};
 use super::inventory::{Audit, Auditor, Inventory};
 use super::journey::Journey;

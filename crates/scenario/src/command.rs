@@ -17,7 +17,7 @@ use super::verbs::process::process;
 use super::verbs::time::{Timing, timing};
 use crate::Action;
 
-pub use super::syntax::Command;
+pub use crate::verbs::syntax::Command;
 
 impl Command {
     /// The command that follows `at`, `after` or `when`; `None` for all other commands.

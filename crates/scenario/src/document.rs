@@ -10,7 +10,7 @@ use super::verbs::time::Timing;
 use crate::Spanned;
 use crate::action::{Action, Declaration, DiskAction};
 
-pub use super::syntax::{ScenarioLine, Statement};
+pub use crate::verbs::syntax::{ScenarioLine, Statement};
 
 /// A whole scenario, including comments and blank lines.
 ///

@@ -35,7 +35,6 @@ pub mod parse;
 mod problem;
 pub mod secrets;
 mod span;
-mod syntax;
 mod token;
 mod url;
 pub mod verbs;

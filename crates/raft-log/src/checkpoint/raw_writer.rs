@@ -5,8 +5,9 @@ use disk::{Disk, DiskError, path};
 use records::metadata::VersionedRecord;
 use records::{EncodeError, OffsetAndEpoch};
 
+use crate::file::Step;
 use crate::file::rename_over;
-use crate::log::{SafetySteps, Step};
+use crate::safety_steps::SafetySteps;
 
 use super::name::{partial_file_name, snapshot_file_name};
 use super::writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};

@@ -33,7 +33,8 @@ use crate::file::{Leftover, replace_syncing};
 use crate::leader_epochs::{self, Changed, LeaderEpochs};
 
 pub use crate::file::Step;
-pub use config::{LogConfig, MissingSnapshot, SafetySteps};
+pub use crate::safety_steps::SafetySteps;
+pub use config::{LogConfig, MissingSnapshot};
 pub use error::{
     LogAppendError, NoLastEpoch, OffsetOutOfRange, OpenError, SnapshotError, TruncateError,
 };

@@ -15,8 +15,9 @@ use super::directories::{VOTERS, reformat, replace_voter, resync, set, start_las
 use super::finding::{Finding, RecoveryProcedure, restart_with};
 use super::logs::copied;
 use super::lost_voters::made_anew;
-use super::quorum::{Quorum, is_led, key_of, stored_in};
+use super::quorum::{Quorum, stored_in};
 use super::remedies::{meta_properties, published};
+use crate::facts::{is_led, key_of};
 use crate::plan::{Edit, Exchange, Step};
 use engine::describe::nodes;
 use scenario::action::Change;

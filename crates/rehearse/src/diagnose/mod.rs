@@ -20,8 +20,8 @@ mod procedure;
 mod quorum;
 mod remedies;
 mod stuck;
-mod trial;
 
+pub use crate::trial::Trial;
 pub use before_start::{before_start, causes_of_loss};
 pub use cause::Cause;
 pub use created::CreatedNode;
@@ -32,10 +32,9 @@ pub use logs::{apart, majority_end};
 pub use procedure::ProcedureKind;
 pub use quorum::voter_directory;
 pub use remedies::UNKNOWN_CLUSTER_ID;
-pub use trial::Trial;
 
 use self::quorum::Quorum;
-pub(super) use self::quorum::{is_led, key_of};
+use crate::facts::is_led;
 use world::{Machine, World};
 
 /// What is wrong with the nodes of a world as they stand now; nothing where every node runs and has a leader that can work.

@@ -4,14 +4,15 @@ use config::meta_properties;
 use config::properties::Properties;
 use disk::path;
 use node::{Node, Reach};
-use raft::{Address, Role, VoterNode};
+use raft::{Address, VoterNode};
 use raft_log::legacy::{self, LegacyFile};
 use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
-use records::{NodeId, ReplicaKey, Uuid};
+use records::{NodeId, Uuid};
 use releases::Release;
 
 use super::facts::NodeFacts;
+use crate::facts::{is_led, key_of};
 use world::{Machine, World};
 
 /// All nodes side by side.
@@ -92,17 +93,6 @@ impl<'a> Quorum<'a> {
     pub(super) fn is_there(&self, voter: &VoterNode) -> bool {
         self.live.iter().any(|one| voter.is_voter(key_of(one)))
     }
-}
-
-/// Whether the leader that a node knows runs, and leads. A node remembers a leader that is gone until it votes for another one.
-pub(crate) fn is_led(world: &World, node: &Node) -> bool {
-    let leader = node.leader_and_epoch().leader;
-    let leader = leader.and_then(|id| world.machine(id)?.node());
-    leader.is_some_and(|leader| leader.replica().role() == Role::Leader)
-}
-
-pub(crate) fn key_of(node: &Node) -> ReplicaKey {
-    ReplicaKey::new(node.id(), node.replica().config().directory_id)
 }
 
 /// A property of the `meta.properties` in a directory, even if Kafka refuses the file.

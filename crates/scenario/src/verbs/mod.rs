@@ -13,4 +13,5 @@ mod metadata;
 mod metadata_text;
 pub mod network;
 pub mod process;
+pub(crate) mod syntax;
 pub mod time;

@@ -13,11 +13,11 @@ use crate::condition_syntax::condition;
 use crate::duration;
 use crate::grammar::{Input, Parsed, after, deeper, keyword, number, release, text, time};
 use crate::nodes::nodes;
-use crate::syntax::Command;
 use crate::token::word_or_quoted;
+use crate::verbs::syntax::Command;
 
 pub use super::judging::Else;
-pub use crate::syntax::{Timing, WriteUntil};
+pub use crate::verbs::syntax::{Timing, WriteUntil};
 
 /// Parses a command of this group; `command` parses the one inside it. A `repeat` is returned without its body, which is on the following lines.
 pub(crate) fn timing(

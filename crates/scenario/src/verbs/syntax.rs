@@ -3,8 +3,8 @@
 use determinism::Time;
 use releases::Release;
 
-use super::verbs::judging::{Else, Judging};
-use super::verbs::looking::Looking;
+use super::judging::{Else, Judging};
+use super::looking::Looking;
 use crate::action::{Declaration, Nodes};
 use crate::{Action, Condition, Spanned};
 

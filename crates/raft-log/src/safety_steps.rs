@@ -1,0 +1,54 @@
+use crate::file::Step;
+
+/// Steps that protect the files of a log. Early releases of Kafka left some of them out, and so do planted bugs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SafetySteps {
+    /// After a new segment was created, a flush syncs the directory (KAFKA-3968).
+    pub sync_new_names: Step,
+    /// `leader-epoch-checkpoint` is synced before it replaces the old file (KAFKA-16541).
+    pub sync_epochs: Step,
+    /// A checkpoint is synced before it gets its final name (KAFKA-15312).
+    pub sync_snapshots: Step,
+    /// The checksums of a checkpoint are verified when it is read (KAFKA-14104).
+    pub verify_snapshots: Step,
+    /// The age of a segment is no reason to delete it (KAFKA-14238).
+    pub keep_old_segments: Step,
+    /// A log that starts after its latest checkpoint is refused (KAFKA-14240).
+    pub require_first_snapshot: Step,
+    /// The directory is synced after a checkpoint got its final name.
+    pub sync_snapshot_names: Step,
+    /// A torn end of a segment is removed from the file.
+    pub cut_torn_ends: Step,
+    /// The log starts at a checkpoint after it was cleaned.
+    pub start_at_snapshot: Step,
+    /// The checkpoint at the start of the log is kept.
+    pub keep_first_snapshot: Step,
+    /// The segment that contains the start of the log is kept.
+    pub keep_first_segment: Step,
+    /// The start of a new epoch is noted.
+    pub note_epochs: Step,
+    /// At the start, the epochs are read from the log if `leader-epoch-checkpoint` begins later than the log.
+    pub complete_epochs: Step,
+    /// A follower whose log differs from this one is told where both are the same.
+    pub find_divergence: Step,
+}
+
+impl SafetySteps {
+    /// All steps are done.
+    pub const ALL: SafetySteps = SafetySteps {
+        sync_new_names: Step::Done,
+        sync_epochs: Step::Done,
+        sync_snapshots: Step::Done,
+        verify_snapshots: Step::Done,
+        keep_old_segments: Step::Done,
+        require_first_snapshot: Step::Done,
+        sync_snapshot_names: Step::Done,
+        cut_torn_ends: Step::Done,
+        start_at_snapshot: Step::Done,
+        keep_first_snapshot: Step::Done,
+        keep_first_segment: Step::Done,
+        note_epochs: Step::Done,
+        complete_epochs: Step::Done,
+        find_divergence: Step::Done,
+    };
+}
