@@ -1,5 +1,4 @@
-//! Tests of the whole kraftsim: the comparison with real Kafka, the dependencies between crates, and the command
-//! line.
+//! Tests of the whole kraftsim: the comparison with real Kafka, and the command line.
 //!
 //! This crate does not know how kraftsim computes its results. It runs kraftsim like a user (or calls the same
 //! function in this process) and compares the results.
@@ -22,7 +21,6 @@ pub mod cli;
 pub mod hostile;
 pub mod kafka_files;
 pub mod lived;
-pub mod module_arrows;
 pub mod museum;
 pub mod mutants;
 pub mod readers;

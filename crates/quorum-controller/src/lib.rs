@@ -18,7 +18,7 @@
 //! [`registration_manager`] (how a controller registers itself); [`event_queue`] and [`deferred_events`].
 //!
 //! A control manager takes a view and a request, and returns records and a response. The controller depends on the
-//! managers, but they do not depend on the controller (`tests/tests/system/arrows.rs`).
+//! managers, but they do not depend on the controller (`tests/source`).
 //!
 //! ```
 //! use listener::ListenerId;

@@ -1,7 +1,6 @@
 //! The tests of the whole system. They are one program, because linking one for each file takes minutes.
 
 mod agreement;
-mod arrows;
 mod attribution;
 mod batch_oracle;
 mod bytes_of_kafka;
@@ -28,7 +27,6 @@ mod fuzz_readers;
 mod gathered;
 mod going_back;
 mod hostile_configurations;
-mod hygiene;
 mod inspect;
 mod judges;
 mod keeping;

@@ -4,8 +4,9 @@
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::repository::{files, root};
 use syn::visit::Visit;
+
+use crate::workspace::{files, read, root};
 
 const MAX_FILE: usize = 500;
 const MAX_FUNCTION: usize = 80;
@@ -25,10 +26,6 @@ fn name_in(root: &Path, path: &Path) -> String {
         .expect("a file below the root")
         .display()
         .to_string()
-}
-
-fn read(path: &Path) -> String {
-    fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
 fn is_test(name: &str) -> bool {

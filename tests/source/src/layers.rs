@@ -1,11 +1,7 @@
 //! Checks which crates may depend on each other, and that no core crate gets a new external dependency unnoticed.
 
-use std::collections::BTreeSet;
-use std::process::Command;
-
-use kraftsim_tests::module_arrows::ModuleArrows;
-use kraftsim_tests::repository;
-use serde_json::Value;
+use crate::module_graph::ModuleGraph;
+use crate::workspace::{Package, packages, root};
 
 /// The crates in layers. A crate may use those of earlier layers only.
 const LAYERS: &[&[&str]] = &[
@@ -96,60 +92,11 @@ const EDGE: &[(&str, &[&str])] = &[
     ("tokio", &["live"]),
 ];
 
-struct Package {
-    name: String,
-    uses: BTreeSet<String>,
-}
-
-/// All packages below `crates/` with their dependencies, except those for tests.
-fn packages() -> Vec<Package> {
-    let cargo = std::env::var("CARGO").unwrap_or_else(|_| "cargo".to_owned());
-    let output = Command::new(cargo)
-        .args([
-            "metadata",
-            "--format-version",
-            "1",
-            "--no-deps",
-            "--offline",
-        ])
-        .current_dir(repository::root())
-        .output()
-        .expect("cargo metadata runs");
-    assert!(
-        output.status.success(),
-        "{}",
-        String::from_utf8_lossy(&output.stderr)
-    );
-    let metadata: Value =
-        serde_json::from_slice(&output.stdout).expect("cargo metadata prints JSON");
-    // The packages whose names are taken in the registry have a prefix, and their libraries do not.
-    let text = |value: &Value| {
-        let name = value.as_str().expect("text");
-        name.strip_prefix("kraftsim-").unwrap_or(name).to_owned()
-    };
-    metadata["packages"]
-        .as_array()
-        .expect("a list of packages")
-        .iter()
-        .filter(|package| package["name"] != "kraftsim-tests")
-        .map(|package| Package {
-            name: text(&package["name"]),
-            uses: package["dependencies"]
-                .as_array()
-                .expect("a list of dependencies")
-                .iter()
-                .filter(|dependency| dependency["kind"] != "dev")
-                .map(|dependency| text(&dependency["name"]))
-                .collect(),
-        })
-        .collect()
-}
-
 /// The crates without a layer, and the dependencies that are not allowed.
-fn new_arrows(packages: &[Package]) -> Vec<String> {
+fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
     let layer = |name: &str| LAYERS.iter().position(|layer| layer.contains(&name));
     let mut wrong = Vec::new();
-    for Package { name, uses } in packages {
+    for Package { name, uses, .. } in packages {
         if layer(name).is_none() {
             wrong.push(format!("{name} has no layer"));
         }
@@ -170,19 +117,23 @@ fn new_arrows(packages: &[Package]) -> Vec<String> {
 }
 
 #[test]
-fn arrows_go_one_way() {
-    assert_eq!(new_arrows(&packages()), [""; 0]);
+fn dependencies_follow_the_layers() {
+    assert_eq!(forbidden_dependencies(&packages()), [""; 0]);
 }
 
 #[test]
-fn a_new_arrow_is_noticed() {
+fn a_forbidden_dependency_is_noticed() {
     let raft = Package {
         name: "raft".to_owned(),
+        full_name: "kraftsim-raft".to_owned(),
         uses: ["bytes", "config", "image", "protocol"]
             .map(str::to_owned)
             .into(),
     };
-    assert_eq!(new_arrows(&[raft]), ["raft -> config", "raft -> image"]);
+    assert_eq!(
+        forbidden_dependencies(&[raft]),
+        ["raft -> config", "raft -> image"]
+    );
 }
 
 #[test]
@@ -200,40 +151,14 @@ fn the_edge_stays_at_the_edge() {
 }
 
 #[test]
-fn modules_do_not_run_in_circles() {
+fn modules_have_no_cycles() {
     let has_modules = |package: &Package| !["simulations", "simulator"].contains(&&*package.name);
-    for package in packages().into_iter().filter(has_modules) {
-        let src = repository::root()
-            .join("crates")
-            .join(&package.name)
-            .join("src");
-        let modules = ModuleArrows::of_crate(&src);
-        assert!(modules.len() > 1, "{} has modules", package.name);
-        let circles = modules.circles();
-        assert!(circles.is_empty(), "{}: {circles:?}", package.name);
+    let mut cycles = Vec::new();
+    for Package { name, .. } in packages().into_iter().filter(has_modules) {
+        let modules = ModuleGraph::of_crate(&root().join("crates").join(&name).join("src"));
+        assert!(modules.len() > 1, "{name} has modules");
+        let found = modules.cycles().into_iter();
+        cycles.extend(found.map(|cycle| format!("{name}: {}", cycle.join(", "))));
     }
-}
-
-/// A circle between a control manager and the controller must be found.
-#[test]
-fn a_circle_in_the_controller_is_noticed() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let file = |name: &str, text: &str| {
-        std::fs::write(folder.path().join(name), text).expect("it can be written");
-    };
-    file("lib.rs", "mod controller; mod manager;");
-    file(
-        "controller.rs",
-        "use crate::manager; pub struct C; fn f() { manager::g() }",
-    );
-    file("manager.rs", "pub fn g() {}");
-    assert!(ModuleArrows::of_crate(folder.path()).circles().is_empty());
-    file(
-        "manager.rs",
-        "use crate::controller::C; pub fn g() { let _ = C; }",
-    );
-    assert_eq!(
-        ModuleArrows::of_crate(folder.path()).circles(),
-        [["controller", "manager"]]
-    );
+    assert!(cycles.is_empty(), "{}", cycles.join("\n"));
 }

@@ -1,19 +1,20 @@
-//! Finds out which modules of a crate use each other, from the paths in their source, and finds circles.
+//! Finds out which modules of a crate use each other, from the paths in their source, and finds cycles.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::Path;
 
 use syn::visit::{self, Visit};
 use syn::{Attribute, File, Item, ItemMod, ItemUse, UseTree, Visibility};
+
+use crate::workspace::{files, read};
 
 /// A module, by its path in the crate: `["controller", "replay"]`. The root of the crate is empty.
 type Module = Vec<String>;
 
 /// The modules of a crate with their dependencies. There is one module for each file.
 #[derive(Debug, Default)]
-pub struct ModuleArrows {
-    arrows: BTreeMap<Module, BTreeSet<Module>>,
+pub(crate) struct ModuleGraph {
+    uses: BTreeMap<Module, BTreeSet<Module>>,
 }
 
 /// The parsed source of a module.
@@ -21,19 +22,24 @@ struct Source {
     /// The paths that the module uses, from the root of the crate. Paths in tests are left out.
     used: Vec<Module>,
     /// The names that the module re-exports, with their original paths.
-    handed_on: BTreeMap<String, Module>,
+    re_exported: BTreeMap<String, Module>,
 }
 
-impl ModuleArrows {
+impl ModuleGraph {
     /// Reads all files below `src`.
-    ///
-    /// # Panics
-    ///
-    /// Panics if a file cannot be read or is not valid Rust.
-    pub fn of_crate(src: &Path) -> Self {
-        let mut files = Vec::new();
-        collect(src, &mut Vec::new(), &mut files);
-        Self::of_sources(files.iter().map(|(at, text)| (at.clone(), text.as_str())))
+    pub(crate) fn of_crate(src: &Path) -> Self {
+        let module = |path: &Path| -> Module {
+            let path = path.strip_prefix(src).unwrap().with_extension("");
+            let parts = path.iter().map(|part| part.to_string_lossy().into_owned());
+            parts
+                .filter(|part| !["lib", "main", "mod"].contains(&part.as_str()))
+                .collect()
+        };
+        let paths = files(src, &[".rs"]).into_iter();
+        // A program's `main.rs` would take the place of the library's root.
+        let paths = paths.filter(|path| *path != src.join("main.rs"));
+        let texts: Vec<_> = paths.map(|path| (module(&path), read(&path))).collect();
+        Self::of_sources(texts.iter().map(|(at, text)| (at.clone(), text.as_str())))
     }
 
     fn of_sources<'a>(files: impl IntoIterator<Item = (Module, &'a str)>) -> Self {
@@ -46,42 +52,50 @@ impl ModuleArrows {
                 (at, source)
             })
             .collect();
-        let mut arrows = BTreeMap::new();
+        let mut uses = BTreeMap::new();
         for (at, source) in &sources {
             let used = source.used.iter().map(|path| owner(&sources, path, 0));
-            arrows.insert(at.clone(), used.filter(|used| used != at).collect());
+            uses.insert(at.clone(), used.filter(|used| used != at).collect());
         }
-        ModuleArrows { arrows }
+        ModuleGraph { uses }
     }
 
-    /// Number of modules.
-    pub fn len(&self) -> usize {
-        self.arrows.len()
+    pub(crate) fn len(&self) -> usize {
+        self.uses.len()
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.arrows.is_empty()
-    }
-
-    /// The modules that depend on themselves through others, each with the modules of its circle.
-    pub fn circles(&self) -> Vec<Vec<String>> {
-        let mut circles = BTreeSet::new();
-        for at in self.arrows.keys() {
-            let reached = self.reached_from(at);
-            if reached.contains(at) {
-                let back = |other: &&Module| self.reached_from(other).contains(at);
-                let circle = reached.iter().filter(back).map(name);
-                circles.insert(circle.collect::<Vec<_>>());
+    /// The groups of modules that depend on each other. Among its siblings, a folder counts as one module.
+    pub(crate) fn cycles(&self) -> Vec<Vec<String>> {
+        let deepest = self.uses.keys().map(Vec::len).max().unwrap_or(0);
+        let mut cycles = BTreeSet::new();
+        for graph in (1..=deepest).map(|depth| self.merged_below(depth)) {
+            for at in graph.uses.keys() {
+                let reached = graph.reached_from(at);
+                if reached.contains(at) {
+                    let back = |other: &&Module| graph.reached_from(other).contains(at);
+                    cycles.insert(reached.iter().filter(back).map(name).collect());
+                }
             }
         }
-        circles.into_iter().collect()
+        cycles.into_iter().collect()
+    }
+
+    /// The graph in which each module at this depth includes the modules below it.
+    fn merged_below(&self, depth: usize) -> Self {
+        let merged = |module: &Module| -> Module { module.iter().take(depth).cloned().collect() };
+        let mut graph = ModuleGraph::default();
+        for (at, used) in &self.uses {
+            let others = used.iter().map(merged).filter(|used| *used != merged(at));
+            graph.uses.entry(merged(at)).or_default().extend(others);
+        }
+        graph
     }
 
     fn reached_from(&self, start: &Module) -> BTreeSet<Module> {
         let mut reached = BTreeSet::new();
         let mut next = vec![start];
         while let Some(at) = next.pop() {
-            for used in self.arrows.get(at).into_iter().flatten() {
+            for used in self.uses.get(at).into_iter().flatten() {
                 if reached.insert(used.clone()) {
                     next.push(used);
                 }
@@ -99,27 +113,6 @@ fn name(module: &Module) -> String {
     }
 }
 
-fn collect(folder: &Path, at: &mut Module, files: &mut Vec<(Module, String)>) {
-    let entries = fs::read_dir(folder).unwrap_or_else(|e| panic!("{}: {e}", folder.display()));
-    for entry in entries {
-        let path = entry.expect("the folder can be listed").path();
-        let stem = path.file_stem().unwrap_or_default().to_string_lossy();
-        if path.is_dir() {
-            at.push(stem.into_owned());
-            collect(&path, at, files);
-            at.pop();
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            let mut module = at.clone();
-            if !matches!(&*stem, "lib" | "main" | "mod") {
-                module.push(stem.into_owned());
-            }
-            let text = fs::read_to_string(&path);
-            let text = text.unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-            files.push((module, text));
-        }
-    }
-}
-
 /// The module to which a path belongs. This is the longest part of the path that names a module. Re-exported names
 /// are resolved.
 fn owner(sources: &BTreeMap<Module, Source>, path: &Module, depth: usize) -> Module {
@@ -128,12 +121,12 @@ fn owner(sources: &BTreeMap<Module, Source>, path: &Module, depth: usize) -> Mod
         .map(|length| path[..length].to_vec())
         .find(|part| sources.contains_key(part))
         .unwrap_or_default();
-    let handed_on = path.get(module.len()).and_then(|name| {
+    let re_exported = path.get(module.len()).and_then(|name| {
         let source = sources.get(&module)?;
-        source.handed_on.get(name)
+        source.re_exported.get(name)
     });
-    match handed_on {
-        // Valid Rust has no circles of re-exports. The depth only protects this recursion.
+    match re_exported {
+        // Valid Rust has no cycles of re-exports. The depth only protects this recursion.
         Some(target) if depth < 9 && *target != *path => owner(sources, target, depth + 1),
         _ => module,
     }
@@ -153,12 +146,12 @@ impl Source {
             at,
             children: &children,
             used: Vec::new(),
-            handed_on: BTreeMap::new(),
+            re_exported: BTreeMap::new(),
         };
         reader.visit_file(file);
         Source {
             used: reader.used,
-            handed_on: reader.handed_on,
+            re_exported: reader.re_exported,
         }
     }
 }
@@ -167,7 +160,7 @@ struct Reader<'a> {
     at: &'a Module,
     children: &'a BTreeSet<String>,
     used: Vec<Module>,
-    handed_on: BTreeMap<String, Module>,
+    re_exported: BTreeMap<String, Module>,
 }
 
 impl Reader<'_> {
@@ -195,20 +188,20 @@ impl Reader<'_> {
         Some(base)
     }
 
-    fn walk(&mut self, tree: &UseTree, before: &mut Vec<String>, is_handed_on: bool) {
+    fn walk(&mut self, tree: &UseTree, before: &mut Vec<String>, is_re_exported: bool) {
         match tree {
             UseTree::Path(path) => {
                 before.push(path.ident.to_string());
-                self.walk(&path.tree, before, is_handed_on);
+                self.walk(&path.tree, before, is_re_exported);
                 before.pop();
             }
             UseTree::Group(group) => {
                 for tree in &group.items {
-                    self.walk(tree, before, is_handed_on);
+                    self.walk(tree, before, is_re_exported);
                 }
             }
-            UseTree::Name(name) => self.leaf(&name.ident, &name.ident, before, is_handed_on),
-            UseTree::Rename(name) => self.leaf(&name.ident, &name.rename, before, is_handed_on),
+            UseTree::Name(name) => self.leaf(&name.ident, &name.ident, before, is_re_exported),
+            UseTree::Rename(name) => self.leaf(&name.ident, &name.rename, before, is_re_exported),
             UseTree::Glob(_) => self.used.extend(self.absolute(before)),
         }
     }
@@ -218,7 +211,7 @@ impl Reader<'_> {
         ident: &syn::Ident,
         known_as: &syn::Ident,
         before: &[String],
-        is_handed_on: bool,
+        is_re_exported: bool,
     ) {
         let mut segments = before.to_vec();
         if ident != "self" {
@@ -227,8 +220,8 @@ impl Reader<'_> {
         let Some(path) = self.absolute(&segments) else {
             return;
         };
-        if is_handed_on {
-            self.handed_on.insert(known_as.to_string(), path);
+        if is_re_exported {
+            self.re_exported.insert(known_as.to_string(), path);
         } else {
             self.used.push(path);
         }
@@ -255,8 +248,8 @@ impl<'ast> Visit<'ast> for Reader<'_> {
 
     fn visit_item_use(&mut self, item: &'ast ItemUse) {
         if !is_for_tests(&item.attrs) {
-            let is_handed_on = !matches!(item.vis, Visibility::Inherited);
-            self.walk(&item.tree, &mut Vec::new(), is_handed_on);
+            let is_re_exported = !matches!(item.vis, Visibility::Inherited);
+            self.walk(&item.tree, &mut Vec::new(), is_re_exported);
         }
     }
 
@@ -273,16 +266,16 @@ impl<'ast> Visit<'ast> for Reader<'_> {
 mod tests {
     use super::*;
 
-    fn circles(files: &[(&str, &str)]) -> Vec<Vec<String>> {
+    fn cycles(files: &[(&str, &str)]) -> Vec<Vec<String>> {
         let files = files.iter().map(|(at, text)| {
             let at = at.split("::").filter(|part| !part.is_empty());
             (at.map(str::to_owned).collect(), *text)
         });
-        ModuleArrows::of_sources(files).circles()
+        ModuleGraph::of_sources(files).cycles()
     }
 
     #[test]
-    fn circles_are_found_and_nothing_else() {
+    fn cycles_are_found_and_nothing_else() {
         let one_way = [
             ("", "mod a; mod b; pub use a::A;"),
             ("a", "use crate::b::B; pub struct A(B);"),
@@ -291,24 +284,38 @@ mod tests {
                 "pub struct B; #[cfg(test)] mod tests { use crate::a::A; }",
             ),
         ];
-        assert!(circles(&one_way).is_empty());
+        assert!(cycles(&one_way).is_empty());
         let by_path = [
             ("", "mod a; mod b;"),
             ("a", "use crate::b::B; pub struct A(B);"),
             ("b", "pub fn f(_: super::a::A) {}"),
         ];
-        assert_eq!(circles(&by_path), [["a", "b"]]);
-        let by_a_name_handed_on = [
+        assert_eq!(cycles(&by_path), [["a", "b"]]);
+        let by_a_name_re_exported = [
             ("", "mod a; mod b; pub use a::A;"),
             ("a", "use crate::b::B; pub struct A(B);"),
             ("b", "use crate::A; pub struct B(Box<A>);"),
         ];
-        assert_eq!(circles(&by_a_name_handed_on), [["a", "b"]]);
+        assert_eq!(cycles(&by_a_name_re_exported), [["a", "b"]]);
         let parent_and_child = [
             ("", "mod a;"),
             ("a", "mod b; use b::B; pub struct A(B);"),
             ("a::b", "use super::A; pub struct B(Box<A>);"),
         ];
-        assert_eq!(circles(&parent_and_child), [["a", "a::b"]]);
+        assert_eq!(cycles(&parent_and_child), [["a", "a::b"]]);
+    }
+
+    #[test]
+    fn a_cycle_through_different_files_of_a_folder_is_found() {
+        let mut files = vec![
+            ("", "mod a; mod folder;"),
+            ("a", "use crate::folder::low::L;"),
+            ("folder", "pub mod low; pub mod high;"),
+            ("folder::low", "pub struct L;"),
+            ("folder::high", "use super::low::L;"),
+        ];
+        assert!(cycles(&files).is_empty());
+        files[4].1 = "use crate::a::A;";
+        assert_eq!(cycles(&files), [["a", "folder"]]);
     }
 }

@@ -1,0 +1,46 @@
+//! Checks that the usual cargo commands share one build. `tests/features` explains how.
+
+use std::collections::BTreeSet;
+
+use crate::workspace::{cargo, packages};
+
+/// The packages of a selection, each with its version and its enabled features.
+fn resolved(selection: &str) -> BTreeSet<String> {
+    let tree = cargo(&format!(
+        "tree --locked --prefix none --format {{p}}[{{f}}] {selection}"
+    ));
+    let lines = tree.lines().filter(|line| !line.is_empty());
+    lines.map(|line| line.replace(" (*)", "")).collect()
+}
+
+/// What a selection compiles with other features than `cargo test --workspace`.
+fn compiled_again(selections: &[String]) -> Vec<String> {
+    let all = resolved("--workspace");
+    let differences = |selection: &String| -> Vec<String> {
+        let own = resolved(selection);
+        let again = own.difference(&all);
+        again.map(|one| format!("{selection}: {one}")).collect()
+    };
+    selections.iter().flat_map(differences).collect()
+}
+
+#[test]
+fn running_and_testing_enable_the_same_features() {
+    // `determinism` has no dependencies, and `releases` must remain testable without mutants.
+    let tested = packages().into_iter();
+    let tested = tested.filter(|one| !["determinism", "releases"].contains(&&*one.name));
+    let mut selections: Vec<String> = tested.map(|one| format!("-p {}", one.full_name)).collect();
+    selections.extend(["-p kraftsim-tests", "--workspace --edges no-dev"].map(str::to_owned));
+    let again = compiled_again(&selections);
+    assert!(
+        again.is_empty(),
+        "add the features of `cargo tree --workspace --format {{p}}[{{f}}]` to tests/features/Cargo.toml:\n{}",
+        again.join("\n")
+    );
+}
+
+#[test]
+fn other_features_are_noticed() {
+    let again = compiled_again(&["-p kraftsim-raft --edges no-dev".to_owned()]);
+    assert!(again.iter().any(|one| one.contains("kraftsim-releases")));
+}

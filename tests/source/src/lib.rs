@@ -1,0 +1,9 @@
+//! Checks of the source and the manifests. This crate depends on no other crate of the workspace, so it reports a long file
+//! or a cycle even while the program does not compile.
+#![cfg(test)]
+
+mod features;
+mod hygiene;
+mod layers;
+mod module_graph;
+mod workspace;
