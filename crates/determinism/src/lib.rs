@@ -5,7 +5,8 @@
 //!
 //! Reading order: [`Time`] (simulated microseconds), [`Rng`] (xoshiro256++ with named streams), [`Draws`] (a stream
 //! of numbers that can be set in advance and read back), [`Digest`] (the hash with which runs are compared), [`java`]
-//! (the visible effects of Java's collections).
+//! (the visible effects of Java's collections). The engine and the terminal also share [`visible`] (escapes that transcripts
+//! contain, and that therefore must not change) and [`unless_stopped`] (ends a run from outside).
 //!
 //! ```
 //! use determinism::{Digest, Rng, Time};
@@ -22,11 +23,15 @@ mod fingerprint;
 pub mod java;
 mod recent;
 mod rng;
+mod stop;
 mod time;
+mod visible;
 
 pub use digest::Digest;
 pub use draws::{Draw, Draws};
 pub use fingerprint::Fingerprint;
 pub use recent::RecentResults;
 pub use rng::Rng;
+pub use stop::{unless_stopped, unwind_if_stopped};
 pub use time::Time;
+pub use visible::{is_hidden, push_escape, visible};

@@ -1,7 +1,7 @@
 //! The file system of a controller: the [`Disk`] trait, with implementations in memory and on the real disk.
 //!
-//! This crate does not know Kafka's files or faults. The simulator has its own disk with faults, which implements the
-//! same trait. Paths are text with `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations
+//! This crate does not know Kafka's files. The simulator has its own disk, which implements the same trait and has the faults
+//! that [`DiskState`] and [`NamePattern`] describe. Paths are text with `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations
 //! are synchronous, as in Kafka, where the raft thread waits for them.
 //!
 //! Reading order: [`Disk`] (the operations), [`MemDisk`], [`StdDisk`], [`ReadOnlyDisk`] (a wrapper that refuses to
@@ -267,10 +267,12 @@ pub trait Disk {
 mod copy;
 mod mem;
 mod memo;
+mod name_pattern;
 pub mod path;
 mod read_only;
 pub mod regular;
 mod shared;
+mod state;
 mod std_disk;
 #[cfg(any(test, feature = "suite"))]
 pub mod suite;
@@ -281,6 +283,8 @@ pub mod tree;
 pub use copy::copy_tree;
 pub use mem::MemDisk;
 pub use memo::Memo;
+pub use name_pattern::NamePattern;
 pub use read_only::ReadOnlyDisk;
 pub use shared::{SharedFiles, SharedRange};
+pub use state::DiskState;
 pub use std_disk::StdDisk;

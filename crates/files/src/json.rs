@@ -12,13 +12,22 @@ use raft_log::batch::{Batch, RecordView};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::may_be_secret;
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use terminal::{CommandError, Console};
 
 pub use fields::{ByteStrings, Fields, Secrets};
-pub use viewer::Each;
+
+/// Serializes a list item by item, so that a long list is never in memory as JSON.
+#[derive(Debug)]
+pub struct Each<'a, T, F>(pub &'a [T], pub F);
+
+impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for Each<'a, T, F> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(&self.1))
+    }
+}
 
 /// Prints one indented document with a line end.
 pub fn print(console: &mut Console, document: &impl Serialize) -> Result<(), CommandError> {

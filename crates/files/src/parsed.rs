@@ -2,10 +2,10 @@
 
 use std::path::Path;
 
+use engine::playback::Given;
 use scenario::action::{Action, DiskAction};
 use scenario::command::Command;
 use scenario::{Problem, Scenario, parse};
-use search::Given;
 
 use super::loader::Loader;
 use super::problems::LocatedProblem;

@@ -10,7 +10,7 @@ use records::NodeId;
 use releases::Release;
 
 use super::observation::AdminChange;
-use super::source_kind::SourceKind;
+use raft_log::SourceKind;
 
 macro_rules! breaches {
     ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+);)*) => {

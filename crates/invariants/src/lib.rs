@@ -78,7 +78,6 @@ mod replica_log;
 mod responses_match;
 mod shared_batches;
 pub mod single_leader;
-mod source_kind;
 mod strict_property;
 #[cfg(test)]
 mod testing;
@@ -94,7 +93,7 @@ use invariant::Checker;
 pub use invariant::{Invariant, OwnInvariant};
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
+pub use raft_log::SourceKind;
 pub use shared_batches::SharedBatches;
-pub use source_kind::SourceKind;
 pub use strict_property::StrictProperty;
 pub use violation::Violation;

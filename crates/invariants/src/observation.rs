@@ -16,7 +16,7 @@ use releases::raft::SnapshotAlignment;
 
 use super::admin_model::{Request, Response, Server};
 use super::content::CommittedBatch;
-use super::source_kind::SourceKind;
+use raft_log::SourceKind;
 
 /// An event or a state change on one node.
 #[derive(Clone, Copy, Debug)]

@@ -6,6 +6,7 @@
 
 pub mod api_error;
 pub mod controller;
+pub mod delivery;
 mod endpoints;
 pub mod message;
 mod message_digest;

@@ -34,6 +34,7 @@ pub mod log;
 pub mod partition_metadata;
 pub mod quorum_state;
 mod safety_steps;
+mod source_kind;
 mod text;
 mod varint;
 
@@ -41,4 +42,5 @@ pub use corrupt::{Corrupt, Damage};
 pub use disk::{Memo, SharedFiles};
 pub use file::ReadError;
 pub use file_kind::FileKind;
+pub use source_kind::SourceKind;
 pub use text::quoted;

@@ -12,7 +12,6 @@ mod edits;
 mod facts;
 mod inventory;
 mod journey;
-mod load;
 mod loss;
 mod outcome;
 mod plan;
@@ -33,7 +32,6 @@ pub use facts::{QuorumFacts, level_name};
 pub use inventory::{
     Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list,
 };
-pub use load::{FoundDirectory, LoadedNode, WantIn, load};
 pub use loss::{Loss, LossCause};
 pub use outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
@@ -47,3 +45,4 @@ pub use run::{first_leader, rehearse, rehearse_against};
 pub use timings::{Ending, RunKey, Timings};
 pub use tools::ToolOutput;
 pub use words::{on, sequence};
+pub use world::{FoundDirectory, LoadedNode, WantIn, load};

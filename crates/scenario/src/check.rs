@@ -20,9 +20,9 @@ use crate::action::{
 };
 use crate::condition::{Condition, Fact};
 use crate::duration;
+use crate::invariant_ids::LIVENESS;
 use crate::nearest;
 use crate::{Problem, Span, Spanned, feature_level};
-use invariants::LIVENESS_PROPERTIES;
 
 /// How much a wall clock gains or loses in a second at most.
 const MAX_CLOCK_GAIN: Time = Time::from_millis(500);
@@ -481,7 +481,7 @@ fn is_kept(name: &Spanned<String>, kept: &[String], keeps: &str) -> Checked {
 /// Only invariants that are checked by waiting can follow `else`.
 fn judged(broken: &Else) -> Checked {
     let Some(id) = broken else { return Ok(()) };
-    let known = || LIVENESS_PROPERTIES.iter().map(|judged| judged.id);
+    let known = || LIVENESS.iter().copied();
     if known().any(|known| known == id.value) {
         return Ok(());
     }

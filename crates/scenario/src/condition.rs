@@ -4,7 +4,7 @@ use records::NodeId;
 
 use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
-use invariants::SourceKind;
+use raft_log::SourceKind;
 
 /// A question about the world, which has a yes-or-no answer after every event. All its clauses must hold:
 /// `CLAUSE and CLAUSE`.

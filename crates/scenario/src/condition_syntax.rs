@@ -14,7 +14,7 @@ use super::known as words;
 use super::nodes::{node, nodes};
 use super::token::{quoted, word_or_quoted};
 use crate::condition::{Clause, Condition, Count, Fact, On, PartitionState, Sense};
-use invariants::SourceKind;
+use raft_log::SourceKind;
 
 /// Parses a condition: clauses with `and` between them.
 pub(crate) fn condition(input: &mut Input<'_>) -> Parsed<Condition> {

@@ -7,10 +7,10 @@ use records::metadata::RecordKind;
 use releases::{QUIRKS, is_known_key};
 
 use crate::action::RELEASE_VERSION;
+use crate::invariant_ids::{BUGS, INVARIANTS};
 use crate::nearest::{nearest, nearest_key};
 use crate::{Problem, Span, Spanned};
-use invariants::Invariants;
-use world::NamePattern;
+use disk::NamePattern;
 
 /// Names of the records of the metadata log, in both forms that Kafka uses.
 pub(super) fn records() -> impl Iterator<Item = &'static str> {
@@ -57,12 +57,15 @@ pub(super) fn property(key: &Spanned<String>) -> Result<(), Problem> {
 
 /// Checks the id of an invariant, or of a bug that violates an invariant.
 pub(super) fn violation(id: &Spanned<String>) -> Result<(), Problem> {
-    if !Invariants::named(&id.value).is_empty() {
+    if INVARIANTS
+        .iter()
+        .chain(BUGS)
+        .any(|known| *known == id.value)
+    {
         return Ok(());
     }
-    let catalogue = Invariants::catalogue();
     let bugs = QUIRKS.iter().map(|quirk| quirk.id);
-    let ids = catalogue.iter().map(|(known, ..)| *known).chain(bugs);
+    let ids = INVARIANTS.iter().copied().chain(bugs);
     let what = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
     Err(suggesting(
         Problem::new(id.span.clone(), what),

@@ -26,6 +26,7 @@ pub mod document;
 pub mod duration;
 mod file_ref;
 mod grammar;
+mod invariant_ids;
 mod known;
 pub mod limits;
 pub mod moment;

@@ -4,7 +4,8 @@ use releases::{Mutant, Quirk, Rules};
 
 use super::attribution::{Evidence, Subject, attribute};
 use super::failure::Failure;
-use super::shrink::{Given, files_of};
+use super::shrink::files_of;
+use crate::Given;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
 use invariants::Violation;

@@ -41,9 +41,10 @@ mod tests;
 
 pub use attribution::{Evidence, Subject, attribute, is_independent_of_mutants};
 pub use cause::cause_of_violation;
+pub use engine::playback::Given;
 pub use failure::Failure;
 pub(crate) use known_bugs::known_causes_of_seed;
 pub use known_bugs::{known_bugs, known_causes, triage};
-pub use shrink::{EFFORT, FirstOf, Given, Shrunk, one_by_one, shrink, shrink_violation};
+pub use shrink::{EFFORT, FirstOf, Shrunk, one_by_one, shrink, shrink_violation};
 pub use signature::Signature;
 pub use sweep::{Sweep, SweepEnding, SweepPoint, SweepRun};

@@ -1,13 +1,11 @@
 //! Delta debugging of a scenario: what can be taken away, is.
 
-use std::collections::BTreeMap;
-
 use determinism::Time;
 
 use super::failure::Failure;
 use super::may_go::{MayGo, majority_keeps_its_disks};
 use super::script::{Script, commands_of};
-use engine::playback::{Options, Trial, trial};
+use engine::playback::{Given, Options, Trial, trial};
 use engine::run::Files;
 use invariants::Violation;
 use scenario::Problem;
@@ -29,9 +27,6 @@ const STEPS: [Time; 5] = [
 ];
 /// How much longer than the last run that failed another may take.
 const LONGER: Time = Time::from_secs(2);
-
-/// What stands at the paths that a scenario's `load` names.
-pub type Given = BTreeMap<String, Files>;
 
 /// Asks for the first of so many candidates that fails as it should. Whoever answers may try several at once.
 pub type FirstOf<'a> = dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;

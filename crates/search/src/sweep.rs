@@ -8,7 +8,8 @@ use records::NodeId;
 
 use super::failure::Failure;
 use super::script::action_of;
-use super::shrink::{Given, files_of};
+use super::shrink::files_of;
+use crate::Given;
 use engine::describe::without_numbers;
 use engine::observer::{JournalEntry, JournalEvent};
 use engine::playback::{Options, ScenarioOutcome, run};

@@ -2,8 +2,8 @@
 
 use std::{fmt, io};
 
+use determinism::visible;
 use disk::tree::NotRead;
-use engine::describe::visible;
 
 /// Maximum number of unread entries that are listed one by one. The rest is counted.
 pub const MAX_LISTED: usize = 20;

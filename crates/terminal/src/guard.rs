@@ -6,7 +6,7 @@
 
 use std::io::{self, Write};
 
-use engine::describe::{is_hidden, push_escape};
+use determinism::{is_hidden, push_escape};
 
 use crate::Style;
 

@@ -6,7 +6,7 @@ use records::NodeId;
 use super::World;
 use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_OF_BROKERS};
 use super::pending_message::{Carried, Envelope};
-use super::wire::Wire;
+use protocol::delivery::Wire;
 use protocol::transit;
 use quorum_controller::ControllerRequest;
 

@@ -3,7 +3,7 @@
 //! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, cuts, lost
 //! messages), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
 //! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `asking` (requests of an
-//! administrator), [`TraceEvent`] (recorded messages and disk operations).
+//! administrator), [`TraceEvent`] (recorded messages and disk operations), [`load()`] (copies a real node's directories onto a disk).
 
 mod administrator;
 mod admission;
@@ -16,6 +16,7 @@ mod disk;
 mod event;
 mod fingerprint;
 mod in_flight;
+mod load;
 mod lost_request;
 mod machine;
 mod manual;
@@ -28,17 +29,17 @@ mod scheduler;
 mod sending;
 mod slab;
 mod trace;
-mod wire;
 mod world;
 
 pub use self::disk::{DiskFault, DiskState, FaultEffect, FileView, NamePattern, SimDisk};
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
+pub use load::{FoundDirectory, LoadedNode, WantIn, is_metadata_log, load};
 pub use machine::{Down, EPOCH_MS, Machine};
-pub use network::{Direction, Fate, LinkState, MessageFate, MessageRule, Network, Resolved};
+pub use network::{Direction, Fate, LinkState, MessageRule, Network, Resolved};
 pub use pending_message::PendingMessage;
 pub use process::STOP_LIMIT;
+pub use protocol::delivery::{MessageFate, Wire};
 pub use schedule::SCOPE_TARGET;
 pub use trace::{Detail, TraceEvent};
-pub use wire::Wire;
 pub use world::World;

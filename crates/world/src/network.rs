@@ -1,6 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Rng, Time};
+use protocol::delivery::MessageFate;
 use records::NodeId;
 
 /// A late message holds up those behind it for at most this time. Then its request has timed out, with Kafka's default settings, and the
@@ -37,18 +38,6 @@ pub struct MessageRule {
     /// Number of messages that are lost or late after that; `u64::MAX` means all.
     pub count: u64,
     pub fate: MessageFate,
-}
-
-/// What happens to single messages.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MessageFate {
-    /// `drop …`: the message is lost.
-    Dropped,
-    /// `delay …`: the message arrives so much later, and so do the messages behind it: a connection keeps their order.
-    Delayed(Time),
-    /// `strand …`: the connection of the message breaks. A request arrives so much later, and newer ones can overtake it; a
-    /// response never arrives. The sender of the request learns that the connection is lost.
-    Stranded(Time),
 }
 
 impl MessageRule {

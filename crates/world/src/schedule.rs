@@ -15,7 +15,7 @@ use super::machine::{Down, Machine, ProcessState};
 use super::pending_message::{Carried, Envelope};
 use super::scheduler::{Next, Order, Scheduler};
 use super::trace::TraceEvent;
-use super::wire::Wire;
+use protocol::delivery::Wire;
 use protocol::transit;
 
 /// The target of the tracing spans with the simulated time and the node. A subscriber must always enable it.

@@ -15,9 +15,9 @@ use super::pending_message::Envelope;
 use super::scheduler::{Scheduler, Seeded};
 use super::slab::Slab;
 use super::trace::{Detail, TraceBuffer, TraceEvent};
-use super::wire::Wire;
 use crate::Network;
 use crate::SimDisk;
+use protocol::delivery::Wire;
 
 /// Default delay of a link.
 const LINK_DELAY: Time = Time::from_millis(5);

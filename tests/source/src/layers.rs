@@ -5,19 +5,17 @@ use crate::workspace::{Package, packages, root};
 
 /// The crates in layers. A crate may use those of earlier layers only.
 const LAYERS: &[&[&str]] = &[
-    &["determinism", "disk", "simulations"],
-    &["records"],
-    &["raft-log", "releases"],
+    &["determinism", "simulations"],
+    &["disk", "records"],
+    &["raft-log", "releases", "terminal"],
     &["config", "listener", "protocol"],
-    &["image", "raft", "storage-tool"],
+    &["image", "raft", "storage-tool", "scenario"],
     &["quorum-controller"],
     &["node"],
     &["world", "invariants", "server"],
-    &["scenario", "live"],
-    &["engine"],
-    &["search", "terminal"],
+    &["engine", "live"],
+    &["search", "files"],
     &["rehearse", "viewer"],
-    &["files"],
     &["drive", "campaign", "tui"],
     &["cli", "simulator"],
     &["kraftsim"],
@@ -26,7 +24,8 @@ const LAYERS: &[&[&str]] = &[
 /// The crates below the engine may use only these.
 const ALLOWED: &[(&str, &str)] = &[
     ("determinism", ""),
-    ("disk", ""),
+    ("disk", "determinism"),
+    ("terminal", "determinism disk"),
     ("records", "determinism"),
     ("raft-log", "determinism disk records"),
     ("releases", "records"),
@@ -65,12 +64,19 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
     (
         "scenario",
-        "determinism disk invariants quorum-controller raft-log records releases world",
+        "determinism disk protocol raft-log records releases",
     ),
 ];
 
 /// Dependencies of other crates that the layers would allow, and the design does not.
-const FORBIDDEN: &[(&str, &str)] = &[("rehearse", "terminal"), ("viewer", "terminal")];
+const FORBIDDEN: &[(&str, &str)] = &[
+    ("engine", "terminal"),
+    ("search", "terminal"),
+    ("rehearse", "terminal"),
+    ("rehearse", "files"),
+    ("viewer", "terminal"),
+    ("viewer", "files"),
+];
 
 /// Libraries that only the outer crates may use, with these crates.
 const EDGE: &[(&str, &[&str])] = &[

@@ -4,7 +4,7 @@ use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
 use super::record::{control_record, record};
-use super::visible::visible;
+use determinism::visible;
 
 /// One record of a batch, as text.
 #[derive(Clone, Debug, PartialEq, Eq)]

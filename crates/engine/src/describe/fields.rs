@@ -11,7 +11,7 @@ use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
 
 use super::one_line::OneLine;
-use super::visible::visible;
+use determinism::visible;
 use scenario::is_secret;
 
 /// A field of a record, with its position.

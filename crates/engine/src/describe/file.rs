@@ -3,7 +3,7 @@ use raft_log::batch::{Batch, read_batches};
 use raft_log::log::{check_offsets, offset_in_name};
 
 use super::batch::batch_lines;
-use super::visible::visible;
+use determinism::visible;
 
 /// Maximum number of records that are described one by one.
 const NAMED_RECORDS: usize = 8;

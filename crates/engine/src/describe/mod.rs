@@ -13,15 +13,14 @@ mod nodes;
 mod one_line;
 mod record;
 pub mod shell;
-mod visible;
 mod without_numbers;
 
 pub use batch::{RecordLine, batch_lines};
 pub use counted::counted;
+pub use determinism::{is_hidden, push_escape, visible};
 pub use fields::{RecordField, record_fields};
 pub use file::file;
 pub use nodes::nodes;
 pub(crate) use record::{config_of, config_value};
 pub use record::{control_record, feature_level, record};
-pub use visible::{is_hidden, push_escape, visible};
 pub use without_numbers::without_numbers;

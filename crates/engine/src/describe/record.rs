@@ -3,7 +3,7 @@ use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::one_line::OneLine;
-use super::visible::visible;
+use determinism::visible;
 use scenario::is_secret;
 
 /// `metadata.version 33 (4.4-IV2)`, `group.version 1`.

@@ -37,3 +37,6 @@ pub use session::Session;
 pub use trial::{Trial, attempt, finished, finished_with_warnings, trial};
 
 pub use crate::run::Files;
+
+/// The files at each path that a scenario's `load` names.
+pub type Given = std::collections::BTreeMap<String, Files>;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use config::ServerConfig;
 use disk::tree::{Budget, NotRead, read_tree};
 use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
-use rehearse::{FoundDirectory, WantIn};
+use world::{FoundDirectory, WantIn};
 
 use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, Placed};

@@ -9,7 +9,7 @@ use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree}
 use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
-use rehearse::{FoundDirectory, WantIn};
+use world::{FoundDirectory, WantIn};
 
 use super::metadata_logs::{self, MetadataLogs};
 use crate::archive;

@@ -3,8 +3,8 @@
 use config::ServerConfig;
 use disk::tree::Budget;
 use records::NodeId;
-use rehearse::{LoadedNode, load};
 use releases::Rules;
+use world::{LoadedNode, load};
 
 use super::container::image::Image;
 use super::container::mounts::Mount;

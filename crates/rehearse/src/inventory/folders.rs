@@ -10,8 +10,8 @@ use super::contents::Contents;
 use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage};
 use super::source::Source;
-use crate::load::is_metadata_log;
 use crate::plan::PlannedNode;
+use world::is_metadata_log;
 use world::{Machine, World};
 
 /// A folder such as `orders-0`.

@@ -32,8 +32,8 @@ use self::history::History;
 pub use self::live::{Skew, catch_up};
 pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::source::{Source, original_segment};
-use super::load::is_metadata_log;
 use super::plan::Plan;
+use world::is_metadata_log;
 
 /// What the nodes of a plan hold before the first start. It is read once, and serves all seeds and recovery procedures.
 #[derive(Clone, Debug, Default)]

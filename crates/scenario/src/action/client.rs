@@ -1,4 +1,4 @@
-use quorum_controller::request::Execution;
+use protocol::controller::Execution;
 use records::NodeId;
 use releases::Release;
 

@@ -2,7 +2,7 @@ use records::NodeId;
 use releases::Release;
 
 use crate::Spanned;
-use world::Wire;
+use protocol::delivery::Wire;
 
 /// A command that describes the world.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 use determinism::Time;
 
 use super::Nodes;
-use world::DiskState;
+use disk::DiskState;
 
 /// A change of a machine itself. Its process goes on.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Requests about topics, configs, security and brokers, with all their options.
 
-use quorum_controller::request::{
+use protocol::controller::{
     AclBinding, AclFilter, BrokerWish, ConfigChange, ConfigResource, ElectionKind, Execution,
     FactorChange, QuotaEntity,
 };

@@ -24,7 +24,7 @@ pub use metadata::{Incarnation, MetadataRequest, WrongEpoch};
 pub use network::{LinkEnds, MessageKind, NetworkAction, Which};
 pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PowerLoss, ProcessAction};
-pub use world::MessageFate;
+pub use protocol::delivery::MessageFate;
 
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]

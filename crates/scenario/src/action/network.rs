@@ -2,7 +2,7 @@ use determinism::Time;
 
 use super::{NodeSelector, Nodes};
 use crate::Spanned;
-use world::MessageFate;
+use protocol::delivery::MessageFate;
 
 /// A change of the network links.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use proptest::collection::vec;
 use proptest::option;
 use proptest::prelude::*;
 use proptest::sample::select;
-use quorum_controller::request::Execution;
+use protocol::controller::Execution;
 use records::NodeId;
 use releases::Release;
 
@@ -23,9 +23,9 @@ use crate::verbs::network::MESSAGE_KINDS;
 use crate::verbs::process::OPERATIONS;
 use crate::verbs::time::{Else, Timing, WriteUntil};
 use crate::{Command, Scenario, ScenarioLine, Spanned, Statement};
-use invariants::SourceKind;
-use world::DiskState;
-use world::Wire;
+use disk::DiskState;
+use protocol::delivery::Wire;
+use raft_log::SourceKind;
 
 type Made<T> = BoxedStrategy<T>;
 

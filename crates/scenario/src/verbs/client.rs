@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use quorum_controller::request::Execution;
+use protocol::controller::Execution;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 

@@ -13,7 +13,7 @@ use crate::grammar::{
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
 use crate::{Spanned, moment};
-use world::Wire;
+use protocol::delivery::Wire;
 
 const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
     ("static", QuorumKind::Static),

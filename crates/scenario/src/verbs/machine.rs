@@ -9,7 +9,7 @@ use crate::action::{ClockChange, MachineAction};
 use crate::duration;
 use crate::grammar::{Input, Parsed, after, keyword, time};
 use crate::nodes::nodes;
-use world::DiskState;
+use disk::DiskState;
 
 /// Parses a command of this group.
 pub(crate) fn machine(input: &mut Input<'_>) -> Parsed<MachineAction> {

@@ -1,6 +1,6 @@
 //! Parses a [`MetadataRequest`].
 
-use quorum_controller::request::{
+use protocol::controller::{
     Acl, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
     FactorChange, QuotaEntity, ResourceKind,
 };

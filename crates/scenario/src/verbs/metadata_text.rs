@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display};
 
-use quorum_controller::request::{
+use protocol::controller::{
     AclBinding, AclFilter, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind,
     Execution, FactorChange, QuotaEntity, ResourceKind,
 };

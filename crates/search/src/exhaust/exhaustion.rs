@@ -7,8 +7,9 @@ use scenario::{Problem, Scenario};
 use super::bounds::{Bounds, Budget};
 use super::deviation::{advance, look_ahead};
 use super::walk::{NOTICE_TIME, Reductions, Searched, State, Walk};
+use crate::Given;
 use crate::cluster::{Cluster, Supervision};
-use crate::shrink::{Given, files_of};
+use crate::shrink::files_of;
 
 /// Why a search cannot begin at the end of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

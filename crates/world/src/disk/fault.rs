@@ -1,61 +1,4 @@
-use std::fmt;
-
-use disk::Operation;
-
-/// The files that a fault affects: a file name, in which `*` matches any characters.
-///
-/// A name also matches the temporary file. Kafka writes `quorum-state` as `quorum-state.tmp` and renames it, so "the
-/// third sync of quorum-state" means a sync of the temporary file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NamePattern(String);
-
-impl NamePattern {
-    /// A pattern in the form that scenarios use.
-    pub fn new(text: &str) -> Self {
-        NamePattern(text.to_owned())
-    }
-
-    /// A pattern for every file.
-    pub fn any() -> Self {
-        NamePattern::new("*")
-    }
-
-    /// Whether the pattern matches the file or directory at `path`.
-    pub fn matches(&self, path: &str) -> bool {
-        let name = path.rsplit('/').next().unwrap_or(path);
-        glob(self.0.as_bytes(), name.as_bytes())
-            || name
-                .strip_suffix(".tmp")
-                .is_some_and(|whole| glob(self.0.as_bytes(), whole.as_bytes()))
-    }
-}
-
-impl fmt::Display for NamePattern {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-/// The number of steps is at most the product of both lengths, because only the last `*` is ever extended.
-fn glob(pattern: &[u8], name: &[u8]) -> bool {
-    let (mut at, mut in_name) = (0, 0);
-    let mut star = None;
-    while in_name < name.len() {
-        if pattern.get(at) == Some(&b'*') {
-            star = Some((at + 1, in_name));
-            at += 1;
-        } else if pattern.get(at) == Some(&name[in_name]) {
-            at += 1;
-            in_name += 1;
-        } else if let Some((behind, taken)) = star {
-            star = Some((behind, taken + 1));
-            (at, in_name) = (behind, taken + 1);
-        } else {
-            return false;
-        }
-    }
-    pattern[at..].iter().all(|byte| *byte == b'*')
-}
+use disk::{NamePattern, Operation};
 
 /// The effect of a fault. It replaces the operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,20 +48,5 @@ impl DiskFault {
             None => operation.changes_disk(),
         };
         kind && self.name.matches(path)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::NamePattern;
-
-    #[test]
-    fn a_name_stands_for_its_temporary_and_a_star_for_anything() {
-        let state = NamePattern::new("quorum-state");
-        assert!(state.matches("/d/quorum-state") && state.matches("/d/quorum-state.tmp"));
-        assert!(!state.matches("/quorum-state/x") && !state.matches("/d/quorum-state2"));
-        let log = NamePattern::new("*.log");
-        assert!(log.matches("/d/00000000000000000000.log") && !log.matches("/d/x.logs"));
-        assert!(NamePattern::any().matches("/d/anything"));
     }
 }

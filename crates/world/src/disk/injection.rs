@@ -6,7 +6,21 @@ use disk::{DiskError, Operation, Result};
 
 use super::fault::FaultEffect;
 use super::sim_disk::{Power, SimDisk, failed};
-use super::state::DiskState;
+use disk::DiskState;
+
+pub(super) const NO_SPACE: &str = "no space left on device";
+
+/// Why a disk in this state refuses an operation; `None` if it does not. An append to a full disk is refused by [`SimDisk`]
+/// itself, after a part of it.
+fn refusal(state: DiskState, operation: Operation) -> Option<&'static str> {
+    match (state, operation) {
+        // The directories of a controller exist after its first start.
+        (_, Operation::CreateDirectory) => None,
+        (DiskState::Full, Operation::Create) => Some(NO_SPACE),
+        (DiskState::ReadOnly, changes) if changes.changes_disk() => Some("read-only file system"),
+        _ => None,
+    }
+}
 
 impl SimDisk {
     /// Counts the operation, and returns an error if a fault is due.
@@ -40,7 +54,7 @@ impl SimDisk {
             if let DiskState::Slow(by) = self.disk_state {
                 self.lag += by;
             }
-            if let Some(reason) = self.disk_state.refuses(operation) {
+            if let Some(reason) = refusal(self.disk_state, operation) {
                 self.errors += 1;
                 self.note_fault(reason, operation);
                 return Err(failed(operation, path, reason));

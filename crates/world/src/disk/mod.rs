@@ -15,12 +15,11 @@ mod names;
 mod operations;
 mod sharing;
 mod sim_disk;
-mod state;
 #[cfg(test)]
 mod tests;
 mod view;
 
-pub use fault::{DiskFault, FaultEffect, NamePattern};
+pub use disk::{DiskState, NamePattern};
+pub use fault::{DiskFault, FaultEffect};
 pub use sim_disk::SimDisk;
-pub use state::DiskState;
 pub use view::FileView;

@@ -4,9 +4,10 @@ use bytes::Bytes;
 use disk::{Disk, DiskError, Entry, EntryKind, Operation, Result, SharedFiles, Via, path as paths};
 
 use super::file::{File, Mode};
+use super::injection::NO_SPACE;
 use super::names::{Name, below, direct, is_root, key, prefix_of};
 use super::sim_disk::{SimDisk, failed};
-use super::state::{DiskState, NO_SPACE};
+use disk::DiskState;
 
 impl Disk for SimDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {

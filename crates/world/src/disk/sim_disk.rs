@@ -10,7 +10,7 @@ use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
 use super::names::{Name, below, is_root, is_shareable, key, prefix_of};
-use super::state::DiskState;
+use disk::DiskState;
 
 /// The disk of a machine, in memory.
 ///

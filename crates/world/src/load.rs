@@ -8,7 +8,7 @@ use raft_log::FileKind;
 use raft_log::batch::first_unsupported;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
-use world::SimDisk;
+use crate::disk::SimDisk;
 
 /// A file that is none of a controller's is copied up to this size, in bytes.
 const MAX_BYTES_OF_OTHERS: u64 = 1 << 20;
@@ -146,7 +146,7 @@ impl LoadedNode {
 }
 
 /// Whether a folder is the metadata log, or a renamed one such as `__cluster_metadata-0.bak`.
-pub(super) fn is_metadata_log(folder: &str) -> bool {
+pub fn is_metadata_log(folder: &str) -> bool {
     folder.starts_with(METADATA_LOG_DIR_NAME)
 }
 

@@ -1,7 +1,6 @@
 use std::fmt;
 
 use determinism::Time;
-use disk::Operation;
 
 /// A state of the whole disk. It lasts until somebody changes it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -16,24 +15,6 @@ pub enum DiskState {
     /// `slow 20ms`: every operation takes so long. The thread that waits for it does nothing else.
     Slow(Time),
 }
-
-impl DiskState {
-    /// Why the disk refuses an operation; `None` if it does not. An append to a full disk is refused by [`crate::SimDisk`]
-    /// itself, after a part of it.
-    pub(super) fn refuses(self, operation: Operation) -> Option<&'static str> {
-        match (self, operation) {
-            // The directories of a controller exist after its first start.
-            (_, Operation::CreateDirectory) => None,
-            (DiskState::Full, Operation::Create) => Some(NO_SPACE),
-            (DiskState::ReadOnly, changes) if changes.changes_disk() => {
-                Some("read-only file system")
-            }
-            _ => None,
-        }
-    }
-}
-
-pub(super) const NO_SPACE: &str = "no space left on device";
 
 impl fmt::Display for DiskState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

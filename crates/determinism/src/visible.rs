@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 /// the order of letters, or are invisible.
 ///
 /// ```
-/// use engine::describe::visible;
+/// use determinism::visible;
 /// assert_eq!(visible("a\u{1b}[2Jb\n"), "a\\u001b[2Jb\\n");
 /// ```
 pub fn visible(text: &str) -> Cow<'_, str> {

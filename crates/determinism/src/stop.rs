@@ -1,0 +1,36 @@
+//! Ends runs early, for a program that got a signal.
+//!
+//! A stopped run never returns to the code that drives it: the stack unwinds up to [`unless_stopped`]. So no loop can wait for a
+//! run that has stopped, and no result is computed from half a run.
+
+use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+thread_local! {
+    static STOPS: Cell<fn() -> bool> = const { Cell::new(|| false) };
+}
+
+/// The payload with which a stopped run unwinds.
+struct Stopped;
+
+/// Calls `runs` on this thread. Soon after `stops` returns true, the run in it ends, and the result is `None`.
+///
+/// Whatever `runs` has changed is then left as it was in the middle of that run. Stopping needs `panic = "unwind"`, the default.
+pub fn unless_stopped<R>(stops: fn() -> bool, runs: impl FnOnce() -> R) -> Option<R> {
+    let before = STOPS.replace(stops);
+    let result = catch_unwind(AssertUnwindSafe(runs));
+    STOPS.set(before);
+    match result {
+        Ok(result) => Some(result),
+        Err(payload) if payload.is::<Stopped>() => None,
+        Err(panic) => resume_unwind(panic),
+    }
+}
+
+/// Unwinds to the innermost [`unless_stopped`] of this thread, if its function says to stop.
+pub fn unwind_if_stopped() {
+    if STOPS.get()() {
+        // Unlike `panic!`, this prints nothing.
+        resume_unwind(Box::new(Stopped));
+    }
+}

@@ -1,0 +1,37 @@
+//! The ids that a scenario can name. They are listed here, so that the language does not depend on the checkers and on the model
+//! below them. A test compares the lists with the checkers.
+
+pub(crate) const INVARIANTS: &[&str] = &[
+    "BOOT-1", "BOOT-2", "BOOT-3", "BRK-1", "BRK-2", "BRK-3", "CB-1", "CB-2", "CB-3", "DUR-1",
+    "DUR-2", "DUR-3", "EXIT-1", "EXIT-2", "FEAT-1", "FEAT-2", "LDR-1", "LDR-2", "LDR-3", "LDR-4",
+    "LIN-1", "LIN-2", "LIN-3", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4", "LIVE-5", "LOG-1", "LOG-2",
+    "LOG-3", "Q-1", "SNAP-1", "SNAP-2", "SNAP-3", "SNAP-4", "SNAP-5", "SNAP-6", "TOOL-1", "TOOL-2",
+    "TXN-1",
+];
+
+/// The invariants that are checked by waiting.
+pub(crate) const LIVENESS: &[&str] = &["LDR-3", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4"];
+
+/// The bugs that stand for the invariants that find them.
+pub(crate) const BUGS: &[&str] = &["KAFKA-14155", "KAFKA-15489", "KAFKA-19964", "KAFKA-20839"];
+
+#[cfg(test)]
+mod tests {
+    use invariants::{Invariants, LIVENESS_PROPERTIES};
+
+    use super::*;
+
+    #[test]
+    fn the_ids_are_those_of_the_checkers() {
+        let catalogue = Invariants::catalogue();
+        let ids: Vec<&str> = catalogue.iter().map(|(id, ..)| *id).collect();
+        assert_eq!(INVARIANTS, ids);
+        assert_eq!(LIVENESS, LIVENESS_PROPERTIES.map(|one| one.id));
+        let sources = catalogue.iter().map(|(.., source)| source);
+        let words = sources.flat_map(|source| source.split([' ', ';', ',', '(', ')']));
+        let mut bugs: Vec<&str> = words.filter(|word| word.starts_with("KAFKA-")).collect();
+        bugs.sort_unstable();
+        bugs.dedup();
+        assert_eq!(BUGS, bugs);
+    }
+}
