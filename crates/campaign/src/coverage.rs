@@ -8,7 +8,7 @@ use disk::regular;
 use engine::describe::visible;
 use files::format_version;
 use files::limits::MAX_COVERAGE_BYTES;
-use files::new_folder::replace_file;
+use files::new_folder::save_file;
 use terminal::Diagnosis;
 
 use crate::counts::Counts;
@@ -102,7 +102,7 @@ impl AllRuns {
         }
         let lines = self.0.iter();
         let lines = lines.map(|(Point { kind, what }, seeds)| format!("{seeds}\t{kind}\t{what}\n"));
-        replace_file(path, &format_version::with_header(lines)).map_err(|error| {
+        save_file(path, &format_version::with_header(lines)).map_err(|error| {
             Diagnosis::new(format!("the coverage cannot be written: {error}"))
                 .at(path.display().to_string())
                 .advice("--coverage needs a file in an existing folder; you must be allowed to write to both")

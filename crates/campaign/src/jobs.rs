@@ -61,10 +61,7 @@ impl Jobs {
         items: Vec<T>,
         run: impl Fn(T) -> R + Sync + Send,
     ) -> Vec<Option<R>> {
-        let run = |item| {
-            let result = (!self.interrupted()).then(|| until_interrupted(|| run(item)));
-            result.filter(|_| !self.interrupted())
-        };
+        let run = |item| (!self.interrupted()).then(|| until_interrupted(|| run(item)))?;
         let all = || items.into_par_iter().map(run).collect();
         self.install(all)
     }
@@ -108,6 +105,9 @@ impl Jobs {
                         // Otherwise the other jobs would go on to the end, and none of their results would be taken.
                         let result =
                             catch_unwind(AssertUnwindSafe(|| until_interrupted(|| run(number))));
+                        let Some(result) = result.transpose() else {
+                            return;
+                        };
                         if self.interrupted() || sender.send((number, result)).is_err() {
                             return;
                         }
@@ -164,7 +164,7 @@ impl Jobs {
         (0..count).step_by(at_once).find_map(|from| {
             let portion = from..count.min(from + at_once);
             let is_wanted = |at: &usize| {
-                !self.interrupted() && until_interrupted(|| is_wanted(*at)) && !self.interrupted()
+                !self.interrupted() && until_interrupted(|| is_wanted(*at)) == Some(true)
             };
             let first = || portion.into_par_iter().find_first(is_wanted);
             self.install(first)

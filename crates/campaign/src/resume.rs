@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::coverage::text_of_earlier_runs;
 use super::seeds::Seeds;
 use files::format_version;
-use files::new_folder::replace_file;
+use files::new_folder::save_file;
 use terminal::Diagnosis;
 
 const FILE_NAME: &str = "seeds-that-ran.txt";
@@ -68,7 +68,7 @@ impl RanSeeds {
         });
         let folder = self.path.parent().map_or(Ok(()), fs::create_dir_all);
         let written =
-            folder.and_then(|()| replace_file(&self.path, &format_version::with_header(lines)));
+            folder.and_then(|()| save_file(&self.path, &format_version::with_header(lines)));
         written.map_err(|error| {
             Diagnosis::new(format!("the seeds that ran cannot be noted: {error}"))
                 .at(self.path.display().to_string())

@@ -8,7 +8,7 @@ use std::str::FromStr;
 use engine::describe::visible;
 use files::format_version;
 use files::limits::MAX_SHARD_BYTES;
-use files::new_folder::replace_file;
+use files::new_folder::save_file;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use terminal::Diagnosis;
@@ -160,7 +160,7 @@ impl ShardFile {
     pub fn write(&self, path: &Path) -> Result<(), Diagnosis> {
         let text = serde_json::to_string(self).expect("a summary has only strings as keys");
         let text = with_checksum(&text[1..]) + "\n";
-        replace_file(path, &text).map_err(|error| {
+        save_file(path, &text).map_err(|error| {
             Diagnosis::new(format!("the shard cannot be written: {error}"))
                 .at(path.display().to_string())
                 .advice("--out needs a file in an existing folder; you must be allowed to write to both")

@@ -11,7 +11,7 @@ use invariants::Violation;
 use raft_log::batch::{Batch, RecordView};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
-use releases::may_be_secret;
+use scenario::is_secret;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
@@ -83,7 +83,11 @@ fn unreadable(reason: &str) -> Value {
 /// A metadata record.
 pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     let secrets = match &record.record {
-        MetadataRecord::Config(config) if !may_be_secret(&config.name) => Secrets::Shown,
+        MetadataRecord::Config(config)
+            if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()) =>
+        {
+            Secrets::Shown
+        }
         _ => secrets,
     };
     let mut fields = Fields::new(secrets);

@@ -17,6 +17,7 @@ pub mod new_folder;
 pub mod parsed;
 pub mod problems;
 pub mod recorded;
+mod replace;
 pub mod scenarios;
 pub mod system_draws;
 pub mod text_file;

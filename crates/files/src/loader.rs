@@ -12,7 +12,7 @@ use engine::playback::Files;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 
-use super::scenarios::folder_of;
+use super::replace::folder_of;
 use crate::archive;
 use crate::limits::MAX_RECORDING_BYTES;
 use crate::recorded;

@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::io::{self, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use disk::path::{Misplaced, below};
@@ -15,6 +15,9 @@ use disk::{Disk, EntryKind, path};
 use engine::describe::visible;
 
 use terminal::{Console, Diagnosis};
+
+use crate::replace::temporary;
+pub use crate::replace::{replace_file, save_file};
 
 /// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -167,13 +170,7 @@ pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
 
 /// Creates a file in a folder, and removes it at once.
 fn try_to_write(folder: &Path) -> io::Result<()> {
-    let path = folder.join(format!(".kraftsim.{}.tmp", std::process::id()));
-    match OpenOptions::new().write(true).create_new(true).open(&path) {
-        Ok(_) => fs::remove_file(&path),
-        // Another thread is trying the same.
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Ok(()),
-        Err(error) => Err(error),
-    }
+    temporary(0o600).tempfile_in(folder)?.close()
 }
 
 /// What the user can do if a file or a folder cannot be written.
@@ -220,54 +217,6 @@ pub fn not_completed(path: &Path, error: &io::Error) -> Diagnosis {
 /// The error for a file that was not written.
 pub fn not_written(path: &Path, error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
-}
-
-/// Replaces the text of a file in one step, so that the old text stays if the disk is full. A link to the file stays
-/// a link. Only a writable file is replaced. If there is none, it is created.
-pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
-    let path = match fs::canonicalize(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {
-            let mut new = OpenOptions::new().write(true).create_new(true).open(path)?;
-            return write_synced(&mut new, text);
-        }
-        found => found?,
-    };
-    let mut old = OpenOptions::new().write(true).open(&path)?;
-    let metadata = old.metadata()?;
-    if metadata.permissions().readonly() {
-        // Root could open the file anyway.
-        return Err(io::Error::new(
-            io::ErrorKind::PermissionDenied,
-            "it is read-only",
-        ));
-    }
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(format!(".{}.tmp", std::process::id()));
-    let temporary = path.with_file_name(name);
-    let mut file = OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .open(&temporary)?;
-    let written = write_synced(&mut file, text).and_then(|()| {
-        if metadata.nlink() > 1 {
-            // The other hard links of the file must show the new text too. The disk has enough space, because it
-            // already contains the text once.
-            old.set_len(text.len() as u64)?;
-            return write_synced(&mut old, text).and_then(|()| fs::remove_file(&temporary));
-        }
-        fs::set_permissions(&temporary, metadata.permissions())?;
-        fs::rename(&temporary, &path)
-    });
-    if written.is_err() {
-        // If this fails too, only the first error is reported.
-        let _ = fs::remove_file(&temporary);
-    }
-    written
-}
-
-fn write_synced(file: &mut File, text: &str) -> io::Result<()> {
-    file.write_all(text.as_bytes())?;
-    file.sync_all()
 }
 
 fn checked(name: &str) -> Result<String, WriteError> {
@@ -355,14 +304,17 @@ impl NewFolder {
         fill: impl FnOnce(&NewFolder) -> Result<(), WriteError>,
     ) -> Result<(), WriteError> {
         let path = parent.join(checked(name)?);
-        let folder = NewFolder::create(parent, &format!(".{name}.{}", std::process::id()))?;
-        let filled =
-            fill(&folder).and_then(|()| fs::rename(&folder.path, &path).map_err(failed(&path)));
-        if filled.is_err() {
-            // If this fails too, only the first error is reported.
-            let _ = fs::remove_dir_all(&folder.path);
-        }
-        filled
+        fs::create_dir_all(parent).map_err(failed(parent))?;
+        let access = Access::Umask;
+        let hidden = temporary(access.mode()).tempdir_in(parent);
+        let mut hidden = hidden.map_err(failed(parent))?;
+        fill(&NewFolder {
+            path: hidden.path().to_owned(),
+            access,
+        })?;
+        fs::rename(hidden.path(), &path).map_err(failed(&path))?;
+        hidden.disable_cleanup(true);
+        Ok(())
     }
 
     /// Where it is.
@@ -462,6 +414,19 @@ mod tests {
         assert_eq!(fs::read(root.join("all/f")).unwrap(), b"y");
         assert_eq!(fs::read(root.join("outside")).unwrap(), b"kept");
         assert!(!root.join("fresh").exists());
+    }
+
+    #[test]
+    fn a_folder_is_filled_while_another_process_with_this_id_fills_one_or_has_died() {
+        let temp = tempfile::tempdir().unwrap();
+        let root = temp.path();
+        let first = NewFolder::create_filled(root, "all", |folder| {
+            folder.file("f", b"first")?;
+            NewFolder::create_filled(root, "all", |folder| folder.file("f", b"second"))
+        });
+        assert!(first.is_err());
+        assert_eq!(fs::read(root.join("all/f")).unwrap(), b"second");
+        assert_eq!(fs::read_dir(root).unwrap().count(), 1);
     }
 
     #[test]

@@ -16,20 +16,11 @@ pub struct LocatedProblem {
 
 impl LocatedProblem {
     /// A problem in this scenario, without its secrets.
-    pub fn new(source: &ScenarioText, mut problem: Problem) -> Self {
-        let text = source.shown();
-        // The message may repeat the wrong word, and this word may be a part of a password.
-        if let (Some(word), Some(shown)) = (
-            source.text.get(problem.span.clone()),
-            text.get(problem.span.clone()),
-        ) && word != shown
-        {
-            problem.message = problem.message.replace(word, shown);
-        }
+    pub fn new(source: &ScenarioText, problem: Problem) -> Self {
         LocatedProblem {
             name: source.name.clone(),
-            text,
-            problem: Box::new(problem),
+            text: source.shown(),
+            problem: Box::new(problem.without_secrets(&source.text)),
         }
     }
 

@@ -11,6 +11,7 @@ use scenario::{parse, without_secrets};
 
 use crate::limits::MAX_SCENARIO_BYTES;
 use crate::new_folder::{Access, not_completed};
+use crate::replace::folder_of;
 use terminal::Diagnosis;
 
 /// The suffix of scenario files.
@@ -100,14 +101,6 @@ pub fn moved(text: &str, from: &Path, to: &Path) -> Result<String, Diagnosis> {
         };
         format!("{way}{path}")
     }))
-}
-
-/// The folder in which a file lies.
-pub(crate) fn folder_of(file: &Path) -> &Path {
-    match file.parent() {
-        Some(parent) if parent != Path::new("") => parent,
-        _ => Path::new("."),
-    }
 }
 
 /// The prefix with which paths that are relative to the folder `to` can be used from the folder `from`.

@@ -38,11 +38,13 @@ impl Scenario {
     pub fn made(comment: &str, script: &[Command]) -> Self {
         let statement =
             |command: &Command| ScenarioLine::Statement(Statement::made(command.clone()));
-        let comment = ScenarioLine::Comment(format!(" {comment}"));
+        let comment = comment
+            .split('\n')
+            .map(|line| ScenarioLine::Comment(format!(" {line}")));
         let version = Command::Declaration(Declaration::Version(super::limits::VERSION));
         let lines = std::iter::once(&version).chain(script).map(statement);
         Scenario {
-            lines: std::iter::once(comment).chain(lines).collect(),
+            lines: comment.chain(lines).collect(),
         }
     }
 

@@ -1,6 +1,6 @@
 use std::fmt;
 
-use super::grammar::{Input, Parsed, word_of_kind};
+use super::grammar::{Input, Parsed, text_of_kind};
 use super::token::word_or_quoted;
 use crate::Spanned;
 use crate::action::{FileRef, NodeSelector};
@@ -14,7 +14,7 @@ impl fmt::Display for FileRef {
 
 /// Parses `NODE:PATH`.
 pub(crate) fn file_ref(input: &mut Input<'_>) -> Parsed<Spanned<FileRef>> {
-    word_of_kind(input, "a file such as 1:bootstrap.checkpoint", read)
+    text_of_kind(input, "a file such as 1:bootstrap.checkpoint", read)
 }
 
 fn read(word: &str) -> Option<FileRef> {

@@ -289,16 +289,25 @@ pub(crate) fn end_of_line(input: &mut Input<'_>) -> Parsed<()> {
 pub(crate) fn text<'t>(
     kind: &'static str,
 ) -> impl Parser<Input<'t>, Spanned<String>, ErrMode<EmptyError>> {
-    move |input: &mut Input<'t>| match input.peek_token() {
-        Some(Token {
-            kind: TokenKind::Word(text) | TokenKind::Text(text),
-            span,
-        }) => {
-            input.next_token();
-            Ok(Spanned::new(text.clone(), span.clone()))
-        }
-        _ => fail(input, Hope::Kind(kind)),
+    move |input: &mut Input<'t>| text_of_kind(input, kind, |text| Some(text.to_owned()))
+}
+
+/// Like [`word_of_kind`], but the word can be in quotes.
+pub(crate) fn text_of_kind<'t, T>(
+    input: &mut Input<'t>,
+    kind: &'static str,
+    read: impl FnOnce(&'t str) -> Option<T>,
+) -> Parsed<Spanned<T>> {
+    if let Some(Token {
+        kind: TokenKind::Word(text) | TokenKind::Text(text),
+        span,
+    }) = input.peek_token()
+        && let Some(value) = read(text)
+    {
+        input.next_token();
+        return Ok(Spanned::new(value, span.clone()));
     }
+    fail(input, Hope::Kind(kind))
 }
 
 /// Parses text in double quotes on one line.

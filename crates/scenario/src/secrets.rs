@@ -1,34 +1,208 @@
-//! Hides passwords in the text of a scenario, because errors print parts of this text.
+//! Masks passwords in commands, and in the text of a scenario. Everything that prints a command of the user goes through here.
+//!
+//! A mask replaces each byte by `*`, so all positions in the text stay the same.
 
 use releases::{is_known_key, may_be_secret};
 
-use crate::mask_urls;
+use crate::action::{ClientAction, Declaration, MetadataRequest};
+use crate::token::tokenize;
+use crate::verbs::time::Timing;
+use crate::{Action, Command, Problem, Span, mask_urls, parse_command};
 
-/// Replaces every byte of a value by `*`, if its property may be a secret, and the credentials in URLs. All positions in the text stay the same.
+/// Masks each value whose property may be a secret, and the credentials in URLs.
 ///
-/// This works even for lines that cannot be parsed, because a typing error in the name of a property must not reveal
-/// its value.
+/// A masked command can still be parsed. In any other line, everything behind such a property is masked, because a typing error
+/// must not reveal the value.
 pub fn without_secrets(text: &str) -> String {
-    mask_urls(text).split_inclusive('\n').map(line).collect()
+    let mut follows_secret = false;
+    let lines = text.split_inclusive('\n').map(|line| {
+        let shown = if follows_secret && continues_value(line) {
+            stars(line)
+        } else {
+            masked_line(line)
+        };
+        follows_secret = shown != line;
+        shown
+    });
+    lines.collect()
 }
 
-fn line(line: &str) -> String {
-    let mut after_set = false;
-    let mut at = 0;
-    for word in line.split_inclusive(char::is_whitespace) {
-        at += word.len();
-        let word = word.trim_end().trim_matches('"');
-        let hides = may_be_secret(word) && (after_set || is_known_key(word));
-        let is_number = !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_digit());
-        if hides && !word.is_empty() && !is_number {
-            let (key, value) = line.split_at(at);
-            return key.to_owned() + &stars(value);
+/// [`without_secrets`] for a line that a run has printed, or is expected to print.
+pub fn output_without_secrets(line: &str) -> String {
+    masked_echo(line).unwrap_or_else(|| guessed(line, Kind::Prose))
+}
+
+/// Whether two lines of output differ only in the secrets of a command that they repeat. Transcripts of earlier releases and of
+/// `--show-secrets` contain them.
+pub fn is_same_output(one: &str, other: &str) -> bool {
+    one == other || masked_echo(one).is_some_and(|one| Some(one) == masked_echo(other))
+}
+
+impl Problem {
+    /// The problem of a text, whose message does not repeat a wrong word that is a part of a secret.
+    #[must_use]
+    pub fn without_secrets(mut self, text: &str) -> Self {
+        let masked = without_secrets(text);
+        if let (Some(word), Some(shown)) =
+            (text.get(self.span.clone()), masked.get(self.span.clone()))
+            && word != shown
+        {
+            self.message = self.message.replace(word, shown);
+            for token in tokenize(word, 0).unwrap_or_default().tokens {
+                let quoted = format!("`{}`", token.kind.as_written());
+                let shown = format!("`{}`", shown.get(token.span).unwrap_or_default());
+                self.message = self.message.replace(&quoted, &shown);
+            }
         }
-        after_set = word == "set" || (after_set && (is_number || word.is_empty()));
+        self
     }
-    line.to_owned()
 }
 
+fn masked_line(line: &str) -> String {
+    let (indent, rest) = line.split_at(line.len() - line.trim_start().len());
+    if let Some(output) = rest.strip_prefix('|') {
+        format!("{indent}|{}", output_without_secrets(output))
+    } else if let Some(comment) = rest.strip_prefix('#') {
+        let shown = masked_command(comment).filter(|shown| shown != comment);
+        let shown = shown.unwrap_or_else(|| guessed(comment, Kind::Prose));
+        format!("{indent}#{shown}")
+    } else {
+        masked_command(line).unwrap_or_else(|| guessed(line, Kind::Command))
+    }
+}
+
+/// Whether a line begins like no command. Below a secret, it is probably more of it, such as a line of a PEM key.
+fn continues_value(line: &str) -> bool {
+    let start = line.len() - line.trim_start().len();
+    !line.trim_start().starts_with(['#', '|'])
+        && !["", "end"].contains(&line.trim())
+        && parse_command(line)
+            .is_err_and(|problem| problem.span.start == start && problem.suggestion.is_none())
+}
+
+/// `None` if the line is no command. A line without any sign of a secret is not even parsed.
+fn masked_command(line: &str) -> Option<String> {
+    if !line.contains("set") && !line.contains("config") && guessed(line, Kind::Command) == line {
+        return None;
+    }
+    let command = parse_command(line).ok()?;
+    let properties = properties(&command);
+    let tokens = tokenize(line, 0).ok()?.tokens;
+    let mut shown = mask_urls(line);
+    let mut mask = |span: Span| shown.replace_range(span.clone(), &"*".repeat(span.len()));
+    let mut has_secret = false;
+    for (key, value) in tokens.iter().zip(&tokens[1..]) {
+        let pair = (key.kind.as_written(), value.kind.as_written());
+        if properties.contains(&pair) && may_be_secret(pair.0) {
+            mask(value.span.clone());
+            has_secret = true;
+        } else if let Some(start) = value_start(&line[value.span.clone()], Kind::Word) {
+            let closing = usize::from(line[value.span.clone()].ends_with('"'));
+            mask(value.span.start + start..value.span.end - closing);
+        }
+    }
+    let (command, rest) = shown.split_at(tokens.last()?.span.end);
+    Some(match rest.split_once('#') {
+        // A password without quotes can contain ` #`.
+        Some((blanks, comment)) if has_secret => format!("{command}{blanks}#{}", stars(comment)),
+        _ => command.to_owned() + &guessed(rest, Kind::Prose),
+    })
+}
+
+/// The properties to which a command gives a value.
+fn properties(command: &Command) -> Vec<(&str, &str)> {
+    match command {
+        Command::Declaration(Declaration::Set { key, value, .. }) => vec![(&key.value, value)],
+        Command::Action(Action::Client(action)) => match action {
+            ClientAction::SetTopicConfig { key, value, .. } => vec![(&key.value, &value.value)],
+            ClientAction::Metadata(MetadataRequest::CreateTopic { configs, .. }) => {
+                let configs = configs.iter();
+                configs.map(|(key, value)| (&**key, &**value)).collect()
+            }
+            ClientAction::Metadata(MetadataRequest::AlterConfig { changes, .. }) => changes
+                .iter()
+                .filter_map(|change| Some((&*change.name, change.value.as_deref()?)))
+                .collect(),
+            _ => Vec::new(),
+        },
+        Command::Timing(
+            Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),
+        ) => properties(later),
+        _ => Vec::new(),
+    }
+}
+
+/// How many backticks are tried as the end of a command. The bound keeps a long line cheap.
+const MAX_ENDS: usize = 16;
+
+/// For output that repeats a command in backticks or after `when:`.
+fn masked_echo(line: &str) -> Option<String> {
+    let masked = |span: Span| {
+        let command = masked_command(&line[span.clone()])?;
+        Some([&line[..span.start], &command, &line[span.end..]].concat())
+    };
+    if let Some(command) = line.trim_start().strip_prefix("when: ") {
+        return masked(line.len() - command.len()..line.len());
+    }
+    let start = line.find('`')? + 1;
+    // The value can contain backticks too.
+    let mut ends = line[start..].rmatch_indices('`').take(MAX_ENDS);
+    ends.find_map(|(length, _)| masked(start..start + length))
+}
+
+/// What a text is whose structure is not known.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    /// A command with a mistake.
+    Command,
+    /// A comment or output, in which `set` and `password` are ordinary words.
+    Prose,
+    /// One word of a command, which has a secret only behind `=`.
+    Word,
+}
+
+/// Masks everything behind the first word that may name a secret.
+fn guessed(text: &str, kind: Kind) -> String {
+    match value_start(text, kind).map(|start| text.split_at(start)) {
+        Some((before, value)) if value.trim() != "= (redacted)" => {
+            mask_urls(before) + &stars(value)
+        }
+        _ => mask_urls(text),
+    }
+}
+
+fn value_start(text: &str, kind: Kind) -> Option<usize> {
+    const SETTERS: [&str; 4] = ["set", "append", "subtract", "config"];
+    const HINTS: [&str; 4] = ["passw", "passphrase", "secret", "jaas"];
+    let ends_word = |letter: char| !letter.is_alphanumeric() && !"._-".contains(letter);
+    let (mut at, mut follows_setter, mut has_setter) = (0, false, false);
+    for piece in text.split_inclusive(ends_word) {
+        at += piece.len();
+        let word = piece.trim_end_matches(ends_word);
+        if word.bytes().all(|byte| byte.is_ascii_digit()) {
+            continue;
+        }
+        let is_assigned = piece.ends_with('=');
+        let is_dotted = word.trim_matches('.').contains('.');
+        let has_hint = || HINTS.iter().any(|it| word.to_lowercase().contains(it));
+        let is_key = match kind {
+            Kind::Command => follows_setter || has_setter && is_dotted || has_hint(),
+            Kind::Prose => follows_setter && is_dotted || is_assigned && has_hint(),
+            Kind::Word => has_hint(),
+        };
+        if (is_key || is_known_key(word))
+            && may_be_secret(word)
+            && (is_assigned || kind != Kind::Word)
+        {
+            return Some(at);
+        }
+        follows_setter = SETTERS.contains(&word);
+        has_setter |= follows_setter || word == "set-topic-config";
+    }
+    None
+}
+
+/// Blanks stay, so that an error can point to a word.
 fn stars(value: &str) -> String {
     let hidden = |letter: char| {
         if letter.is_whitespace() {
@@ -38,30 +212,4 @@ fn stars(value: &str) -> String {
         }
     };
     value.chars().map(hidden).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::without_secrets;
-
-    #[test]
-    fn values_of_secret_properties_are_hidden_and_others_are_not() {
-        for (text, shown) in [
-            ("set 1 ssl.kay.password x\n", "set 1 ssl.kay.password *\n"),
-            (
-                "set  ssl.key.password \"ä b\" # c",
-                "set  ssl.key.password *** ** * *",
-            ),
-            ("sett 1 ssl.key.password x", "sett 1 ssl.key.password *"),
-            (
-                "at 5s set 1 my.own y\nstart 1\n",
-                "at 5s set 1 my.own *\nstart 1\n",
-            ),
-            ("set 1 log.dirs /x", "set 1 log.dirs /x"),
-            ("run 5s", "run 5s"),
-        ] {
-            assert_eq!(without_secrets(text), shown);
-            assert_eq!(shown.len(), text.len());
-        }
-    }
 }

@@ -1,6 +1,6 @@
 //! Splits a line into words with winnow. Each token has its position in the whole text.
 
-use winnow::combinator::{alt, delimited, repeat};
+use winnow::combinator::{alt, cut_err, delimited, preceded, repeat};
 use winnow::error::{ContextError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::LocatingSlice;
@@ -8,6 +8,7 @@ use winnow::token::{any, none_of, take_while};
 
 use crate::Problem;
 use crate::Span;
+use determinism::is_hidden;
 
 /// One word of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,8 +52,15 @@ pub fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> {
             cut.comment = Some(comment.trim_end().to_owned());
             return Ok(cut);
         }
-        let Ok((kind, span)) = alt((text, bar, word)).with_span().parse_next(&mut input) else {
+        let Ok((kind, span)) = alt((text, escaped_text, bar, word))
+            .with_span()
+            .parse_next(&mut input)
+        else {
             let end = start + line.trim_end().len();
+            if line[here - start..].starts_with('$') {
+                let escapes = r#"close it with " on the same line; its escapes are \n, \r, \t, \", \\ and \u{2028}"#;
+                return Err(Problem::new(here..end, "this text cannot be read").suggesting(escapes));
+            }
             return Err(Problem::new(here..end, "this text is not closed")
                 .suggesting("close it with \" on the same line"));
         };
@@ -77,7 +85,29 @@ fn text(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
         ('\\', any).map(|(_, escaped)| escaped),
         none_of(['"', '\\']),
     ));
-    delimited('"', repeat(0.., letter), winnow::combinator::cut_err('"'))
+    delimited('"', repeat(0.., letter), cut_err('"'))
+        .map(TokenKind::Text)
+        .parse_next(input)
+}
+
+/// `$"a\nb"`. It needs its own mark, because `"a\nb"` has always meant `anb`.
+fn escaped_text(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
+    let code = delimited(
+        "u{",
+        take_while(1..=6, |c: char| c.is_ascii_hexdigit()),
+        '}',
+    )
+    .verify_map(|digits| char::from_u32(u32::from_str_radix(digits, 16).ok()?));
+    let escape = alt((
+        'n'.value('\n'),
+        'r'.value('\r'),
+        't'.value('\t'),
+        '"',
+        '\\',
+        code,
+    ));
+    let letter = alt((preceded('\\', escape), none_of(['"', '\\'])));
+    delimited("$\"", repeat(0.., letter), cut_err('"'))
         .map(TokenKind::Text)
         .parse_next(input)
 }
@@ -92,15 +122,24 @@ fn word(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
         .parse_next(input)
 }
 
+/// Whether a character ends a line, or is one that the output of a command or a browser does not pass on unchanged.
+fn needs_escape(c: char) -> bool {
+    c != '\t' && is_hidden(c)
+}
+
 /// `text` in double quotes, so that [`tokenize`] can read it again.
 pub fn quoted(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
+    if text.contains(needs_escape) {
+        out.push('$');
+    }
     out.push('"');
     for c in text.chars() {
-        if matches!(c, '"' | '\\') {
-            out.push('\\');
+        if matches!(c, '"' | '\\') || needs_escape(c) {
+            out.extend(c.escape_default());
+        } else {
+            out.push(c);
         }
-        out.push(c);
     }
     out.push('"');
     out
@@ -112,7 +151,7 @@ pub fn word_or_quoted(text: &str) -> String {
         && !text.starts_with('#')
         && !text
             .chars()
-            .any(|c| c.is_whitespace() || matches!(c, '"' | '|'));
+            .any(|c| c.is_whitespace() || matches!(c, '"' | '|') || needs_escape(c));
     if bare { text.to_owned() } else { quoted(text) }
 }
 

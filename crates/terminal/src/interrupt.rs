@@ -4,12 +4,12 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use engine::run::until_stopped;
+use determinism::unless_stopped;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-/// Calls a function on this thread. After [`Interrupt::awaited`], Ctrl-C ends the runs in it.
-pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> R {
-    until_stopped(|| CAME.load(Ordering::Relaxed), run)
+/// Calls a function on this thread. After [`Interrupt::awaited`], Ctrl-C ends the runs in it, and there is no result.
+pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> Option<R> {
+    unless_stopped(|| CAME.load(Ordering::Relaxed), run)
 }
 
 /// A bar on standard error, if that is a terminal.

@@ -6,7 +6,6 @@ use records::NodeId;
 use scenario::action::Nodes;
 use scenario::command::Command;
 use scenario::verbs::looking::Looking;
-use scenario::without_secrets;
 
 use super::play::Play;
 
@@ -16,7 +15,7 @@ pub(super) fn lines(play: &Play, stop: usize) -> Vec<String> {
     if play.begins_command(stop) {
         lines.extend(prose(play, stop));
         let command = play.statement(stop).command.value.to_string();
-        lines.push(format!("> {}", without_secrets(&command)));
+        lines.push(format!("> {}", play.shown(&command)));
     }
     lines.extend(play.entries(stop).iter().map(|entry| play.words(entry)));
     lines.extend(differences(play, stop));
@@ -37,6 +36,7 @@ fn prose(play: &Play, stop: usize) -> Vec<String> {
     let mut paragraphs: Vec<String> = Vec::new();
     let mut continues = false;
     for line in play.text.lines().take(play.line(stop)).skip(from) {
+        let line = play.shown(line);
         let comment = line.trim_start().strip_prefix('#').map(str::trim);
         match (comment, paragraphs.last_mut()) {
             (Some(comment), Some(last)) if continues && !comment.starts_with("Source:") => {

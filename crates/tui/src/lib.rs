@@ -23,6 +23,7 @@ use ratatui::crossterm::event::{self, Event, KeyEventKind};
 
 use crate::keys::press;
 use crate::stepper::Stepper;
+use files::json::Secrets;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use terminal::Interrupt;
@@ -32,7 +33,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 const PATIENCE: Duration = Duration::from_millis(100);
 
 /// Opens a scenario file in the debugger, and returns when the user quits.
-pub fn run(file: &Path, console: &mut Console) -> Result<Exit, CommandError> {
+pub fn run(file: &Path, secrets: Secrets, console: &mut Console) -> Result<Exit, CommandError> {
     let source = scenarios::one(file)?;
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
         let told = Diagnosis::new("`kraftsim step` needs a terminal for its input and its output");
@@ -40,7 +41,7 @@ pub fn run(file: &Path, console: &mut Console) -> Result<Exit, CommandError> {
             "`kraftsim run FILE --trace` prints the events; `--report` writes them as a page";
         return Err(told.advice(advice).into());
     }
-    let mut stepper = match Stepper::new(&source) {
+    let mut stepper = match Stepper::new(&source, secrets) {
         Ok(stepper) => stepper,
         Err(problem) => {
             let told = LocatedProblem::new(&source, problem).rendered(console.style);

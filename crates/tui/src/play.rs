@@ -2,7 +2,7 @@
 
 use engine::describe::visible;
 use engine::observer::{JournalEntry, JournalEvent, Weight};
-use engine::playback::{History, Stop};
+use engine::playback::{History, Options, Stop};
 use engine::run::{Roles, Run};
 use records::NodeId;
 use scenario::command::Command;
@@ -10,6 +10,7 @@ use scenario::document::Statement;
 use scenario::{Place, Problem, Scenario, parse, without_secrets};
 
 use super::lanes::Lanes;
+use files::json::Secrets;
 use files::loader::Loader;
 
 pub(super) struct Play {
@@ -18,16 +19,21 @@ pub(super) struct Play {
     pub(super) scenario: Scenario,
     pub(super) history: History,
     pub(super) lanes: Lanes,
+    pub(super) secrets: Secrets,
     roles: Roles,
 }
 
 impl Play {
-    pub(super) fn of(text: &str, load: &mut Loader) -> Result<Self, Problem> {
+    pub(super) fn of(text: &str, secrets: Secrets, load: &mut Loader) -> Result<Self, Problem> {
         let scenario = parse(text)?;
         let no_output = vec![Vec::new(); scenario.statements().count()];
         let text = scenario.bless(text, &no_output);
         let scenario = parse(&text)?;
-        let history = History::of(&scenario, &mut |path| load.load(path))?;
+        let options = Options {
+            shows_secrets: secrets == Secrets::Shown,
+            ..Options::default()
+        };
+        let history = History::with_options(&scenario, options, &mut |path| load.load(path))?;
         let Some(last) = history.stops().len().checked_sub(1) else {
             let problem = Problem::new(0..0, "nothing happens in this scenario");
             return Err(problem.suggesting("add commands such as `format 1` and `start 1`"));
@@ -38,7 +44,16 @@ impl Play {
             text,
             scenario,
             history,
+            secrets,
         })
+    }
+
+    /// Text of the scenario as the screen may show it.
+    pub(super) fn shown(&self, text: &str) -> String {
+        match self.secrets {
+            Secrets::Shown => text.to_owned(),
+            Secrets::Redacted => without_secrets(text),
+        }
     }
 
     pub(super) fn stops(&self) -> &[Stop] {
@@ -97,7 +112,7 @@ impl Play {
         let command = &self.statement(stop).command.value;
         let text = match main {
             Some(main) if matches!(command, Command::Timing(_)) => self.words(main),
-            _ => without_secrets(&command.to_string()),
+            _ => self.shown(&command.to_string()),
         };
         let more = entries.len().saturating_sub(1);
         let more = if more > 0 && matches!(command, Command::Timing(_)) {

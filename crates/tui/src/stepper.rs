@@ -11,6 +11,7 @@ use scenario::{Place, Problem, check, parse, parse_command};
 use tui_input::Input;
 
 use super::play::Play;
+use files::json::Secrets;
 use files::loader::Loader;
 use files::scenarios::{ScenarioText, moved, write_new};
 
@@ -69,9 +70,9 @@ pub(super) struct Stepper {
 }
 
 impl Stepper {
-    pub(super) fn new(source: &ScenarioText) -> Result<Self, Problem> {
+    pub(super) fn new(source: &ScenarioText, secrets: Secrets) -> Result<Self, Problem> {
         let mut load = Loader::beside(&source.path);
-        let play = Play::of(&source.text, &mut load)?;
+        let play = Play::of(&source.text, secrets, &mut load)?;
         Ok(Stepper {
             written: play.text.clone(),
             asked_to_quit: false,
@@ -257,7 +258,7 @@ impl Stepper {
 
     /// Runs the changed scenario. If it cannot run, nothing changes.
     fn change(&mut self, text: &str) -> Result<(), String> {
-        let play = Play::of(text, &mut self.load);
+        let play = Play::of(text, self.play.secrets, &mut self.load);
         let play = play.map_err(|problem| {
             let line = Place::of(text, problem.span.start).line;
             format!("line {line}: {}", said(&problem))
@@ -272,7 +273,7 @@ impl Stepper {
             "nothing was changed".clone_into(&mut self.message);
             return;
         };
-        match Play::of(&text, &mut self.load) {
+        match Play::of(&text, self.play.secrets, &mut self.load) {
             Ok(play) => (self.play, self.at) = (play, at),
             Err(problem) => self.message = said(&problem),
         }

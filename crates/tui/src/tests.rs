@@ -34,7 +34,7 @@ fn named(path: &str, text: String) -> Stepper {
         name: path.to_owned(),
         text,
     };
-    Stepper::new(&source)
+    Stepper::new(&source, files::json::Secrets::Redacted)
         .map_err(|problem| problem.message)
         .unwrap()
 }

@@ -10,8 +10,6 @@ use ratatui::text::Line;
 use ratatui::widgets::{Paragraph, Wrap};
 use tui_input::Input;
 
-use scenario::without_secrets;
-
 use super::changes;
 use super::stepper::{Mode, Prompt, Stepper};
 
@@ -66,7 +64,7 @@ fn draw_head(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let number = stepper.earlier().count() + 1;
     let count = number + stepper.later().count();
     let right = format!(" event {number} of {count} ");
-    let command = without_secrets(&play.statement(at).command.value.to_string());
+    let command = play.shown(&play.statement(at).command.value.to_string());
     let left = format!(" {}:{}  {command}", stepper.name, play.line(at) + 1);
     frame.render_widget(Line::from(left).reversed(), area);
     let width = (right.chars().count() as u16).min(area.width);
@@ -110,7 +108,7 @@ fn wrapped<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<
 fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) {
     let [top, rest] = parts(area, [1, 0]);
     frame.render_widget(rule("The scenario", top.width), top);
-    let text = without_secrets(&stepper.play.text);
+    let text = stepper.play.shown(&stepper.play.text);
     let room = usize::from(rest.height);
     let from = selected.saturating_sub(room / 2);
     let current = stepper.play.line(stepper.at);

@@ -49,16 +49,13 @@ impl Saved {
                 scenario.bless(text, &outcome.printed)
             })
         };
-        let mut complete = with_options(ran, options);
+        let complete = with_options(ran, options);
         if options.variation.varied.is_empty()
             && let Ok(scenario) = parse(shown)
             && scenario == complete
             && scenario == *ran
         {
             return file(&scenario, shown, outcome);
-        }
-        if embedding == Embedding::Redacted {
-            join_secrets(&mut complete);
         }
         let unmasked = complete.to_string();
         let text = match embedding {
@@ -77,22 +74,6 @@ impl Saved {
 pub(crate) fn has_output(scenario: &Scenario) -> bool {
     let mut expected = scenario.statements().map(|one| &one.expected.value);
     expected.any(|lines| !lines.is_empty())
-}
-
-/// Makes each secret one word at the end of its line. A mask keeps blanks, and `set KEY *** **` cannot be parsed.
-fn join_secrets(scenario: &mut Scenario) {
-    for line in &mut scenario.lines {
-        let ScenarioLine::Statement(statement) = line else {
-            continue;
-        };
-        let text = statement.command.value.to_string();
-        if let Command::Declaration(Declaration::Set { value, .. }) = &mut statement.command.value
-            && without_secrets(&text) != text
-        {
-            value.retain(|letter| !letter.is_whitespace());
-            statement.comment = None;
-        }
-    }
 }
 
 /// Runs a text without options and files. `None` if the result differs from the recorded one.

@@ -147,12 +147,12 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         until_interrupted(|| Exhaustion::of(&scenario, &options, &given, args.bounds()))
     });
     let mut search = match start {
-        _ if jobs.interrupted() => return Ok(Exit::Interrupted),
-        Ok(Ok(search)) => search,
-        Ok(Err(NoStart::Scenario(problem))) => {
+        Ok(None) => return Ok(Exit::Interrupted),
+        Ok(Some(Ok(search))) => search,
+        Ok(Some(Err(NoStart::Scenario(problem)))) => {
             return refused(console, &LocatedProblem::new(&source, problem));
         }
-        Ok(Err(other)) => {
+        Ok(Some(Err(other))) => {
             let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
             return Err(Diagnosis::new(other.to_string())
                 .at(source.name.clone())

@@ -10,6 +10,7 @@ use disk::regular;
 use engine::describe::{counted, visible};
 use engine::playback::Options;
 use releases::Release;
+use scenario::secrets::{is_same_output, output_without_secrets};
 use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
 use serde_json::json;
@@ -50,6 +51,9 @@ pub struct ReplayArgs {
     /// The known bugs of the second run.
     #[command(flatten)]
     pub quirks: QuirkArgs,
+    /// Show the passwords in commands
+    #[arg(long)]
+    pub show_secrets: bool,
     /// How it is printed.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -104,6 +108,7 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
     };
     let as_written = Options {
         detail,
+        shows_secrets: args.show_secrets,
         ..Options::default()
     };
     let changed = Options {
@@ -125,7 +130,12 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
         let Some(path) = &args.recorded else {
             return Ok((run(&as_written)?, run(&changed)?));
         };
-        let first = recorded(path)?;
+        let mut first = recorded(path)?;
+        if !args.show_secrets {
+            for event in &mut first.trace {
+                event.what = output_without_secrets(&event.what);
+            }
+        }
         let as_detailed = Options {
             detail: first.detail(),
             ..changed.clone()
@@ -236,7 +246,12 @@ fn compare(
     let (one, other) = (first.trace.get(same), second.trace.get(same));
     let identical = first.hash == second.hash && one.is_none() && other.is_none();
     let new = |first: &[Said], second: &[Said]| -> Vec<Said> {
-        let new = second.iter().filter(|said| !first.contains(said));
+        let is_like = |one: &Said, other: &Said| {
+            one.line == other.line && is_same_output(&one.message, &other.message)
+        };
+        let new = second
+            .iter()
+            .filter(|said| !first.iter().any(|old| is_like(old, said)));
         new.cloned().collect()
     };
     let releases = other_releases(&first.trace[..same], &second.trace[..same]);
@@ -311,7 +326,8 @@ impl ReplayedEvent {
     /// Whether both events are the same. Another release of a process that starts does not count: [`other_releases`] tells it.
     fn is_like(&self, other: &ReplayedEvent) -> bool {
         (self.at_us, self.node) == (other.at_us, other.node)
-            && (self.what == other.what || self.release.is_some() && other.release.is_some())
+            && (is_same_output(&self.what, &other.what)
+                || self.release.is_some() && other.release.is_some())
     }
 
     fn release(&self) -> Option<&str> {

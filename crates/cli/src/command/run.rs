@@ -69,7 +69,7 @@ pub struct RunArgs {
     /// Write the runs as an interactive page: one HTML file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
+    /// Show the passwords in commands, and keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
     #[arg(long)]
     pub show_secrets: bool,
     /// What the crates of the model say.
@@ -111,6 +111,7 @@ pub(crate) fn run_sources(
         release: args.kafka,
         quirks: args.quirks.quirks()?,
         wire: args.wire,
+        shows_secrets: args.show_secrets,
         detail: args.trace.detail().and(for_output.detail),
         ..for_output
     };
@@ -163,7 +164,7 @@ pub(crate) fn run_sources(
     }
     kept?;
     saved?;
-    let failed = reports.iter().filter(|report| !report.held()).count();
+    let failed = reports.iter().filter(|report| report.failed()).count();
     Ok(Exit::failed_if(failed as u64)
         .max(Exit::interrupted_if(is_interrupted))
         .max(Exit::bad_input_if(unreadable as u64)))

@@ -5,14 +5,14 @@ use std::time::Instant;
 
 use clap::Args;
 use engine::describe::{counted, visible};
-use scenario::{Problem, Scenario, versioned};
+use scenario::{Problem, Scenario, versioned, without_secrets};
 use search::{EFFORT, Given, Shrunk, one_by_one, shrink_violation, triage};
 use serde_json::json;
 
 use super::run::{self, report::RunReport, report::cause_words};
 use crate::output_args::{OutputArgs, OutputForm};
 use campaign::jobs::{Jobs, MAX_JOBS};
-use files::new_folder::check_new_file;
+use files::new_folder::{Access, check_new_file};
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
@@ -53,6 +53,9 @@ pub struct ShrinkArgs {
     /// How many runs happen at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
+    /// Print the scenario with its passwords; the file of --write always has them
+    #[arg(long)]
+    pub show_secrets: bool,
     /// The search for shorter scenarios.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -72,8 +75,8 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     let source = &scenarios::one(&args.scenario)?;
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = match shrink(source, &jobs, args.effort.effort) {
+        Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Ok(shrunk) => shrunk,
-        Err(_) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Err(said) => {
             write!(console.err, "{}", said.rendered(console.style))?;
             return Ok(Exit::BadInput);
@@ -86,12 +89,7 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
     let text = if shrunk.is_given {
         source.text.clone()
     } else {
-        report_of(&shrunk, source)?.blessed()
-    };
-    let text = if shrunk.is_given {
-        text
-    } else {
-        versioned(&text)
+        versioned(&report_of(&shrunk, source)?.blessed())
     };
     let written = match &args.write {
         Some(path) => moved(&text, &source.path, path)
@@ -101,6 +99,12 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
         None => Ok(false),
     };
     let interrupted = jobs.interrupted();
+    let is_masked = !args.show_secrets && scenarios::access_for(&text) == Access::OwnerOnly;
+    let text = if args.show_secrets {
+        text
+    } else {
+        without_secrets(&text)
+    };
     match args.output.form() {
         OutputForm::Json => {
             let document = json!({
@@ -119,6 +123,10 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
             // If the file cannot be written, the scenario is printed, so that the search was not in vain.
             if !matches!(written, Ok(true)) {
                 write!(console.out, "{text}")?;
+                if is_masked {
+                    let note = "passwords are masked; --write and --show-secrets keep them";
+                    writeln!(console.err, "note: {note}")?;
+                }
             }
             writeln!(console.err, "{}", summary(&shrunk, interrupted))?;
             writeln!(
@@ -157,7 +165,6 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
         let began = Instant::now();
         let shrunk = match shrink(source, &jobs, args.effort.effort) {
             Ok(shrunk) => shrunk,
-            Err(_) if jobs.interrupted() => return Ok(Exit::Interrupted),
             Err(said) => {
                 write!(console.err, "{}", said.rendered(console.style))?;
                 return Ok(Exit::BadInput);
@@ -199,7 +206,7 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
     Ok(Exit::Held)
 }
 
-/// The shortest scenario, and the known bugs that cause its failure.
+/// The shortest scenario, and the known bugs that cause its failure. `None` if Ctrl-C came before a violation, or there is none.
 fn shrink(
     source: &ScenarioText,
     jobs: &Jobs,
@@ -207,11 +214,13 @@ fn shrink(
 ) -> Result<Option<(Shrunk, Vec<&'static str>)>, LocatedProblem> {
     let (scenario, given) = with_files(source)?;
     let located = |problem| LocatedProblem::new(source, problem);
-    let failures = until_interrupted(|| triage(&scenario, &given));
+    let Some(failures) = until_interrupted(|| triage(&scenario, &given)) else {
+        return Ok(None);
+    };
     let Some((failure, bugs)) = failures.iter().min_by_key(|(_, bugs)| !bugs.is_empty()) else {
         // There is no violation, or the scenario is impossible. Its run says which.
         let none = until_interrupted(|| shrink_violation(&scenario, None, &given, &one_by_one, 0));
-        return none.map(|_| None).map_err(located);
+        return none.transpose().map(|_| None).map_err(located);
     };
     let bugs: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
     let what = format!("looking for a shorter {}", visible(&source.name));
@@ -281,8 +290,10 @@ pub(crate) fn report_of(shrunk: &Shrunk, source: &ScenarioText) -> Result<RunRep
         ..
     } = shrunk;
     let text = format!(
-        "# {violation}.\n# {}: {}\n{scenario}",
-        violation.id, violation.sentence
+        "# {}.\n# {}: {}\n{scenario}",
+        visible(&violation.to_string()),
+        violation.id,
+        violation.sentence
     );
     let source = ScenarioText {
         path: source.path.clone(),

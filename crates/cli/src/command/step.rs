@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim step`.
@@ -12,9 +13,12 @@ pub struct StepArgs {
     /// The scenario file
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
+    /// Show the passwords in commands
+    #[arg(long)]
+    pub show_secrets: bool,
 }
 
 /// Runs the command.
 pub fn run(args: &StepArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    tui::run(&args.file, console)
+    tui::run(&args.file, Secrets::shown_if(args.show_secrets), console)
 }

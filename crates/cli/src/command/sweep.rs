@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use engine::describe::{counted, visible};
+use scenario::action::Declaration;
 use search::{Sweep, SweepEnding, SweepPoint, SweepRun};
 use serde_json::{Value, json};
 
@@ -12,6 +13,7 @@ use super::run::report::RunReport;
 use super::run::{self, viewed};
 use crate::output_args::{OutputArgs, OutputForm};
 use campaign::jobs::{Jobs, MAX_JOBS};
+use files::json::Secrets;
 use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
@@ -53,6 +55,9 @@ pub struct SweepArgs {
     /// Write an interactive page with the first run of each ending: one HTML file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
+    /// Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
+    #[arg(long)]
+    pub show_secrets: bool,
     /// How many runs happen at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
@@ -88,9 +93,9 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
         Err(said) => return refused(console, &said),
     };
     let sweep = match until_interrupted(|| Sweep::of(&scenario, &given)) {
-        Ok(sweep) => sweep,
-        Err(_) if jobs.interrupted() => return Ok(Exit::Interrupted),
-        Err(problem) => return refused(console, &LocatedProblem::new(&source, problem)),
+        Some(Ok(sweep)) => sweep,
+        None => return Ok(Exit::Interrupted),
+        Some(Err(problem)) => return refused(console, &LocatedProblem::new(&source, problem)),
     };
     let is_wanted = |point: &&SweepPoint| match args.only {
         None => true,
@@ -120,18 +125,28 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
         .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(&source, &sweep, &rows)?;
-        viewed::save(file, &reports, &[], Some(&console.typed))
+        let page = viewed::PageOptions {
+            typed: Some(&console.typed),
+            secrets: Secrets::shown_if(args.show_secrets),
+            ..viewed::PageOptions::PLAIN
+        };
+        page.save(file, &reports)
+            .map(|access| access.warn(file, console))
     });
+    let is_interrupted = rows.iter().map(|(_, row)| row.count).sum::<usize>() < points.len();
     match args.output.form() {
-        OutputForm::Json => files::json::print(console, &document(&source, &sweep, &rows))?,
+        OutputForm::Json => {
+            let mut document = document(&source, &sweep, &rows);
+            document["interrupted"] = is_interrupted.into();
+            files::json::print(console, &document)?;
+        }
         OutputForm::Text => print(console, &source, &sweep, &rows, points.len())?,
     }
     written.and(saved)?;
-    let ran: usize = rows.iter().map(|(_, row)| row.count).sum();
     let held = rows.iter().all(|(ending, _)| *ending == SweepEnding::Held);
     Ok(match held {
         false => Exit::Failed,
-        true if ran < points.len() => Exit::Interrupted,
+        true if is_interrupted => Exit::Interrupted,
         true => Exit::Held,
     })
 }
@@ -225,11 +240,10 @@ fn reports(
 ) -> Result<Vec<RunReport>, Diagnosis> {
     let is_run = |(ending, _): &&(SweepEnding, Ended<'_>)| !matches!(ending, SweepEnding::Stuck(_));
     let reports = rows.iter().filter(is_run).map(|(_, row)| {
-        let ending = visible(&row.text).into_owned();
-        let title = ending.replace('"', "'");
+        let title = Declaration::Title(visible(&row.text).into_owned());
         let scenario = untitled(&sweep.with(row.first).to_string());
         let text = format!(
-            "# {}. Number of runs that end like this: {}.\ntitle \"{title}\"\n{scenario}",
+            "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
             row.first, row.count
         );
         let (path, name) = (source.path.clone(), source.name.clone());

@@ -13,6 +13,7 @@ use scenario::action::{Action, Declaration, DiskAction, FormatVoters, ProcessAct
 use scenario::check::check;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
+use scenario::secrets::{is_same_output, output_without_secrets};
 use scenario::verbs::looking::Looking;
 use scenario::verbs::time::Timing;
 use scenario::{Problem, Span};
@@ -37,6 +38,8 @@ pub struct Options {
     /// Whether the journal contains messages and disk operations.
     pub detail: Detail,
     pub states: States,
+    /// Whether the output and the journal repeat commands with their passwords.
+    pub shows_secrets: bool,
 }
 
 /// Whether the outcome contains the files and the metadata of all nodes after each event.
@@ -225,18 +228,13 @@ impl<'l, 's> Executor<'l, 's> {
             self.stage.fail(&self.run, &(0..0), &fault);
         }
         let mismatches = if options.is_plain() {
-            mismatches(scenario, &printed)
+            mismatches(scenario, &printed, options)
         } else {
             Vec::new()
         };
         let (run, stage) = (self.run, self.stage);
         let mut warnings = stage.warnings;
-        warnings.extend(
-            stage
-                .waiting
-                .iter()
-                .map(super::stage::WaitingCommand::in_vain),
-        );
+        warnings.extend(stage.waiting.iter().map(|waiting| waiting.in_vain(&run)));
         warnings.extend(run.in_vain());
         warnings.extend(run.unjudged_requests());
         warnings.extend(without_sessions(scenario, &run));
@@ -290,6 +288,7 @@ fn setting(scenario: &Scenario, options: &Options) -> Setting {
         };
         setting.take(declaration, &statement.command.span);
     }
+    setting.shows_secrets = options.shows_secrets;
     setting.wire = options.wire.unwrap_or(setting.wire);
     if let Some(release) = options.release {
         setting.force_release(release);
@@ -318,15 +317,27 @@ fn implied_quorum(scenario: &Scenario) -> QuorumKind {
     }
 }
 
+/// Whether a command has printed the lines of its transcript.
+pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
+    let mut pairs = expected.iter().zip(printed);
+    expected.len() == printed.len()
+        && pairs.all(|(one, other)| is_same_output(one.trim_end(), other.trim_end()))
+}
+
 /// The statements whose printed output differs from the expected output.
-fn mismatches(scenario: &Scenario, printed: &[Vec<String>]) -> Vec<Mismatch> {
+fn mismatches(scenario: &Scenario, printed: &[Vec<String>], options: &Options) -> Vec<Mismatch> {
+    let shown = |line: &String| {
+        if options.shows_secrets {
+            line.clone()
+        } else {
+            output_without_secrets(line)
+        }
+    };
     let differs = |(statement, printed): (&Statement, &Vec<String>)| {
         let expected = &statement.expected.value;
-        let same = expected.iter().map(|line| line.trim_end());
-        let same = same.eq(printed.iter().map(|line| line.trim_end()));
-        (!same).then(|| Mismatch {
+        (!is_expected(expected, printed)).then(|| Mismatch {
             span: statement.command.span.clone(),
-            expected: expected.clone(),
+            expected: expected.iter().map(shown).collect(),
             printed: printed.clone(),
         })
     };

@@ -38,13 +38,26 @@ impl History {
     ///
     /// If the scenario is bad input, like [`run`](fn@super::run).
     pub fn of(scenario: &Scenario, load: &mut LoadFiles<'_>) -> Result<Self, Problem> {
+        History::with_options(scenario, Options::default(), load)
+    }
+
+    /// [`Self::of`] with these options, except their `detail`.
+    ///
+    /// # Errors
+    ///
+    /// If the scenario is bad input.
+    pub fn with_options(
+        scenario: &Scenario,
+        options: Options,
+        load: &mut LoadFiles<'_>,
+    ) -> Result<Self, Problem> {
         let options = Options {
             detail: Detail {
                 messages: true,
                 disk: false,
                 progress: true,
             },
-            ..Options::default()
+            ..options
         };
         let keeper = Some(Box::new(Keeper::new()));
         let (outcome, keeper) = run_with(

@@ -60,12 +60,7 @@ impl<'l, 's> Session<'l, 's> {
             self.statement(statement)?;
             let printed = self.executor.stage.take_printed();
             let expected = &statement.expected.value;
-            if !expected.is_empty()
-                && !expected
-                    .iter()
-                    .map(String::as_str)
-                    .eq(printed.iter().map(|line| line.trim_end()))
-            {
+            if !expected.is_empty() && !super::executor::is_expected(expected, &printed) {
                 let what = format!("the output differs; printed: {}", printed.join(" / "));
                 self.executor
                     .stage

@@ -12,7 +12,6 @@ use invariants::Invariants;
 use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
-use scenario::secrets::without_secrets;
 use scenario::verbs::judging::Judging;
 use scenario::{Condition, Problem, Span};
 
@@ -33,8 +32,8 @@ pub(super) enum Moment {
 
 impl WaitingCommand {
     /// The error for a command whose time or condition never came.
-    pub(super) fn in_vain(&self) -> Problem {
-        let command = &self.command;
+    pub(super) fn in_vain(&self, run: &Run) -> Problem {
+        let command = run.setting().echo(&self.command);
         Problem::new(
             self.span.clone(),
             format!("the run ended before the condition or time for `{command}` was reached"),
@@ -106,6 +105,7 @@ impl Agent for Stage {
 
     /// Executes the commands whose condition holds now, and checks the conditions of `never`.
     fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
+        crate::run::check_scenario(run.turns())?;
         if let Some(end) = self.trial
             && (end.is_violated(run) || run.world().events() > end.most_events)
         {
@@ -214,7 +214,7 @@ impl Stage {
     ) -> Result<(), Problem> {
         if self.recorder.is_some() {
             let now = run.now();
-            let command = without_secrets(&action.to_string());
+            let command = run.setting().echo(action);
             run.observer_mut()
                 .note_action(now, command, kind_of(action));
         }
@@ -271,7 +271,7 @@ impl Stage {
             }
             let WaitingCommand { command, span, .. } = self.waiting.remove(at);
             self.tell(run);
-            self.print(run, &format!("when: {command}"));
+            self.print(run, &format!("when: {}", run.setting().echo(&command)));
             self.command(run, &command, &span)?;
             self.end_step(run)?;
             at = 0;

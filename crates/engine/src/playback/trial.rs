@@ -100,10 +100,7 @@ pub fn finished_with_warnings(
         }
     }
     let Executor { run, stage, .. } = executor;
-    let waiting = stage
-        .waiting
-        .first()
-        .map(super::stage::WaitingCommand::in_vain);
+    let waiting = stage.waiting.first().map(|waiting| waiting.in_vain(&run));
     let watching = stage.never.first().map(|(_, span)| {
         Problem::new(
             span.clone(),

@@ -2,7 +2,7 @@ use determinism::Time;
 use records::NodeId;
 
 use super::run::Run;
-use super::stopping::check_stopped;
+use super::stopping::{EVENTS, unwind_if_stopped};
 use scenario::Problem;
 
 /// Decides which action comes next while time advances. Examples are the `at` and `when` commands of a scenario, and
@@ -43,20 +43,26 @@ impl Run {
     /// At each moment, all events of the world come first. Then the agent performs its actions one by one, and the
     /// effects of an action at this moment come before the next action.
     ///
+    /// If the run is [stopped](super::unless_stopped), this function does not return.
+    ///
     /// # Errors
     ///
-    /// Returns the error of the agent, or says that the run was interrupted: see [`until_stopped`](super::until_stopped).
+    /// Returns the error of the agent.
     pub fn advance(
         &mut self,
         deadline: Time,
         agent: &mut (impl Agent + ?Sized),
         mut until: impl FnMut(&Run) -> bool,
     ) -> Result<bool, Problem> {
+        // The caller may be a loop in which no event happens.
+        unwind_if_stopped();
         loop {
             if until(self) {
                 return Ok(true);
             }
-            check_stopped(self.turns)?;
+            if self.turns.is_multiple_of(EVENTS) {
+                unwind_if_stopped();
+            }
             let event = self.world.next_at().unwrap_or(Time::MAX);
             let action = agent.next_at().unwrap_or(Time::MAX).max(self.now());
             let broker = self.registered.next_at().max(self.now());
@@ -91,7 +97,7 @@ impl Run {
     /// Advances time without an agent until the condition holds, but at most by `within`. Returns whether it holds.
     pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let deadline = self.now() + within;
-        // Without an agent, only a signal ends a run early.
-        self.advance(deadline, &mut (), until).unwrap_or(false)
+        let came = self.advance(deadline, &mut (), until);
+        came.expect("only an agent can fail")
     }
 }

@@ -41,6 +41,9 @@ pub use roles::Roles;
 pub use run::{Files, Run};
 pub use said::Said;
 pub use setting::{Delays, Setting};
+pub(crate) use stopping::check_scenario;
+pub use stopping::unless_stopped;
+#[expect(deprecated, reason = "it is released")]
 pub use stopping::until_stopped;
 
 pub use facts::version_name;

@@ -43,6 +43,7 @@ pub struct Setting {
     pub wire: Wire,
     /// Rules that are changed to find out whether they decide something.
     pub variation: Variation,
+    pub(crate) shows_secrets: bool,
     pub(super) connection_errors: bool,
     pub(super) is_strict: bool,
     pub(super) format_seed: Option<u64>,
@@ -100,6 +101,7 @@ impl Default for Setting {
             small_appends: None,
             wire: Wire::Off,
             variation: Variation::default(),
+            shows_secrets: false,
             connection_errors: false,
             is_strict: false,
             format_seed: None,
@@ -118,6 +120,15 @@ impl Setting {
     /// Uses this release for every process, even if an action names another one.
     pub fn force_release(&mut self, release: Release) {
         self.forced = Some(release);
+    }
+
+    /// A command as the journal, the transcript and errors repeat it.
+    pub(crate) fn echo(&self, command: &impl ToString) -> String {
+        if self.shows_secrets {
+            command.to_string()
+        } else {
+            scenario::without_secrets(&command.to_string())
+        }
     }
 
     /// Adds and removes known bugs in every release, after the declarations.

@@ -5,7 +5,8 @@ use config::properties::Properties;
 use raft_log::Corrupt;
 use raft_log::Damage;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
-use releases::may_be_secret;
+use releases::is_known_key;
+use scenario::is_secret;
 use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value, json};
 
@@ -183,12 +184,20 @@ fn meta_properties(meta: &MetaProperties) -> Value {
 }
 
 fn properties(found: &Properties, secrets: Secrets) -> Value {
+    let mut unnamed = 0;
     let entries = found.iter().map(|(key, value)| {
-        let hidden = secrets == Secrets::Redacted && may_be_secret(key);
-        (
-            key.to_owned(),
-            json!(if hidden { "(redacted)" } else { value }),
-        )
+        if secrets == Secrets::Shown || !is_secret(key, value) {
+            return (key.to_owned(), json!(value));
+        }
+        // If a line of a PEM key or a JAAS entry lacks its backslash, the next line is read as a property.
+        let is_in_name = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
+        let key = if is_known_key(key) || key.contains('.') && key.chars().all(is_in_name) {
+            key.to_owned()
+        } else {
+            unnamed += 1;
+            format!("(redacted {unnamed})")
+        };
+        (key, json!("(redacted)"))
     });
     Value::Object(entries.collect())
 }

@@ -13,6 +13,9 @@ use scenario::verbs::time::{Else, Timing};
 use scenario::{Condition, Spanned};
 use world::Machine;
 
+/// An error that was ignored would leave the time where it is, and a loop that waits for a later time would never end.
+const NO_PROBLEMS: &str = "a director meets no problems";
+
 /// A run with its director. The run is recorded: the commands from [`Cluster::into_script`] are a scenario with the
 /// same events and the same hash.
 #[derive(Clone, Debug)]
@@ -55,9 +58,13 @@ impl Cluster {
         machine.expect("every node of the cluster has a machine")
     }
 
-    // A director meets no problems. Only a signal ends these runs early, and then nobody uses their outcome.
-
     // ── Letting time pass ───────────────────────────────────────────────────────────────────────────────────────────
+
+    /// Advances time up to `deadline`, or until `until` holds, without a record in the script.
+    pub(crate) fn advance(&mut self, deadline: Time, until: impl FnMut(&Run) -> bool) -> bool {
+        let came = self.run.advance(deadline, &mut self.director, until);
+        came.expect(NO_PROBLEMS)
+    }
 
     /// Waits until a condition holds, and returns the waiting time. If it does not hold in time, the invariant
     /// `broken` is violated.
@@ -71,7 +78,7 @@ impl Cluster {
         let waited = self
             .run
             .wait(&condition, within, broken, &mut self.director);
-        let came = waited.is_ok_and(|waited| waited.is_ok());
+        let came = waited.expect(NO_PROBLEMS).is_ok();
         let command = Timing::RunUntil(condition, within, named(broken));
         self.director.write_down(command.into());
         came.then(|| self.run.now().since(began))
@@ -84,7 +91,8 @@ impl Cluster {
         // The violations already contain the result.
         let _ = self
             .run
-            .stay(&condition, length, Some(broken), &mut self.director);
+            .stay(&condition, length, Some(broken), &mut self.director)
+            .expect(NO_PROBLEMS);
         let command = Timing::RunWhile(condition, length, named(Some(broken)));
         self.director.write_down(command.into());
     }
@@ -100,8 +108,7 @@ impl Cluster {
 
     /// Advances time, and records that in the script.
     pub fn run_for(&mut self, length: Time) {
-        let deadline = self.run.now() + length;
-        let _ = self.run.advance(deadline, &mut self.director, |_| false);
+        self.advance(self.run.now() + length, |_| false);
         self.director.write_down(Timing::RunFor(length).into());
     }
 
@@ -109,14 +116,12 @@ impl Cluster {
     /// only the elapsed time.
     pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let began = self.run.now();
-        let ended = self.run.advance(began + within, &mut self.director, until);
+        let came = self.advance(began + within, until);
         // Other events at the same moment happen before the next command.
-        let _ = self
-            .run
-            .advance(self.run.now(), &mut self.director, |_| false);
+        self.advance(self.run.now(), |_| false);
         let length = self.run.now().since(began);
         self.director.write_down(Timing::RunFor(length).into());
-        ended.unwrap_or(false)
+        came
     }
 
     // ── Doing ───────────────────────────────────────────────────────────────────────────────────────────────────────

@@ -70,11 +70,6 @@ pub(super) fn next_instant(cluster: &Cluster) -> Option<Time> {
         .min()
 }
 
-pub(super) fn advance(cluster: &mut Cluster, to: Time, until: impl FnMut(&Run) -> bool) {
-    // Only a signal or a limit is an error here, and the caller asks for these.
-    let _ = cluster.run.advance(to, &mut cluster.director, until);
-}
-
 fn traced(cluster: &Cluster) -> Cluster {
     let mut probe = cluster.clone();
     probe.run.record_trace(Detail {
@@ -96,11 +91,9 @@ pub(super) struct Lookahead {
 pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) -> Lookahead {
     let mut probe = traced(cluster);
     let read = probe.run.observer().journal().len();
-    advance(
-        &mut probe,
-        next_instant(cluster).unwrap_or(cluster.run.now()),
-        |_| false,
-    );
+    probe.advance(next_instant(cluster).unwrap_or(cluster.run.now()), |_| {
+        false
+    });
     let sent = sent_since(&probe.run, read);
     let (mut deviations, mut acting) = (Vec::new(), Vec::new());
     for (before, after) in cluster
@@ -228,7 +221,7 @@ fn delays(cluster: &Cluster, message: Sent, count: u32) -> Vec<Time> {
         probe.run.world().events(),
         Time::ZERO,
     );
-    advance(&mut probe, message.arrives + MAX_DELAY, |run| {
+    probe.advance(message.arrives + MAX_DELAY, |run| {
         let journal = run.observer().journal();
         let has_arrived = journal[std::mem::replace(&mut read, journal.len())..]
             .iter()

@@ -5,7 +5,7 @@ use engine::playback::{Options, finished_with_warnings};
 use scenario::{Problem, Scenario};
 
 use super::bounds::{Bounds, Budget};
-use super::deviation::{advance, look_ahead};
+use super::deviation::look_ahead;
 use super::walk::{NOTICE_TIME, Reductions, Searched, State, Walk};
 use crate::Given;
 use crate::cluster::{Cluster, Supervision};
@@ -69,7 +69,7 @@ impl Exhaustion {
             .map(|machine| (machine.id(), release(machine)))
             .collect();
         let mut cluster = Cluster::over(run, Vec::new(), releases, Supervision::OfTheKilled);
-        advance(&mut cluster, began, |_| false);
+        cluster.advance(began, |_| false);
         cluster.director.restart_after(bounds.restart_after);
         for id in cluster.ids() {
             if !cluster.run.is_up(id) {
@@ -111,7 +111,7 @@ impl Exhaustion {
             if walk.is_end(&state) {
                 search.tasks = task + 1;
                 let later = state.cluster.run.now() + NOTICE_TIME;
-                advance(&mut state.cluster, later, |_| false);
+                state.cluster.advance(later, |_| false);
                 search.warnings.extend(state.cluster.run.in_vain());
                 return Ok(search);
             }

@@ -11,7 +11,7 @@ use scenario::verbs::time::Timing;
 use scenario::{Command, Condition};
 
 use super::bounds::Budget;
-use super::deviation::{Deviation, advance, look_ahead, next_instant};
+use super::deviation::{Deviation, look_ahead, next_instant};
 use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
 
@@ -137,7 +137,7 @@ impl Walk<'_> {
     /// Runs the next instant. `acting` are the nodes that write or send in it.
     pub(super) fn step(state: &mut State, acting: Vec<NodeId>) {
         let next = next_instant(&state.cluster).unwrap_or(state.cluster.run.now());
-        advance(&mut state.cluster, next, |_| false);
+        state.cluster.advance(next, |_| false);
         state.acted = acting;
     }
 
@@ -186,7 +186,7 @@ impl Walk<'_> {
             let mut next = state.clone();
             let now = next.cluster.run.now();
             next.cluster.act(deviation.action.clone());
-            advance(&mut next.cluster, now, |_| false);
+            next.cluster.advance(now, |_| false);
             (next.budget, next.since) = (next.budget.less(deviation.kind, deviation.cost), now);
             next.deviations
                 .push(Timing::At(now, Box::new(Command::Action(deviation.action.clone()))).into());
@@ -215,9 +215,9 @@ impl Walk<'_> {
     /// Waits until the cluster has settled again, and returns the deadline for that.
     fn settle(&self, cluster: &mut Cluster) -> Time {
         let deadline = cluster.run.now() + LIVENESS_BOUND;
-        advance(cluster, deadline, |run| run.holds(&self.settled));
+        cluster.advance(deadline, |run| run.holds(&self.settled));
         // A scenario cannot stop within an instant.
-        advance(cluster, cluster.run.now(), |_| false);
+        cluster.advance(cluster.run.now(), |_| false);
         deadline
     }
 
@@ -240,7 +240,7 @@ impl Walk<'_> {
         if deviations.is_empty() && is_well(&cluster) {
             // The scenario may leave a fault in force that no timer has noticed yet.
             let later = cluster.run.now() + NOTICE_TIME;
-            advance(&mut cluster, later, |_| false);
+            cluster.advance(later, |_| false);
             deadline = self.settle(&mut cluster);
         }
         // A path that has not used up its budget was judged at a smaller depth.
@@ -250,7 +250,7 @@ impl Walk<'_> {
         }
         let is_open = cluster.violations().is_empty() && !is_well(&cluster);
         if is_open {
-            advance(&mut cluster, deadline, |_| false);
+            cluster.advance(deadline, |_| false);
         }
         cluster
             .director
@@ -289,7 +289,7 @@ fn write_a_record(cluster: &mut Cluster) {
     };
     if let Some(id) = (1_000..i32::MAX).map(NodeId).find(is_free) {
         cluster.act(ClientAction::BrokerHeartbeat(id));
-        advance(cluster, cluster.run.now(), |_| false);
+        cluster.advance(cluster.run.now(), |_| false);
     }
 }
 

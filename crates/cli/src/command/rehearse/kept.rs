@@ -267,5 +267,6 @@ fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
     };
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     let steps: Vec<String> = steps.map(|step| words::phase(plan, step)).collect();
-    format!("title \"A rehearsal: {}\"\n{scenario}", steps.join("; "))
+    let title = scenario::action::Declaration::Title(format!("A rehearsal: {}", steps.join("; ")));
+    format!("{title}\n{scenario}")
 }

@@ -93,7 +93,7 @@ impl<'a> Runner<'a> {
 
     /// Runs the plan once as it is, and once for each moment at which a process can be killed.
     pub(in crate::command) fn crashes(&self, plan: &Plan) -> Option<Runs> {
-        let points = until_interrupted(|| crash_points(plan))
+        let points = until_interrupted(|| crash_points(plan))?
             .into_iter()
             .map(Some);
         let seed = plan.seed;
@@ -116,10 +116,7 @@ impl<'a> Runner<'a> {
         self.bar
             .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
         let (plan, keys) = groups.first()?;
-        let first = until_interrupted(|| self.one(plan, keys[0], LookBack::Tried));
-        if self.jobs.interrupted() {
-            return None;
-        }
+        let first = until_interrupted(|| self.one(plan, keys[0], LookBack::Tried))?;
         let fewer_seeds = max_records
             .map(|max| (max / first.written_records.max(1)).max(1))
             .filter(|fewer| *fewer < keys.len() as u64);

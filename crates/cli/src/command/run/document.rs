@@ -29,7 +29,10 @@ impl Serialize for Document<'_> {
             &Each(reports, |report| Traced { report, trace }),
         )?;
         map.serialize_entry("held", &held)?;
-        map.serialize_entry("failed", &(reports.len() - held))?;
+        map.serialize_entry(
+            "failed",
+            &reports.iter().filter(|report| report.failed()).count(),
+        )?;
         map.serialize_entry("unreadable", &self.unreadable)?;
         let hash = format!("{:016x}", super::report::hash(reports));
         map.serialize_entry("hash", &hash)?;
@@ -56,7 +59,7 @@ impl Serialize for Traced<'_> {
 }
 
 fn scenario(report: &RunReport) -> Value {
-    let (outcome, text) = (&report.outcome, &report.source.shown());
+    let (outcome, text) = (&report.outcome, &report.shown());
     let problems = |problems: &[Problem]| -> Vec<Value> {
         problems
             .iter()
@@ -67,7 +70,7 @@ fn scenario(report: &RunReport) -> Value {
         "file": report.source.name,
         "scenario": format!("{:016x}", report.scenario.digest()),
         "title": outcome.title,
-        "verdict": if report.held() { "held" } else { "failed" },
+        "verdict": if report.held() { "held" } else if report.failed() { "failed" } else { "interrupted" },
         "only_output_differs": report.only_output_differs(),
         "schedules": report.schedules.as_ref().map(|others| json!({
             "ran": others.ran,

@@ -69,6 +69,8 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
     for (report, source) in reports.iter().zip(&sources) {
         let (tone, word) = if report.held() {
             (Tone::Good, "held")
+        } else if report.is_undecided() {
+            (Tone::Warning, "stopped")
         } else if report.only_output_differs() {
             (Tone::Bad, "OUTPUT")
         } else {
@@ -107,7 +109,11 @@ fn summary(
     unreadable: usize,
 ) -> Result<(), CommandError> {
     let held = reports.iter().filter(|report| report.held()).count();
-    let failed = reports.len() - held;
+    let failed = reports.iter().filter(|report| report.failed()).count();
+    let undecided = match reports.len() - held - failed {
+        0 => String::new(),
+        count => format!(", {count} interrupted"),
+    };
     let events: u64 = reports.iter().map(|report| report.outcome.events).sum();
     let unread = match unreadable {
         0 => String::new(),
@@ -131,9 +137,9 @@ fn summary(
     });
     let hash = super::report::hash(reports);
     let line = format!(
-        "{held} held, {failed} failed{only_output}{others}{unread}, {events} events, hash {hash:016x}"
+        "{held} held, {failed} failed{only_output}{undecided}{others}{unread}, {events} events, hash {hash:016x}"
     );
-    let good = failed == 0 && unreadable == 0;
+    let good = held == reports.len() && unreadable == 0;
     let tone = if good { Tone::Good } else { Tone::Bad };
     writeln!(console.out, "\n{}", console.paint(tone, &line))?;
     Ok(())
@@ -153,7 +159,7 @@ pub(crate) fn warnings(
 
 /// Prints the failed expectations, and the commands without effect.
 pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
-    let (name, text) = (&*visible(&report.source.name), &report.source.shown());
+    let (name, text) = (&*visible(&report.source.name), &report.shown());
     let file = shell::path(&report.source.path);
     let file = visible(&file);
     warnings(console, &report.source, &report.outcome.warnings)?;

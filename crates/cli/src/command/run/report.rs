@@ -31,6 +31,8 @@ pub(crate) struct RunReport {
 #[derive(Debug, Default)]
 pub(crate) struct Schedules {
     pub(crate) ran: u64,
+    /// Whether Ctrl-C came before the last one.
+    pub(crate) is_interrupted: bool,
     /// The seeds that failed, each with its first failure.
     pub(crate) failed: Vec<(u64, String)>,
 }
@@ -40,6 +42,15 @@ impl RunReport {
     pub(crate) fn blessed(&self) -> String {
         self.scenario
             .bless(&self.source.text, &self.outcome.printed)
+    }
+
+    /// The text of the scenario for output, with the same positions.
+    pub(crate) fn shown(&self) -> String {
+        if self.options.shows_secrets {
+            self.source.text.clone()
+        } else {
+            self.source.shown()
+        }
     }
 
     /// The cause as text: one line for each event, with its simulated time.
@@ -52,10 +63,21 @@ impl RunReport {
         self.outcome.verdict() == Verdict::Held && self.held_under_schedules()
     }
 
+    /// Whether nothing has failed, but some schedules did not run.
+    pub(crate) fn is_undecided(&self) -> bool {
+        self.outcome.verdict() == Verdict::Held
+            && (self.schedules.as_ref())
+                .is_some_and(|others| others.is_interrupted && others.failed.is_empty())
+    }
+
+    pub(crate) fn failed(&self) -> bool {
+        !self.held() && !self.is_undecided()
+    }
+
     fn held_under_schedules(&self) -> bool {
         self.schedules
             .as_ref()
-            .is_none_or(|others| others.failed.is_empty())
+            .is_none_or(|others| others.failed.is_empty() && !others.is_interrupted)
     }
 
     /// Whether all expectations and invariants hold, and only the printed lines are others than in the file.

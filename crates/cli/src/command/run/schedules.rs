@@ -46,6 +46,7 @@ pub(super) fn check(
                 ControlFlow::Continue(())
             },
         );
+        schedules.is_interrupted = schedules.ran < seeds.count();
         report.schedules = Some(schedules);
     }
     Ok(jobs.interrupted())

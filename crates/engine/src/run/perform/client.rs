@@ -92,7 +92,7 @@ impl Run {
             }
         };
         if let Some(question) = question {
-            self.ask(leader, question, action.to_string());
+            self.ask(leader, question, self.setting().echo(action));
         }
         Ok(())
     }

@@ -1,0 +1,158 @@
+//! Saves a file in one step. A process that is killed, or a disk that is full, leaves the old content or the new one.
+
+use std::fs::{self, File, OpenOptions, Permissions};
+use std::io::{self, Write as _};
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+
+use tempfile::NamedTempFile;
+
+/// Names hidden temporary files and folders at random. A process id would not do: every container has a process 1, so a retry
+/// would meet the leftover of a killed process, and two pods on one volume would meet each other.
+pub(crate) fn temporary(mode: u32) -> tempfile::Builder<'static, 'static> {
+    let mut builder = tempfile::Builder::new();
+    builder.prefix(".kraftsim.").suffix(".tmp");
+    builder.permissions(Permissions::from_mode(mode));
+    builder
+}
+
+/// The folder in which a file lies.
+pub(crate) fn folder_of(file: &Path) -> &Path {
+    match file.parent() {
+        Some(parent) if parent != Path::new("") => parent,
+        _ => Path::new("."),
+    }
+}
+
+/// Creates or replaces a file in one step. Only a writable file is replaced, and it keeps its mode. A symbolic link to it stays a
+/// link; other hard links keep the old text.
+pub fn save_file(path: &Path, text: &str) -> io::Result<()> {
+    let (path, old) = target(path)?;
+    let new = written_beside(&path, old.as_ref(), text)?;
+    rename(new, &path)
+}
+
+/// Like [`save_file`], for a file that its user edits: other hard links show the new text too, which takes more than one step.
+pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
+    let (path, old) = target(path)?;
+    let new = written_beside(&path, old.as_ref(), text)?;
+    match old {
+        Some(mut old) if old.metadata()?.nlink() > 1 => {
+            // The disk has enough space, because it already contains the text once.
+            old.set_len(text.len() as u64)?;
+            write_synced(&mut old, text)
+        }
+        _ => rename(new, &path),
+    }
+}
+
+/// The path behind all symbolic links, and the file there, opened for writing.
+fn target(path: &Path) -> io::Result<(PathBuf, Option<File>)> {
+    let path = match fs::canonicalize(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound && !path.is_symlink() => {
+            return Ok((path.to_owned(), None));
+        }
+        found => found?,
+    };
+    let old = OpenOptions::new().write(true).open(&path)?;
+    if old.metadata()?.permissions().readonly() {
+        // Root could open the file anyway.
+        let kind = io::ErrorKind::PermissionDenied;
+        return Err(io::Error::new(kind, "it is read-only"));
+    }
+    Ok((path, Some(old)))
+}
+
+fn written_beside(path: &Path, old: Option<&File>, text: &str) -> io::Result<NamedTempFile> {
+    // The old file can be private, so nobody else may open the new one before it has the same mode.
+    let mode = if old.is_some() { 0o600 } else { 0o666 };
+    let mut new = temporary(mode).tempfile_in(folder_of(path))?;
+    if let Some(old) = old {
+        new.as_file()
+            .set_permissions(old.metadata()?.permissions())?;
+    }
+    write_synced(new.as_file_mut(), text)?;
+    Ok(new)
+}
+
+fn rename(new: NamedTempFile, path: &Path) -> io::Result<()> {
+    new.persist(path)?;
+    // Earlier releases left this file when they were killed. There is usually none.
+    let _ = fs::remove_file(path.with_added_extension(format!("{}.tmp", std::process::id())));
+    // The new name must survive a power loss, but not every file system can sync a folder.
+    let _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
+    Ok(())
+}
+
+fn write_synced(file: &mut File, text: &str) -> io::Result<()> {
+    file.write_all(text.as_bytes())?;
+    file.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    fn text(path: &Path) -> String {
+        fs::read_to_string(path).unwrap()
+    }
+
+    #[test]
+    fn leftovers_of_a_killed_process_with_this_id_are_no_obstacle() {
+        let temp = tempfile::tempdir().unwrap();
+        let path = temp.path().join("shard.json");
+        let earlier = format!("shard.json.{}.tmp", std::process::id());
+        for content in ["first", "second"] {
+            fs::write(temp.path().join(&earlier), "half").unwrap();
+            let killed = written_beside(&path, None, "half").unwrap();
+            killed.keep().unwrap();
+            save_file(&path, content).unwrap();
+            assert_eq!(text(&path), content);
+            assert!(!temp.path().join(&earlier).exists());
+        }
+    }
+
+    #[test]
+    fn a_reader_never_sees_a_part_not_even_of_the_first_save() {
+        let temp = tempfile::tempdir().unwrap();
+        let whole = "x".repeat(1 << 20);
+        for round in 0..8 {
+            let path = temp.path().join(round.to_string());
+            std::thread::scope(|scope| {
+                // Two writers are two pods whose processes have the same id.
+                let writers = [(); 2].map(|()| scope.spawn(|| save_file(&path, &whole).unwrap()));
+                while writers.iter().any(|writer| !writer.is_finished()) {
+                    if let Ok(found) = fs::metadata(&path) {
+                        assert_eq!(found.len(), whole.len() as u64);
+                    }
+                    std::thread::yield_now();
+                }
+            });
+        }
+        assert_eq!(fs::read_dir(temp.path()).unwrap().count(), 8);
+    }
+
+    #[test]
+    fn modes_and_links_stay() {
+        let temp = tempfile::tempdir().unwrap();
+        let [file, plain, soft, hard] =
+            ["file", "plain", "soft", "hard"].map(|name| temp.path().join(name));
+        let mode = |path: &Path| fs::metadata(path).unwrap().mode() & 0o777;
+        fs::write(&plain, "").unwrap();
+        save_file(&file, "1").unwrap();
+        assert_eq!(mode(&file), mode(&plain));
+        fs::set_permissions(&file, Permissions::from_mode(0o640)).unwrap();
+        symlink(&file, &soft).unwrap();
+        fs::hard_link(&file, &hard).unwrap();
+        replace_file(&soft, "2").unwrap();
+        save_file(&soft, "3").unwrap();
+        assert_eq!([text(&file), text(&hard)], ["3", "2"]);
+        assert!(soft.is_symlink());
+        assert_eq!(mode(&file), 0o640);
+        fs::set_permissions(&file, Permissions::from_mode(0o440)).unwrap();
+        assert!(save_file(&file, "4").is_err());
+        assert_eq!(text(&file), "3");
+    }
+}
