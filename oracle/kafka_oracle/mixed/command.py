@@ -72,7 +72,7 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser.add_argument("--releases", nargs="+", choices=("3.9.2", "4.4.0"), default=("3.9.2", "4.4.0"))
     parser.add_argument("--quorums", nargs="+", choices=("static", "dynamic"), default=("static", "dynamic"))
     parser.add_argument("--parts", nargs="+", choices=PARTS, default=PARTS)
-    parser.add_argument("--rounds", type=int, default=50, help="of kill -9 or SIGSTOP (default: %(default)s)")
+    parser.add_argument("--rounds", type=int, default=50, help="of kill -9 or SIGSTOP; more follow until the live node has led (default: %(default)s)")
     parser.add_argument("--seed", type=int, default=1, help="chooses the faults (default: %(default)s)")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the logs, recordings and data directories in this new directory")
     parser.set_defaults(run=main)
