@@ -14,6 +14,7 @@ from typing import Any
 
 from . import home
 from .driver import Driver
+from .patience import patiently
 from .servers import Servers, format_storage, free_ports, wait_until, write_properties
 
 RECORDINGS = home.HERE.parent / "tests" / "broker-paths"
@@ -27,7 +28,7 @@ LAYOUTS = {
 # Each release with its newest metadata.version.
 RELEASES = {"3.9.2": "3.9-IV0", "4.0.2": "4.0-IV3", "4.2.1": "4.2-IV1", "4.4.0": "4.4-IV2"}
 TOOLS = "4.4.0"
-START_SECONDS = 240
+START_SECONDS = patiently(240)
 
 
 @dataclass(frozen=True)
@@ -143,7 +144,7 @@ class Cluster:
         for node in nodes:
             self.servers.start(node, self.releases[node], f"{node}.properties")
         wait_until(lambda: all(self.state(node) != "waiting" for node in nodes), START_SECONDS)
-        wait_until(lambda: not self.is_serving() or not self.partitions("--under-replicated-partitions"), 40)
+        wait_until(lambda: not self.is_serving() or not self.partitions("--under-replicated-partitions"), patiently(40))
 
     def is_serving(self) -> bool:
         return all(self.state(node) == "serving" for node in self.roles)

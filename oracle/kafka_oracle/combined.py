@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from . import home
+from .patience import patiently
 from .servers import Servers, format_storage, write_properties
 
 # Node N listens on these ports + N. They are fixed, because the metadata of a cached cluster contains them.
@@ -70,7 +71,7 @@ class Cluster:
         with Servers(folder) as servers:
             for node in self.nodes:
                 servers.start(node, self.release, f"{node}.properties")
-            servers.settle(120)
+            servers.settle(patiently(120))
             written = content(self.release, self.nodes, "write")
             if written is None:
                 raise SystemExit(f"the healthy cluster does not serve clients; its logs are in {folder}")

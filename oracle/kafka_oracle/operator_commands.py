@@ -6,6 +6,7 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 from . import broker_paths, home, plugins, preflight, production, recovery, scale
+from .patience import patiently
 
 
 def generate(args: Namespace) -> int:
@@ -69,5 +70,5 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser.add_argument("--sets", nargs="+", choices=production.SETS, default=["small", "usual", "large", "huge"])
     parser.add_argument("--dir", type=Path, default=home.home() / "sets", help="where sets are generated and reused")
     parser.add_argument("--browser-tools", type=Path, default=home.HERE.parent / "target" / "browser-tools")
-    parser.add_argument("--timeout", type=float, default=1800, help="seconds for one run of kraftsim")
+    parser.add_argument("--timeout", type=float, default=patiently(1800), help="seconds for one run of kraftsim")
     parser.set_defaults(run=measure)

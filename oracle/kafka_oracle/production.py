@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from . import home
+from .patience import patiently
 from .servers import Servers, format_storage, wait_until, with_heap, write_properties
 
 RELEASE = "3.9.2"
@@ -108,7 +109,7 @@ def start_once(folder: Path, release: str, heap: str) -> Cost:
 
         for node in NODES:
             servers.start(node, release, f"node-{node}/server.properties")
-        wait_until(lambda: is_up() or "exited" in servers.states().values(), 900)
+        wait_until(lambda: is_up() or "exited" in servers.states().values(), patiently(900))
         errors = re.findall(r"ERROR .{0,200}", "".join(map(servers.log, NODES)))
         failure = None if is_up() else " ".join([f"Kafka {release} did not come up:", *errors[:1]])
         usages = servers.kill()

@@ -14,6 +14,7 @@ from typing import Any
 from . import home
 from .combined import BROKER_PORT, Cluster, content, controller_address
 from .mistakes import MISTAKES, Mistake
+from .patience import patiently
 from .servers import CLUSTER_ID, Servers, write_properties
 
 RECORDINGS = home.HERE.parent / "tests" / "recoveries"
@@ -72,7 +73,7 @@ def carry_out(command: dict[str, Any], servers: Servers, cluster: Cluster) -> No
     elif action == "start":
         servers.start(node, command["release"], config.name, host)
     elif action == "wait":
-        servers.settle(120)
+        servers.settle(patiently(120))
         time.sleep(20 if "fenced" in command["text"] else 5)  # for broker sessions, registrations and checkpoints
     elif action == "edit" and host != servers.folder:
         # The configuration of a replacement host is described in words.

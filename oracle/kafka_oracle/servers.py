@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Self
 
 from . import home
+from .patience import TooSlowError, patiently
 
 CLUSTER_ID = "a3JhZnRzaW0tb3JhY2xlMQ"
 
@@ -69,7 +70,7 @@ class Servers:
         process = self.processes.pop(node)
         process.terminate()
         try:
-            process.wait(20)
+            process.wait(patiently(20))
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
@@ -100,7 +101,7 @@ class Servers:
         def started(node: int) -> bool:
             return self.state(node) == "exited" or "Completed transition to" in self.log(node)
 
-        if not wait_until(lambda: all(map(started, self.processes)), 600):
-            raise SystemExit("a server did not start raft within 10 minutes")
+        if not wait_until(lambda: all(map(started, self.processes)), patiently(600)):
+            raise TooSlowError("the servers to start raft", patiently(600))
         wait_until(lambda: "waiting" not in self.states().values(), seconds)
         return self.states()

@@ -6,14 +6,16 @@ from pathlib import Path
 from typing import Any
 
 from ..cell import directory_id
+from ..patience import patiently
 from ..reproduce.cluster import Cluster, wait_for
 from ..reproduce.finding import Run, require
 from ..serverlog import ServerLog
 from ..servers import CLUSTER_ID
 
 OURS, REAL, BROKER = 1, [2, 3], 11
+PASSIVE_SECONDS = patiently(300)
 # A node with these settings never starts an election, unless its leader resigns.
-PASSIVE = {"controller.quorum.election.timeout.ms": "300000", "controller.quorum.fetch.timeout.ms": "300000"}
+PASSIVE = {f"controller.quorum.{name}.timeout.ms": f"{PASSIVE_SECONDS * 1000:.0f}" for name in ("election", "fetch")}
 
 
 @dataclass(frozen=True)
@@ -37,7 +39,7 @@ class MixedQuorum(Cluster):
 
     def kraftsim(self, *args: str) -> subprocess.CompletedProcess[str]:
         command = [str(self.setup.kraftsim), *args]
-        return subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=600)
+        return subprocess.run(command, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=patiently(600))
 
     def format_like(self, node: int, release: str, metadata_version: str) -> None:
         """Writes what the storage tool of another release would, without its jars."""

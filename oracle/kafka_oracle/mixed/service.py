@@ -3,6 +3,7 @@
 import shutil
 from collections.abc import Iterator
 
+from ..patience import patiently
 from ..reproduce.cluster import holds_within, wait_for
 from ..reproduce.finding import require
 from .quorum import BROKER, OURS, PASSIVE, REAL, MixedQuorum
@@ -71,7 +72,7 @@ def follow(quorum: MixedQuorum) -> Iterator[str]:
     process = quorum.servers[OURS].process
     quorum.stop([OURS], "term")
     require(process.returncode == 0, f"after SIGTERM, the exit status is {process.returncode}")
-    require(holds_within(60, quorum.leader), "no real controller has taken over")
+    require(holds_within(patiently(60), quorum.leader), "no real controller has taken over")
     yield "it resigns on SIGTERM, and a real controller takes over without a timeout"
     leader = quorum.active_controller()
     shutil.rmtree(quorum.node_dir(OURS))

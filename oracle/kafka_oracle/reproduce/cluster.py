@@ -7,14 +7,15 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Self
 
-from ..cell import PATIENCE, Cell
+from ..cell import Cell
 from ..livedactions import LivedActions
 from ..livedcluster import BASE_CONFIG
 from ..metadatalog import batches
+from ..patience import ADVICE, patiently
 from .finding import Observation, Run, SetupError, crashed, fetched, require
 
 SEGMENT = f"{0:020}.log"
-WAIT_SECONDS = 120 + 20 * PATIENCE
+WAIT_SECONDS = patiently(140)
 
 
 def holds_within(seconds: float, condition: Callable[[], object]) -> bool:
@@ -28,7 +29,7 @@ def holds_within(seconds: float, condition: Callable[[], object]) -> bool:
 
 
 def wait_for(what: str, condition: Callable[[], object]) -> None:
-    require(holds_within(WAIT_SECONDS, condition), f"waited {WAIT_SECONDS} s for {what}")
+    require(holds_within(WAIT_SECONDS, condition), f"waited {WAIT_SECONDS} s for {what}. {ADVICE}")
 
 
 class Cluster(LivedActions):

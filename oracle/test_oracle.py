@@ -1,0 +1,121 @@
+"""Checks that the oracle can fail, with stand-ins for Java and the servers: `python3 -B oracle/test_oracle.py`."""
+
+import contextlib
+import io
+import os
+import subprocess
+import sys
+import tempfile
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from unittest import mock
+
+from kafka_oracle import cell, cli, home, patience
+from kafka_oracle.mixed import faults
+from kafka_oracle.mixed.quorum import OURS, REAL
+from kafka_oracle.reproduce.finding import SetupError
+
+
+class FaultRounds(unittest.TestCase):
+    def rounds(self, leader: Callable[[int], int], acknowledger: Callable[[int], int]) -> int:
+        """Asks for two rounds on healthy logs, and returns how many ran. The functions get the number of faults so far."""
+        strike, writer, quorum = mock.Mock(return_value="a fault"), mock.MagicMock(acknowledged={}), mock.Mock(voters=[OURS, *REAL])
+        writer.__enter__.return_value, writer.__exit__.return_value = writer, None
+        quorum.leader = lambda: leader(strike.call_count)
+        with mock.patch.multiple(
+            faults,
+            strike=strike,
+            Writer=lambda _: writer,
+            wait_for=lambda *_: writer.acknowledged.update({len(writer.acknowledged): acknowledger(strike.call_count)}),
+            batches=lambda _: [],
+            problems=lambda *_: [],
+            notices_damage=lambda *_: True,
+        ):
+            list(faults.rounds(quorum, 2, seed=1))
+        return strike.call_count
+
+    def test_a_live_node_that_leads_and_acknowledges_passes(self) -> None:
+        self.assertEqual(self.rounds(lambda _: OURS, lambda _: OURS), 2)
+
+    def test_rounds_are_added_until_it_has_led(self) -> None:
+        def late(faults_so_far: int) -> int:
+            return OURS if faults_so_far >= 5 else REAL[0]
+
+        self.assertEqual(self.rounds(late, late), 6)
+
+    def test_it_must_lead(self) -> None:
+        self.assertRaises(SetupError, self.rounds, lambda _: REAL[0], lambda _: OURS)
+
+    def test_it_must_acknowledge_a_write(self) -> None:
+        self.assertRaises(SetupError, self.rounds, lambda _: OURS, lambda _: REAL[0])
+
+    def test_a_write_after_the_last_fault_does_not_count(self) -> None:
+        last = 2 + faults.MAX_EXTRA_ROUNDS
+        self.assertRaises(SetupError, self.rounds, lambda _: OURS, lambda faults_so_far: OURS if faults_so_far == last else REAL[0])
+
+
+class Patience(unittest.TestCase):
+    def fetch(self, factor: str, start_seconds: int, stop_seconds: int) -> tuple[int, str]:
+        """Runs `fetch` on a simulated clock, with a controller that takes so long. Returns the exit status and standard error."""
+        now, server = [0.0], mock.Mock()
+        server.poll.return_value = None
+
+        def start(command: list[str], stdout: io.BufferedWriter, **_: object) -> mock.Mock:
+            def sleep(_: float) -> None:
+                now[0] += 1
+                os.write(stdout.fileno(), b"Processed registerController" * (now[0] >= start_seconds))
+
+            def wait(timeout: float = stop_seconds) -> None:
+                if timeout < stop_seconds:
+                    raise subprocess.TimeoutExpired(command, timeout)
+                server.poll.return_value = 0
+
+            partition = Path(stdout.name).parent / "data" / "__cluster_metadata-0"
+            partition.mkdir(parents=True)
+            (partition / "0.log").touch()
+            clock.sleep, server.wait = sleep, wait
+            return server
+
+        with (
+            tempfile.TemporaryDirectory() as cache,
+            mock.patch.dict(os.environ, {"KAFKA_ORACLE_HOME": cache, patience.VARIABLE: factor}),
+            mock.patch.object(home, "time", monotonic=lambda: now[0]) as clock,
+            mock.patch.multiple(subprocess, Popen=start, run=lambda *_, **__: mock.Mock(returncode=0)),
+            mock.patch.object(sys, "argv", ["kafka-oracle", "fetch", "4.4.0"]),
+            contextlib.redirect_stdout(io.StringIO()),
+            contextlib.redirect_stderr(io.StringIO()) as errors,
+        ):
+            home.libs("4.4.0").mkdir(parents=True)
+            (home.libs("4.4.0") / "kafka-clients-4.4.0.jar").touch()
+            status = cli.main()
+        self.assertEqual(server.kill.called, status != 0)
+        return status, errors.getvalue()
+
+    def test_a_slow_controller_needs_a_higher_factor(self) -> None:
+        for seconds in ((100, 1), (1, 100)):
+            status, errors = self.fetch("1", *seconds)
+            self.assertEqual(status, 1)
+            self.assertIn(patience.VARIABLE, errors)
+            self.assertEqual(self.fetch("2", *seconds), (0, ""))
+
+    def test_a_bad_factor_is_refused(self) -> None:
+        for text in ("0", "-1", "x", "1.5"):
+            with mock.patch.dict(os.environ, {patience.VARIABLE: text}):
+                self.assertRaises(SystemExit, patience.factor)
+
+
+class GoldenCases(unittest.TestCase):
+    def test_a_late_registration_gets_time_to_reach_the_log(self) -> None:
+        now, registered_at, written_at = [0.0], 1.0, 1.2
+        server = mock.Mock(registered=set())
+        server.process.poll.return_value = None
+        server.read = lambda: server.registered.update([1] * (now[0] >= registered_at))
+        case = mock.Mock(log_bytes=lambda _: int(now[0] >= written_at))
+        with mock.patch.object(cell, "time", monotonic=lambda: now[0], sleep=lambda seconds: now.__setitem__(0, now[0] + seconds)):
+            cell.Cell.settle(case, {1: server})
+        self.assertGreater(now[0], written_at)
+
+
+if __name__ == "__main__":
+    unittest.main()
