@@ -18,7 +18,7 @@ import org.apache.kafka.common.serialization.*;
  */
 public final class Content {
     static final String TOPIC = "orders";
-    static final int PARTITIONS = 3, MESSAGES = 30, TIMEOUT_MS = 90_000;
+    static final int PARTITIONS = 3, MESSAGES = 30, TIMEOUT_MS = 90_000 * Integer.getInteger("oracle.patience", 1);
 
     public static void main(String[] args) throws Exception {
         Map<String, Object> config = Map.of("bootstrap.servers", args[0], "default.api.timeout.ms", TIMEOUT_MS);
