@@ -34,7 +34,12 @@ pub type FileSight<'a> = FileView<'a>;
 
 /// Machines, network, disks, and the order of events.
 pub mod world {
-    pub use ::world::*;
+    pub use ::world::{
+        ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Detail, Direction, DiskFault,
+        DiskState, Down, EPOCH_MS, EnabledEvent, Fate, FaultEffect, FileView, LinkState, Machine,
+        MessageFate, MessageRule, NamePattern, Network, NotEnabled, PendingMessage, Resolved,
+        SCOPE_TARGET, STOP_LIMIT, SimDisk, TraceEvent, Wire, World,
+    };
     #[doc(hidden)]
     pub use ::world::{
         AdminRequest as Question, AdminResponse as AdministratorAnswer, TraceEvent as Sight,
@@ -48,7 +53,16 @@ pub mod world {
 pub mod invariants {
     #[doc(hidden)]
     pub use ::invariants::LIVENESS_PROPERTIES as JUDGED;
-    pub use ::invariants::*;
+    pub use ::invariants::{
+        Breach, CommittedBatch, ExpectedBootstrap, Invariant, Invariants, LIVENESS_PROPERTIES,
+        LivenessProperty, Observation, Observed, ObservedActivation, OwnInvariant, SharedBatches,
+        SourceKind, StrictProperty, Symptom, Violation, acknowledged_is_durable, admin_model,
+        answers_are_true, bootstrap_as_formatted, callback_contract, checkpoint_voters,
+        checkpoints, committed_is_kept, controller_model, format_model, formatted_as_asked,
+        image_ladder, is_no_op, leader_is_heard, log_matching, logs, majority_holds,
+        memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change, records,
+        sets_metadata_version, single_leader, told_features, versions_allowed,
+    };
 
     #[deprecated = "use `LivenessProperty`"]
     pub type Judged = LivenessProperty;
@@ -57,7 +71,11 @@ pub mod invariants {
     pub mod observation {
         #[doc(hidden)]
         pub use ::invariants::observation::AdminChange as Wish;
-        pub use ::invariants::observation::*;
+        pub use ::invariants::observation::{
+            AdminChange, Answer, ElectionState, ExpectedBootstrap, FormattedDisk, KnownUpTo,
+            Leadership, LogBegin, Observation, Observed, ObservedActivation, SnapshotContent,
+            Voters,
+        };
 
         #[deprecated = "use `ElectionState`"]
         pub type Beliefs = ElectionState;
@@ -68,7 +86,11 @@ pub mod invariants {
 pub mod observer {
     #[doc(hidden)]
     pub use engine::observer::JournalEvent as Happening;
-    pub use engine::observer::*;
+    pub use engine::observer::{
+        ActivationDecision, ActivationRow, Callback, CommandKind, EventData, JournalEntry,
+        JournalEvent, LogBatches, Observer, ResponseCode, Weight, batches, checkpoint_content,
+        legacy_records, log_reader, source,
+    };
     #[doc(hidden)]
     pub use node::{Callback as Heard, Listener as Hearer};
 }
@@ -77,14 +99,26 @@ pub mod observer {
 pub mod rehearse {
     #[doc(hidden)]
     pub use ::rehearse::PhaseFault as Trouble;
-    pub use ::rehearse::*;
+    pub use ::rehearse::{
+        ActivationOutcome, Audit, Availability, Beat, BrokerOutcome, CrashPoint, DamageKind, Edit,
+        Ending, Entity, Exchange, FileDamage, FoundDirectory, Inventory, LoadedNode, LookBack,
+        Loss, LossCause, NodeOutcome, OldBroker, PartitionList, PhaseEnd, PhaseFault, PhaseOutcome,
+        PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, RollOrder, Rollback, RunKey, Skew,
+        StartOrder, Step, Timings, ToolOutput, WantIn, catch_up, crash_points, differences,
+        entity_list, first_leader, level_name, load, on, rehearse, rehearse_against, sequence,
+        upgrade,
+    };
 
     #[deprecated = "use `Rollback`"]
     pub type WayBack = Rollback;
 
     /// The causes of an outage, and recovery procedures.
     pub mod diagnose {
-        pub use ::rehearse::diagnose::*;
+        pub use ::rehearse::diagnose::{
+            Cause, CreatedNode, Finding, NodeFacts, Place, Position, ProcedureKind,
+            RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, apart, before_start, causes_of_loss,
+            findings, gathered, majority_end, new_directory_id, voter_directory,
+        };
 
         #[deprecated = "use `RecoveryProcedure`"]
         pub type WayOut = RecoveryProcedure;
@@ -93,7 +127,12 @@ pub mod rehearse {
 
 /// The scenario language, and its execution.
 pub mod scenario {
-    pub use ::scenario::*;
+    pub use ::scenario::{
+        Action, Command, Condition, Place, Problem, Scenario, ScenarioLine, Span, Spanned,
+        Statement, VERSION, action, check, command, condition, document, duration, feature_level,
+        is_secret, known_feature, limits, mask_urls, moment, nearest, nearest_key, parse,
+        parse_command, secrets, verbs, versioned, without_secrets,
+    };
     pub use engine::playback as run;
 }
 
@@ -103,5 +142,10 @@ pub mod run {
         Action, Condition, Place, Problem, Span, Spanned, action, condition, duration,
         feature_level, moment, nearest, nearest_key,
     };
-    pub use engine::run::*;
+    #[allow(deprecated, reason = "it is released")]
+    pub use engine::run::until_stopped;
+    pub use engine::run::{
+        Agent, Delays, Files, PartitionStates, Quirks, RegisteredBroker, Roles, Run, Said, Setting,
+        setting, version_name,
+    };
 }

@@ -7,4 +7,7 @@ mod control_record;
 mod messages;
 
 pub use control_record::{ControlKind, ControlRecord};
-pub use messages::*;
+pub use messages::{
+    KRaftVersionFeature, KRaftVersionRecord, LeaderChangeMessage, LeaderChangeVoter,
+    SnapshotFooterRecord, SnapshotHeaderRecord, Voter, VoterEndpoint, VotersRecord,
+};

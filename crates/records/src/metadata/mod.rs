@@ -14,11 +14,23 @@ mod topic;
 mod versioned_record;
 mod versions;
 
-pub use broker::*;
-pub use config::*;
-pub use controller::*;
+pub use broker::{
+    BrokerEndpoint, BrokerFeature, BrokerRegistrationChangeRecord, FenceBrokerRecord,
+    RegisterBrokerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
+};
+pub use config::{ClientQuotaRecord, ConfigRecord, EntityData, ProducerIdsRecord};
+pub use controller::{
+    AbortTransactionRecord, BeginTransactionRecord, ControllerEndpoint, ControllerFeature,
+    EndTransactionRecord, FeatureLevelRecord, NoOpRecord, RegisterControllerRecord,
+    UnregisterControllerRecord, ZkMigrationStateRecord,
+};
 pub use record::{MetadataRecord, RecordKind};
-pub use security::*;
-pub use topic::*;
+pub use security::{
+    AccessControlEntryRecord, DelegationTokenRecord, RemoveAccessControlEntryRecord,
+    RemoveDelegationTokenRecord, RemoveUserScramCredentialRecord, UserScramCredentialRecord,
+};
+pub use topic::{
+    ClearElrRecord, PartitionChangeRecord, PartitionRecord, RemoveTopicRecord, TopicRecord,
+};
 pub use versioned_record::{RecordBody, USUAL_SIZE, VersionedRecord};
 pub use versions::{record_version_for, valid_versions};

@@ -12,9 +12,34 @@ mod reading;
 mod responding;
 mod writing;
 
-pub use admin_forms::*;
-pub use broker_forms::*;
-pub use content_forms::*;
+pub use admin_forms::{
+    AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse, AlterableConfig,
+    AlterableResource, AlteredResource, CreatableAssignment, CreatableConfig, CreatableTopic,
+    CreateTopicsRequest, CreateTopicsResponse, CreatedConfig, CreatedTopicForm, DeletableTopic,
+    DeleteTopicsRequest, DeleteTopicsResponse, DeletedTopic, ElectLeadersRequest,
+    ElectLeadersResponse, ElectedPartition, ElectedTopic, ElectionTopic, FeatureUpdateForm,
+    IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse, ReassignablePartition,
+    ReassignableTopic, ReassignedPartition, ReassignedTopic, UnregisterControllerRequest,
+    UnregisterControllerResponse, UpdateFeaturesRequest, UpdateFeaturesResponse, UpdatedFeature,
+};
+pub use broker_forms::{
+    AllocateProducerIdsRequest, AllocateProducerIdsResponse, AlterPartitionRequest,
+    AlterPartitionResponse, AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,
+    BrokerHeartbeatRequest, BrokerHeartbeatResponse, BrokerRegistrationRequest,
+    BrokerRegistrationResponse, DirectoryForm, DirectoryPartition, DirectoryPartitionResult,
+    DirectoryResult, DirectoryTopic, DirectoryTopicResult, IsrMember, IsrPartition,
+    IsrPartitionResult, IsrTopic, IsrTopicResult, UnregisterBrokerRequest,
+    UnregisterBrokerResponse,
+};
+pub use content_forms::{
+    AclCreation, AclCreationResult, AlterClientQuotasRequest, AlterClientQuotasResponse,
+    AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse, CreateAclsRequest,
+    CreateAclsResponse, CreatePartitionsAssignment, CreatePartitionsRequest,
+    CreatePartitionsResponse, CreatePartitionsResult, CreatePartitionsTopic, DeleteAclsFilter,
+    DeleteAclsFilterResult, DeleteAclsMatchingAcl, DeleteAclsRequest, DeleteAclsResponse,
+    QuotaEntityPart, QuotaEntry, QuotaEntryResult, QuotaOp, ScramCredentialDeletion,
+    ScramCredentialResult, ScramCredentialUpsertion,
+};
 
 use crate::message::{Content, Rpc, as_they_are};
 
