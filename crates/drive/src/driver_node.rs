@@ -86,7 +86,7 @@ pub(super) enum Asked {
 
 impl DriverNode {
     /// A seat without a process. `prescribed` are the first random numbers of its next process.
-    pub fn new(prescribed: Vec<i32>) -> Self {
+    pub(crate) fn new(prescribed: Vec<i32>) -> Self {
         DriverNode {
             prescribed,
             ..DriverNode::default()
@@ -94,7 +94,7 @@ impl DriverNode {
     }
 
     /// Begins a new process. The next answer still contains the news of the previous ones.
-    pub fn begin_life(&mut self) {
+    pub(crate) fn begin_life(&mut self) {
         *self = DriverNode {
             life: self.life + 1,
             prescribed: std::mem::take(&mut self.prescribed),
@@ -107,29 +107,29 @@ impl DriverNode {
     }
 
     /// A fault ended the process before its replica had a role. Its random numbers are not reported.
-    pub fn end_before_a_role(&mut self) {
+    pub(crate) fn end_before_a_role(&mut self) {
         self.fate = ProcessFate::Stillborn;
         self.draws.clear();
     }
 
     /// The clock has changed.
-    pub fn clock_moved(&mut self) {
+    pub(crate) fn clock_moved(&mut self) {
         self.frozen |= self.fate == ProcessFate::Doomed;
     }
 
     /// Whether the controller's thread does nothing.
-    pub fn stands_still(&self) -> bool {
+    pub(crate) fn stands_still(&self) -> bool {
         self.held || self.frozen
     }
 
     /// The process has ended.
-    pub fn end_life(&mut self) {
+    pub(crate) fn end_life(&mut self) {
         self.fate = ProcessFate::Spared;
         (self.held, self.frozen) = (false, false);
     }
 
     /// An exception ended the replica's thread.
-    pub fn doom(&mut self, cause: &impl ToString) {
+    pub(crate) fn doom(&mut self, cause: &impl ToString) {
         self.note(Call::Fault {
             fatal: true,
             message: "Unexpected error in raft IO thread".to_owned(),
@@ -139,7 +139,7 @@ impl DriverNode {
     }
 
     /// Stores a call for the next answer, and returns its number.
-    pub fn note(&mut self, call: Call) -> u64 {
+    pub(crate) fn note(&mut self, call: Call) -> u64 {
         let number = self.next_call;
         self.next_call += 1;
         self.calls.push((number, call));
@@ -147,14 +147,14 @@ impl DriverNode {
     }
 
     /// Stores the new random numbers for the next answer.
-    pub fn draws_made(&mut self, purpose: Purpose, draws: &mut Draws) {
+    pub(crate) fn draws_made(&mut self, purpose: Purpose, draws: &mut Draws) {
         let made = draws.take_log();
         self.draws
             .extend(made.into_iter().map(|draw| (purpose, draw)));
     }
 
     /// Stores the listener events of one iteration of the replica.
-    pub fn heard(&mut self, watched: Watching) {
+    pub(crate) fn heard(&mut self, watched: Watching) {
         for (mut call, told) in watched.told {
             match told {
                 Told::Handled(read) => {
@@ -171,7 +171,7 @@ impl DriverNode {
     }
 
     /// Stores the calls and the faults of a controller during one event.
-    pub fn ran(&mut self, watched: Watching, node: &Node) {
+    pub(crate) fn ran(&mut self, watched: Watching, node: &Node) {
         let Some(controller) = node.controller() else {
             return;
         };
@@ -238,7 +238,7 @@ impl DriverNode {
     }
 
     /// A client has received the response of the replica.
-    pub fn answered_by_replica(&mut self, number: u32, response: Response) {
+    pub(crate) fn answered_by_replica(&mut self, number: u32, response: Response) {
         if let Some(Asked::Replica { operation, version }) = self.asked.remove(&number) {
             let outcome = OperationOutcome::Raft { version, response };
             self.outcomes.push((operation, outcome));
@@ -246,7 +246,7 @@ impl DriverNode {
     }
 
     /// The state of the node, with the news since the last answer.
-    pub fn state(&self, node: NodeId, machine: Option<&Machine>) -> NodeState {
+    pub(crate) fn state(&self, node: NodeId, machine: Option<&Machine>) -> NodeState {
         let process = machine.and_then(Machine::node);
         NodeState {
             node,
@@ -259,7 +259,7 @@ impl DriverNode {
     }
 
     /// Removes the news, because they are reported only once.
-    pub fn forget_news(&mut self) {
+    pub(crate) fn forget_news(&mut self) {
         self.calls.clear();
         self.outcomes.clear();
         self.draws.clear();

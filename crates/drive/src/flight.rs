@@ -63,7 +63,7 @@ pub struct Brief {
 
 impl Flight {
     /// The summary of the message for an answer. `id` is its number in the schedule.
-    pub fn brief(&self, id: u64) -> Brief {
+    pub(crate) fn brief(&self, id: u64) -> Brief {
         Brief {
             id,
             kind: self.payload.kind(),

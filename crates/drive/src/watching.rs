@@ -32,7 +32,7 @@ pub(super) enum Told {
 
 impl Watching {
     /// An empty record. The rules decide how the listener is given a checkpoint.
-    pub fn new(rules: &Rules) -> Self {
+    pub(crate) fn new(rules: &Rules) -> Self {
         Watching {
             zero_checkpoint: rules.bootstrap.zero_checkpoint,
             snapshot_batches: rules.listener.snapshot_batches,

@@ -76,7 +76,7 @@ impl RaftApiVersions {
 
 /// The versions of a controller RPC that a line serves; `None` if it lacks the RPC. The source is the same as for raft's RPCs.
 #[expect(clippy::match_same_arms, reason = "a row for each RPC")]
-pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
+pub(crate) fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
     let range = match api_key {
         // CreateTopics
         19 => in_force(line, Some((0, 7)), &[(Line::V4_0, Some((2, 7)))]),

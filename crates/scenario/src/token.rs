@@ -12,7 +12,7 @@ use determinism::is_hidden;
 
 /// One word of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Token {
+pub(crate) struct Token {
     /// A word or a quoted text.
     pub kind: TokenKind,
     /// Position in the scenario's text.
@@ -21,7 +21,7 @@ pub struct Token {
 
 /// The type of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TokenKind {
+pub(crate) enum TokenKind {
     /// A word without quotes.
     Word(String),
     /// Text in double quotes, without the quotes.
@@ -32,14 +32,14 @@ pub enum TokenKind {
 
 /// The words of a line, and its comment without the `#`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LineTokens {
+pub(crate) struct LineTokens {
     pub tokens: Vec<Token>,
     /// The text after `#`, without blanks at the end.
     pub comment: Option<String>,
 }
 
 /// Splits one line into words. `start` is the position of the line in the text.
-pub fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> {
+pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> {
     let mut input = LocatingSlice::new(line);
     let mut cut = LineTokens::default();
     loop {
@@ -128,7 +128,7 @@ fn needs_escape(c: char) -> bool {
 }
 
 /// `text` in double quotes, so that [`tokenize`] can read it again.
-pub fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     if text.contains(needs_escape) {
         out.push('$');
@@ -146,7 +146,7 @@ pub fn quoted(text: &str) -> String {
 }
 
 /// `text` as one token, with quotes only if they are necessary.
-pub fn word_or_quoted(text: &str) -> String {
+pub(crate) fn word_or_quoted(text: &str) -> String {
     let bare = !text.is_empty()
         && !text.starts_with('#')
         && !text

@@ -59,7 +59,7 @@ impl MessageRule {
 
 /// A link in one direction.
 #[derive(Clone, Debug)]
-pub struct Link {
+pub(crate) struct Link {
     delay: Time,
     state: LinkState,
     /// Arrival time of the last message, because a connection keeps the order of its messages.

@@ -6,7 +6,7 @@ use crate::recorded::{Batch, Record};
 
 /// How much of a log must agree; the rest is random.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Strictness {
+pub(super) enum Strictness {
     /// There was one controller. Everything must agree, except periodic no-op batches.
     One,
     /// There were several controllers. Elections and linger times have random results: the epochs, the granting
@@ -16,7 +16,7 @@ pub enum Strictness {
 }
 
 /// The parts of a log that must agree, as JSON.
-pub fn comparable(log: impl Iterator<Item = Batch>, strictness: Strictness) -> Vec<Value> {
+pub(super) fn comparable(log: impl Iterator<Item = Batch>, strictness: Strictness) -> Vec<Value> {
     let batches = log
         .filter(|batch| !is_only_no_ops(batch))
         .map(|batch| Batch {

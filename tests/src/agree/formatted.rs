@@ -12,7 +12,7 @@ use super::{Judged, Verdict, differ};
 use crate::recorded::golden::Formatted;
 
 /// Formats with the same options as the cell, in a folder next to the recorded one.
-pub fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Judged<()> {
+pub(super) fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Judged<()> {
     let steps = &cell.spec.steps;
     if !steps.iter().all(|step| step.edits.is_empty()) {
         return Err(Verdict::Skip("edits between formats".to_owned()));

@@ -34,7 +34,7 @@ const UUID_TEXT: GeneralPurpose = GeneralPurpose::new(
 );
 
 /// The bytes of a Uuid, if the text is one.
-pub fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
+pub(super) fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
     UUID_TEXT
         .decode(text)
         .ok()
@@ -42,7 +42,7 @@ pub fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
 }
 
 /// Whether the text contains a placeholder.
-pub fn stands_in(text: &str) -> bool {
+pub(super) fn stands_in(text: &str) -> bool {
     text.match_indices('<').any(|(at, _)| {
         let rest = &text[at + 1..];
         rest.find('>')
@@ -140,7 +140,7 @@ impl Known {
 }
 
 /// Whether `haystack` contains `needle`. This is true for an empty `needle`.
-pub fn holds(haystack: &[u8], needle: &[u8]) -> bool {
+pub(super) fn holds(haystack: &[u8], needle: &[u8]) -> bool {
     needle.is_empty()
         || haystack
             .windows(needle.len())

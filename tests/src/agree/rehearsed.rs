@@ -22,7 +22,7 @@ use crate::recorded::golden::{Phase, Segment, Server, SpecPhase};
 use crate::recorded::same::first_unlike;
 
 /// Rehearses every phase after the first `skipped`, and compares the log after the last one.
-pub fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell, skipped: usize) -> Judged<()> {
+pub(super) fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell, skipped: usize) -> Judged<()> {
     let phases = &cell.outcome.phases;
     for (at, (expected, spec)) in phases
         .iter()

@@ -7,7 +7,7 @@ use crate::recorded::same::{CHANCE, Measure, is_empty, is_set};
 
 /// A placeholder matches any value, a number can be text, and default values can be missing.
 #[derive(Clone, Copy, Debug)]
-pub struct ByCell;
+pub(super) struct ByCell;
 
 impl Measure for ByCell {
     fn at_once(&self, _: &str, expected: &Value, got: &Value) -> Option<bool> {

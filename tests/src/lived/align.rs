@@ -4,7 +4,7 @@ use super::log::Entry;
 
 /// One step through two logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
+pub(super) enum Step {
     /// Both logs have a record here. The two records may differ.
     Both(usize, usize),
     /// Only the recording has this record.
@@ -19,12 +19,12 @@ const WINDOW: usize = 12;
 const TOGETHER: usize = 3;
 
 /// Whether two records are equal and their epochs have the same number.
-pub fn same(one: &Entry, other: &Entry) -> bool {
+pub(super) fn same(one: &Entry, other: &Entry) -> bool {
     one.record == other.record && one.epoch == other.epoch
 }
 
 /// Goes through both logs. After a difference, it skips as few records as possible until both logs continue together.
-pub fn align(theirs: &[Entry], ours: &[Entry]) -> Vec<Step> {
+pub(super) fn align(theirs: &[Entry], ours: &[Entry]) -> Vec<Step> {
     let mut steps = Vec::new();
     let (mut there, mut here) = (0, 0);
     while there < theirs.len() || here < ours.len() {

@@ -17,13 +17,13 @@ use crate::recorded::lived::Volatile;
 
 /// All checkpoints that were ever on the simulated disks, by node and name.
 #[derive(Clone, Debug, Default)]
-pub struct Checkpoints {
+pub(super) struct Checkpoints {
     seen: BTreeMap<(NodeId, String), Bytes>,
 }
 
 /// The result of comparing the checkpoints of both sides.
 #[derive(Clone, Debug, Default)]
-pub struct CheckpointsVerdict {
+pub(super) struct CheckpointsVerdict {
     /// Number of recorded checkpoints that also exist here, with the same offset and the same content.
     pub same: usize,
     /// Number of recorded checkpoints that were made at another offset here.
@@ -39,7 +39,7 @@ type Found = BTreeMap<(NodeId, i64, usize), Vec<Value>>;
 
 impl Checkpoints {
     /// Reads the checkpoints that are on the disks now.
-    pub fn look(&mut self, world: &World, controllers: &[NodeId]) {
+    pub(super) fn look(&mut self, world: &World, controllers: &[NodeId]) {
         for id in controllers {
             let Some(machine) = world.machine(*id) else {
                 continue;
@@ -56,7 +56,7 @@ impl Checkpoints {
     }
 
     /// Compares the checkpoints with the recorded ones.
-    pub fn compare(
+    pub(super) fn compare(
         &self,
         recording: &Recording,
         names: &Names,
@@ -190,7 +190,7 @@ fn records(all: impl Iterator<Item = Record>) -> Vec<Value> {
 }
 
 /// Offset and epoch in the name of a checkpoint.
-pub fn id_of(name: &str) -> Option<(i64, i64)> {
+pub(super) fn id_of(name: &str) -> Option<(i64, i64)> {
     let (offset, epoch) = name.strip_suffix(".checkpoint")?.split_once('-')?;
     Some((offset.parse().ok()?, epoch.parse().ok()?))
 }

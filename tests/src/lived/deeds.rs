@@ -12,7 +12,7 @@ use records::NodeId;
 
 impl Player<'_, '_, '_> {
     /// Repeats an action, and waits for its recorded effects.
-    pub fn act(&mut self, entry: &Done) -> Said<()> {
+    pub(super) fn act(&mut self, entry: &Done) -> Said<()> {
         let mut left = items(entry);
         match &entry.action.deed {
             Deed::Format(action) => self.format(action)?,

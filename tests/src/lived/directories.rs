@@ -68,14 +68,14 @@ impl Files {
 
 /// The simulated directories at a certain moment of the recording.
 #[derive(Debug, Default)]
-pub struct Saved {
+pub(super) struct Saved {
     label: String,
     nodes: BTreeMap<NodeId, Files>,
 }
 
 impl Player<'_, '_, '_> {
     /// Reads the current content of the disks, for a comparison at the end.
-    pub fn saved(&self, label: &str) -> Saved {
+    pub(super) fn saved(&self, label: &str) -> Saved {
         let controllers = self.recording.controllers().into_iter();
         let nodes = controllers.filter_map(|id| {
             let machine = self.session.world().machine(id)?;
@@ -89,7 +89,7 @@ impl Player<'_, '_, '_> {
 
     /// Compares the directories with the recorded ones of the same label. Only checkpoints that both sides made are
     /// compared.
-    pub fn compare_directories(
+    pub(super) fn compare_directories(
         &self,
         recording: &Recording,
         mut saved: Saved,

@@ -15,7 +15,7 @@ const BYTES_BETWEEN_SNAPSHOTS: u64 = 20 * 1024 * 1024;
 
 /// Replays the recorded log up to an offset with the original ids, and returns the records of a checkpoint. `None` if
 /// the log cannot be replayed.
-pub fn checkpoint_of(recording: &Recording, offset: i64) -> Option<Vec<Record>> {
+pub(super) fn checkpoint_of(recording: &Recording, offset: i64) -> Option<Vec<Record>> {
     let release: Release = recording.version().parse().ok()?;
     let dialect = Dialect::of(&release.rules());
     let mut image = MetadataImage::empty();
@@ -76,7 +76,7 @@ fn recorded_records(recording: &Recording) -> impl Iterator<Item = (i64, Record)
 }
 
 /// Whether there are enough bytes between two offsets of the recorded log for a new checkpoint.
-pub fn is_due(recording: &Recording, from: i64, to: i64) -> bool {
+pub(super) fn is_due(recording: &Recording, from: i64, to: i64) -> bool {
     let key = "metadata.log.max.record.bytes.between.snapshots";
     let configured = [&recording.spec.config, &recording.spec.controller_config]
         .into_iter()

@@ -9,7 +9,7 @@ use super::recording::Recording;
 
 /// How a cluster learns its voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Quorum {
+pub(crate) enum Quorum {
     /// `controller.quorum.voters`
     Static,
     /// `controller.quorum.bootstrap.servers`
@@ -18,7 +18,7 @@ pub enum Quorum {
 
 impl Quorum {
     /// Reads the recorder's word for the kind of quorum.
-    pub fn of(word: &str) -> Self {
+    pub(crate) fn of(word: &str) -> Self {
         if word == "static" {
             Quorum::Static
         } else {
@@ -28,7 +28,7 @@ impl Quorum {
 }
 
 /// The first lines of the scenario.
-pub fn header(recording: &Recording) -> String {
+pub(crate) fn header(recording: &Recording) -> String {
     let mut text = comment(recording);
     let _ = writeln!(
         text,
@@ -101,7 +101,7 @@ fn port_of(recording: &Recording, id: NodeId) -> Option<u16> {
 }
 
 /// The configuration lines with which a node learns the voters in this way.
-pub fn quorum_settings(recording: &Recording, id: NodeId, quorum: Quorum) -> Vec<String> {
+pub(crate) fn quorum_settings(recording: &Recording, id: NodeId, quorum: Quorum) -> Vec<String> {
     let address = |id: &NodeId| format!("127.0.0.1:{}", port_of(recording, *id).unwrap_or(0));
     let voters = recording.voters();
     match quorum {
@@ -120,13 +120,13 @@ pub fn quorum_settings(recording: &Recording, id: NodeId, quorum: Quorum) -> Vec
 }
 
 /// Node numbers in the form of a scenario.
-pub fn ids(nodes: &[NodeId]) -> String {
+pub(crate) fn ids(nodes: &[NodeId]) -> String {
     let each = nodes.iter().map(ToString::to_string);
     each.collect::<Vec<_>>().join(" ")
 }
 
 /// A value as one word of a scenario.
-pub fn word_of(value: &Value) -> String {
+pub(crate) fn word_of(value: &Value) -> String {
     let text = value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned);

@@ -14,11 +14,11 @@ use crate::recorded::same::{CHANCE, is_empty, is_set};
 use crate::recorded::{Batch as RecordedBatch, Record};
 
 /// The directory of the metadata partition on every simulated node.
-pub const PARTITION: &str = "/data/__cluster_metadata-0";
+pub(crate) const PARTITION: &str = "/data/__cluster_metadata-0";
 
 /// One record that must agree.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Entry {
+pub(crate) struct Entry {
     /// The actual offset.
     pub at: i64,
     /// The offset without repeated registrations.
@@ -31,7 +31,7 @@ pub struct Entry {
 
 /// A committed log.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Log {
+pub(crate) struct Log {
     /// All records except the registrations of controllers.
     pub entries: Vec<Entry>,
     /// The registrations of each controller in order, with the index of the next entry.
@@ -47,7 +47,7 @@ pub struct Log {
 
 impl Log {
     /// Adds a batch, in which names have already replaced the ids.
-    pub fn push(&mut self, batch: &RecordedBatch) {
+    pub(crate) fn push(&mut self, batch: &RecordedBatch) {
         let records = &batch.records;
         let leads = records.first().is_some_and(Record::is_leadership);
         if leads {
@@ -103,18 +103,18 @@ impl Log {
     }
 
     /// The offset without repeated registrations.
-    pub fn place(&self, offset: i64) -> i64 {
+    pub(crate) fn place(&self, offset: i64) -> i64 {
         let before = self.repeated.iter().filter(|at| **at < offset);
         offset - before.count() as i64
     }
 
     /// Excludes a record that only this log has from all calculated offsets.
-    pub fn leave_out(&mut self, offset: i64) {
+    pub(crate) fn leave_out(&mut self, offset: i64) {
         self.repeated.push(offset);
     }
 
     /// The number of an epoch among the epochs that begin in this log, counted from 1.
-    pub fn rank(&self, epoch: i64) -> Option<usize> {
+    pub(crate) fn rank(&self, epoch: i64) -> Option<usize> {
         let place = self.epochs.iter().position(|one| *one == epoch);
         place.map(|place| place + 1)
     }
@@ -122,7 +122,7 @@ impl Log {
 
 /// A record without random values and without empty defaults. Granting voters and times are removed, and sets are
 /// sorted.
-pub fn plain(value: &Value) -> Value {
+pub(crate) fn plain(value: &Value) -> Value {
     match value {
         Value::Object(fields) => {
             let kept = fields
@@ -146,7 +146,7 @@ pub fn plain(value: &Value) -> Value {
 }
 
 /// The same for the fields of a record.
-pub fn plain_record(record: &Record) -> Record {
+pub(crate) fn plain_record(record: &Record) -> Record {
     let data = plain(&Value::Object(record.data.clone()));
     Record {
         data: data.as_object().cloned().unwrap_or_default(),
@@ -159,7 +159,7 @@ fn says_nothing(value: &Value) -> bool {
 }
 
 /// The ids and ports of the recording that the simulated cluster also uses: all except those that controllers draw.
-pub fn shared(recording: &Recording) -> Volatile {
+pub(crate) fn shared(recording: &Recording) -> Volatile {
     let Volatile { ids, ports } = &recording.outcome.volatile;
     let own: Vec<String> = recording
         .controllers()
@@ -195,7 +195,7 @@ pub fn batches_on(disk: &SimDisk) -> Vec<Batch> {
 }
 
 /// A batch of a simulated log or checkpoint in the format of the recorder, with names instead of ids.
-pub fn simulated_batch(names: &Names, batch: &Batch) -> RecordedBatch {
+pub(crate) fn simulated_batch(names: &Names, batch: &Batch) -> RecordedBatch {
     let told = names.in_value(&json::batch(batch, Secrets::Shown));
     serde_json::from_value(told).expect("kraftsim writes batches in the recorder's form")
 }

@@ -16,7 +16,7 @@ use crate::recorded::Batch;
 
 /// The simulated cluster together with its recording. It executes commands, and stores the committed records of both
 /// sides.
-pub struct Player<'r, 'l, 's> {
+pub(super) struct Player<'r, 'l, 's> {
     pub recording: &'r Recording,
     pub(super) session: Session<'l, 's>,
     /// The names for the ids of the simulated cluster.
@@ -39,18 +39,18 @@ pub struct Player<'r, 'l, 's> {
 
 /// The end offsets of two logs.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Ends {
+pub(super) struct Ends {
     /// End offset of the recorded log.
     pub theirs: i64,
     pub ours: i64,
 }
 
 /// An error that ends a step early: the command is unknown or impossible. This means a bug in the translation.
-pub type Said<T> = Result<T, Problem>;
+pub(super) type Said<T> = Result<T, Problem>;
 
 impl<'r, 'l, 's> Player<'r, 'l, 's> {
     /// Uses a session that has already begun.
-    pub fn new(recording: &'r Recording, session: Session<'l, 's>) -> Self {
+    pub(super) fn new(recording: &'r Recording, session: Session<'l, 's>) -> Self {
         Player {
             recording,
             session,
@@ -66,7 +66,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Executes a command.
-    pub fn say(&mut self, command: &str) -> Said<Vec<String>> {
+    pub(super) fn say(&mut self, command: &str) -> Said<Vec<String>> {
         let printed = self.session.execute(command)?;
         self.checkpoints
             .look(self.session.world(), &self.recording.controllers());
@@ -74,13 +74,13 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Records a difference.
-    pub fn differ(&mut self, what: impl Into<String>) {
+    pub(super) fn differ(&mut self, what: impl Into<String>) {
         self.differences.push(what.into());
     }
 
     /// Runs until a condition holds. If it does not hold in time, this records a difference, and the run continues
     /// for a short time.
-    pub fn until(
+    pub(super) fn until(
         &mut self,
         condition: &str,
         seconds: u64,
@@ -96,7 +96,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// The running controllers.
-    pub fn running(&self) -> Vec<NodeId> {
+    pub(super) fn running(&self) -> Vec<NodeId> {
         let all = self.recording.controllers();
         all.into_iter()
             .filter(|id| self.session.node(*id).is_some())
@@ -106,7 +106,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     // ── Elections ───────────────────────────────────────────────────────────────────────────────────────────────
 
     /// From now on, only the vote requests of this node arrive.
-    pub fn steer(&mut self, wanted: NodeId) -> Said<()> {
+    pub(super) fn steer(&mut self, wanted: NodeId) -> Said<()> {
         let running = self.running();
         for from in running.iter().filter(|id| **id != wanted) {
             for to in running.iter().filter(|id| *id != from) {
@@ -117,7 +117,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Waits until the node leads. If it already leads, waits until it leads in a new epoch.
-    pub fn led_by(&mut self, wanted: NodeId) -> Said<bool> {
+    pub(super) fn led_by(&mut self, wanted: NodeId) -> Said<bool> {
         if self.session.leader() == Some(wanted) {
             self.until(&format!("no leader {wanted}"), 60, |world| {
                 leader(world) != Some(wanted)
@@ -133,7 +133,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Causes another election, which this node wins.
-    pub fn elect(&mut self, wanted: NodeId) -> Said<()> {
+    pub(super) fn elect(&mut self, wanted: NodeId) -> Said<()> {
         self.steer(wanted)?;
         if let Some(now) = self.session.leader() {
             self.say(&format!("isolate {now}"))?;
@@ -153,7 +153,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     // ── Registrations ───────────────────────────────────────────────────────────────────────────────────────────
 
     /// Delays the registration of a controller.
-    pub fn hold(&mut self, id: NodeId) -> Said<()> {
+    pub(super) fn hold(&mut self, id: NodeId) -> Said<()> {
         self.held.insert(id);
         self.hold_again(id)
     }
@@ -168,7 +168,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Allows registrations, and waits until the log contains them.
-    pub fn let_register(&mut self, nodes: &[NodeId]) -> Said<()> {
+    pub(super) fn let_register(&mut self, nodes: &[NodeId]) -> Said<()> {
         if nodes.iter().any(|id| self.held.contains(id)) {
             self.held.retain(|id| !nodes.contains(id));
             self.heal()?;
@@ -192,12 +192,12 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Removes a process that has ended, because it cannot register any more.
-    pub fn forget_held(&mut self, id: NodeId) {
+    pub(super) fn forget_held(&mut self, id: NodeId) {
         self.held.remove(&id);
     }
 
     /// Heals the network, but continues to delay registrations.
-    pub fn heal(&mut self) -> Said<()> {
+    pub(super) fn heal(&mut self) -> Said<()> {
         self.say("heal")?;
         let running = self.running();
         for id in self.held.clone() {
@@ -211,7 +211,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     // ── Logs ────────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Waits until our committed log contains as many records as the recorded log up to `their_end`.
-    pub fn committed(&mut self, their_end: i64) -> Said<bool> {
+    pub(super) fn committed(&mut self, their_end: i64) -> Said<bool> {
         let end = their_end - self.ends.theirs + self.ends.ours;
         self.until(&format!("committed at-least {end}"), 40, move |world| {
             leader(world).and_then(|id| world.machine(id)?.node()?.replica().high_watermark())
@@ -220,7 +220,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Adds the newly committed records.
-    pub fn follow(&mut self, recorded: &[Batch]) {
+    pub(super) fn follow(&mut self, recorded: &[Batch]) {
         let shared = shared(self.recording);
         for batch in recorded {
             if batch.offset < self.ends.theirs {
@@ -243,7 +243,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Checks that the leader's current voters are those of the recorded log.
-    pub fn compare_voters(&mut self) {
+    pub(super) fn compare_voters(&mut self) {
         let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
             return;
         };
@@ -299,7 +299,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
 }
 
 /// The leader of the highest epoch that has one.
-pub fn leader(world: &World) -> Option<NodeId> {
+pub(super) fn leader(world: &World) -> Option<NodeId> {
     let nodes = world.machines().filter_map(Machine::node);
     let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));
     leading.max_by_key(|node| node.epoch()).map(node::Node::id)

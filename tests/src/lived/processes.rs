@@ -10,7 +10,7 @@ use crate::agree::{bootstrap_records, source_kind};
 
 /// The results of one process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Process {
+pub(super) struct Process {
     /// The reason for its end, if it ended by itself.
     pub fault: Option<String>,
     /// The activations that wrote bootstrap records, with the number of these records and their source.
@@ -20,7 +20,7 @@ pub struct Process {
 type Processes = BTreeMap<NodeId, Vec<Process>>;
 
 /// The processes of the recorded controllers.
-pub fn recorded(recording: &Recording) -> Processes {
+pub(super) fn recorded(recording: &Recording) -> Processes {
     let controllers = recording.controllers();
     let mut processes = Processes::new();
     for server in &recording.outcome.servers {
@@ -46,7 +46,7 @@ pub fn recorded(recording: &Recording) -> Processes {
 }
 
 /// The processes of the simulated controllers.
-pub fn simulated(journal: &[JournalEntry]) -> Processes {
+pub(super) fn simulated(journal: &[JournalEntry]) -> Processes {
     let mut processes = Processes::new();
     for entry in journal {
         let Some(node) = entry.node else { continue };
@@ -90,7 +90,7 @@ fn bootstrap(text: &str) -> Option<(u64, String)> {
 }
 
 /// The differences between the processes of both sides.
-pub fn differences(theirs: &Processes, ours: &Processes) -> Vec<String> {
+pub(super) fn differences(theirs: &Processes, ours: &Processes) -> Vec<String> {
     let mut differences = Vec::new();
     for (id, expected) in theirs {
         let none = Vec::new();

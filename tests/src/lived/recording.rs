@@ -22,7 +22,7 @@ pub struct Recording {
 
 /// A part of the records of an action.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Item<'a> {
+pub(super) enum Item<'a> {
     /// A leader begins its epoch.
     Leads(NodeId, &'a Batch),
     /// Another batch that raft or the controllers write themselves.
@@ -138,7 +138,7 @@ fn newest_epoch(
 }
 
 /// The parts of an action's records.
-pub fn items(entry: &Done) -> Vec<Item<'_>> {
+pub(super) fn items(entry: &Done) -> Vec<Item<'_>> {
     let mut items: Vec<Item<'_>> = Vec::new();
     let updates = updates_features(entry);
     for batch in &entry.records {
@@ -168,12 +168,12 @@ pub fn items(entry: &Done) -> Vec<Item<'_>> {
 }
 
 /// Whether an action calls the tool that changes features.
-pub fn updates_features(entry: &Done) -> bool {
+pub(super) fn updates_features(entry: &Done) -> bool {
     matches!(&entry.action.deed, Deed::Tool(tool) if tool.tool == "features")
 }
 
 /// Whether a batch contains records that the simulated cluster would not write by itself.
-pub fn is_given(batch: &Batch, updates_features: bool) -> bool {
+pub(super) fn is_given(batch: &Batch, updates_features: bool) -> bool {
     if batch.control {
         return false;
     }

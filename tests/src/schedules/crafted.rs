@@ -31,7 +31,7 @@ pub(super) fn directory_id(node: i32) -> String {
 
 impl Crafted<'_> {
     /// A request to a node.
-    pub fn request(&mut self, node: i32) -> Value {
+    pub(super) fn request(&mut self, node: i32) -> Value {
         let api = *self
             .rng
             .pick(&[

@@ -20,15 +20,15 @@ pub(super) struct Late {
 }
 
 impl Late {
-    pub fn is_kept(&self, id: u64) -> bool {
+    pub(super) fn is_kept(&self, id: u64) -> bool {
         self.kept.contains(&id)
     }
 
-    pub fn keep(&mut self, id: u64) {
+    pub(super) fn keep(&mut self, id: u64) {
         self.kept.insert(id);
     }
 
-    pub fn absorb(&mut self, answer: &Answer) {
+    pub(super) fn absorb(&mut self, answer: &Answer) {
         let is_request = |sent: &&Sent| sent.kind == MessageKind::Request;
         let mut requests: Vec<Sent> = answer.sent.iter().filter(is_request).cloned().collect();
         requests.retain(|sent| sent.api != "API_VERSIONS");

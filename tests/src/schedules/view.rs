@@ -28,7 +28,7 @@ pub(super) struct Flight {
 
 impl View {
     /// Updates the view from the answer to `command`.
-    pub fn absorb(&mut self, command: &Value, answer: &Value) -> Answer {
+    pub(super) fn absorb(&mut self, command: &Value, answer: &Value) -> Answer {
         let answer = Answer::deserialize(answer).expect("kraftsim answers in the driver's form");
         if let (Some("registerBroker"), Some(number), Some(broker)) =
             (command["op"].as_str(), answer.op, command["id"].as_i64())
@@ -85,7 +85,7 @@ impl View {
         }
     }
 
-    pub fn of(&self, node: i32) -> NodeState {
+    pub(super) fn of(&self, node: i32) -> NodeState {
         self.states.get(&node).cloned().unwrap_or(NodeState {
             epoch: -1,
             leader: -1,
@@ -97,52 +97,52 @@ impl View {
         })
     }
 
-    pub fn last_epoch(&self, node: i32) -> i64 {
+    pub(super) fn last_epoch(&self, node: i32) -> i64 {
         self.of(node).last_epoch.map_or(-1, i64::from)
     }
 
-    pub fn is_up(&self, node: i32) -> bool {
+    pub(super) fn is_up(&self, node: i32) -> bool {
         self.states.get(&node).is_some_and(|state| state.up)
     }
 
-    pub fn up(&self) -> Vec<i32> {
+    pub(super) fn up(&self) -> Vec<i32> {
         self.of_up(|_| true)
     }
 
-    pub fn leaders(&self) -> Vec<i32> {
+    pub(super) fn leaders(&self) -> Vec<i32> {
         self.of_up(|state| state.role.as_deref() == Some("Leader"))
     }
 
     /// The nodes with active controllers.
-    pub fn active(&self) -> Vec<i32> {
+    pub(super) fn active(&self) -> Vec<i32> {
         self.of_up(|state| state.controller.as_ref().is_some_and(|of| of.active))
     }
 
     /// The nodes that know a high watermark.
-    pub fn with_high_watermark(&self) -> Vec<i32> {
+    pub(super) fn with_high_watermark(&self) -> Vec<i32> {
         self.of_up(|state| state.high_watermark > 0)
     }
 
     /// The nodes whose processes ended by a fault and were not removed.
-    pub fn doomed(&self) -> Vec<i32> {
+    pub(super) fn doomed(&self) -> Vec<i32> {
         let lies_there = |state: &NodeState| !state.up && state.role.is_some();
         let doomed = self.states.iter().filter(|(_, state)| lies_there(state));
         doomed.map(|(node, _)| *node).collect()
     }
 
     /// The nodes with work to do.
-    pub fn busy(&self) -> Vec<i32> {
+    pub(super) fn busy(&self) -> Vec<i32> {
         self.of_up(|state| state.woken || !state.inbox.is_empty())
     }
 
-    pub fn of_up(&self, wanted: impl Fn(&NodeState) -> bool) -> Vec<i32> {
+    pub(super) fn of_up(&self, wanted: impl Fn(&NodeState) -> bool) -> Vec<i32> {
         let mut up = self.states.iter().collect::<Vec<_>>();
         up.retain(|(_, state)| state.up && wanted(state));
         up.into_iter().map(|(node, _)| *node).collect()
     }
 
     /// The waiting times of the nodes, except infinite ones.
-    pub fn waits(&self) -> Vec<i64> {
+    pub(super) fn waits(&self) -> Vec<i64> {
         let up = self.states.values().filter(|state| state.up);
         up.map(|state| state.next_poll_within)
             .filter(|wait| (1..60_000).contains(wait))

@@ -18,7 +18,7 @@ pub const RELEASES: [Release; 6] = [
     Release::V4_3_1,
     Release::V4_4_0,
 ];
-pub const CONTROLLERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
+pub(super) const CONTROLLERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const MAX_STEPS: usize = 3;
 
 /// The path of a number: one to three steps with three voters, and one `kill -9` somewhere, be it within a roll. Half of the
@@ -75,7 +75,7 @@ fn is_answered(path: &Path) -> bool {
     path.metadata_version.is_none_or(answers) || !path.legs.iter().any(|leg| asks(&leg.step))
 }
 
-pub fn legs(steps: Vec<Step>) -> Vec<Leg> {
+pub(super) fn legs(steps: Vec<Step>) -> Vec<Leg> {
     let each = steps.into_iter();
     each.map(|step| Leg {
         step,
@@ -85,13 +85,13 @@ pub fn legs(steps: Vec<Step>) -> Vec<Leg> {
 }
 
 /// All nodes are stopped, and started on a release.
-pub fn restarted(release: Release) -> Step {
+pub(super) fn restarted(release: Release) -> Step {
     let releases = CONTROLLERS.map(|id| (id, release));
     Step::Restart(exchange(releases.into()), StartOrder::ByChance)
 }
 
 /// One node is stopped, and started on a release.
-pub fn rolled(id: NodeId, release: Release) -> Step {
+pub(super) fn rolled(id: NodeId, release: Release) -> Step {
     let releases = BTreeMap::from([(id, release)]);
     Step::Roll(exchange(releases), RollOrder::Given(vec![id]))
 }

@@ -153,7 +153,7 @@ fn tool(name: &str, args: &[&str]) -> Value {
 }
 
 /// The path that a recording went; and its actions: those of the first start, those of each step, and the last looks.
-pub fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
+pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
     let actions = recording.actions();
     let (begun, mut rest) = actions.split_at_checked(2)?;
     let [Deed::Format(format), Deed::Start(first)] = [&begun[0].action.deed, &begun[1].action.deed]

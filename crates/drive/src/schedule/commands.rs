@@ -9,7 +9,7 @@ use super::known::ScheduleTerms;
 use super::{client_requests, error_names, given_records, operations};
 
 /// The commands, in the order of `drive --help`.
-pub const NAMES: [&str; 20] = [
+pub(super) const NAMES: [&str; 20] = [
     "init",
     "advance",
     "poll",

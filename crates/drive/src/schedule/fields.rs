@@ -74,21 +74,21 @@ pub(super) struct Fields<'a> {
 
 impl<'a> Fields<'a> {
     /// The fields of a command.
-    pub fn of_command(command: &'a Value) -> Result<Self, Exception> {
+    pub(super) fn of_command(command: &'a Value) -> Result<Self, Exception> {
         let fields = Self::of_object("the command", command)?;
         fields.read.borrow_mut().extend(OF_COMMANDS);
         Ok(fields)
     }
 
     /// The fields of a value that must be an object.
-    pub fn of_object(place: &str, value: &'a Value) -> Result<Self, Exception> {
+    pub(super) fn of_object(place: &str, value: &'a Value) -> Result<Self, Exception> {
         let object = value.as_object();
         let object = object.ok_or_else(|| expected(place, "an object", value))?;
         Ok(Fields::of(place.to_owned(), object))
     }
 
     /// The value of a field; `None` if it is missing.
-    pub fn get(&self, name: &'static str) -> Option<&'a Value> {
+    pub(super) fn get(&self, name: &'static str) -> Option<&'a Value> {
         self.read.borrow_mut().push(name);
         self.object.get(name)
     }
@@ -113,12 +113,15 @@ impl<'a> Fields<'a> {
     }
 
     /// An integer of 64 bits.
-    pub fn integer(&self, name: &'static str) -> Result<Option<i64>, Exception> {
+    pub(super) fn integer(&self, name: &'static str) -> Result<Option<i64>, Exception> {
         self.read(name, "an integer", Value::as_i64)
     }
 
     /// An integer that must fit into a smaller type.
-    pub fn number<T: TryFrom<i64>>(&self, name: &'static str) -> Result<Option<T>, Exception> {
+    pub(super) fn number<T: TryFrom<i64>>(
+        &self,
+        name: &'static str,
+    ) -> Result<Option<T>, Exception> {
         let bits = 8 * size_of::<T>();
         self.read(name, &format!("an integer of {bits} bits"), |value| {
             T::try_from(value.as_i64()?).ok()
@@ -126,7 +129,7 @@ impl<'a> Fields<'a> {
     }
 
     /// A required field. Without it, Kafka's driver would find a null.
-    pub fn needed<T>(
+    pub(super) fn needed<T>(
         &self,
         name: &'static str,
         read: impl FnOnce(&Self, &'static str) -> Result<Option<T>, Exception>,
@@ -135,22 +138,22 @@ impl<'a> Fields<'a> {
     }
 
     /// The node of the command. If it is missing, the result is a node that does not exist.
-    pub fn node(&self) -> Result<NodeId, Exception> {
+    pub(super) fn node(&self) -> Result<NodeId, Exception> {
         Ok(NodeId(self.number("node")?.unwrap_or(-1)))
     }
 
     /// A field that must be `true` or `false`.
-    pub fn flag(&self, name: &'static str) -> Result<Option<bool>, Exception> {
+    pub(super) fn flag(&self, name: &'static str) -> Result<Option<bool>, Exception> {
         self.read(name, "true or false", Value::as_bool)
     }
 
     /// The string under `name`; `None` where the field is absent.
-    pub fn text(&self, name: &'static str) -> Result<Option<&'a str>, Exception> {
+    pub(super) fn text(&self, name: &'static str) -> Result<Option<&'a str>, Exception> {
         self.read(name, "a string", Value::as_str)
     }
 
     /// A field that must contain one of several words.
-    pub fn word<T: Copy>(
+    pub(super) fn word<T: Copy>(
         &self,
         name: &'static str,
         words: &[(&'static str, T)],
@@ -169,7 +172,7 @@ impl<'a> Fields<'a> {
     }
 
     /// A list; empty if the field is missing.
-    pub fn list<T>(
+    pub(super) fn list<T>(
         &self,
         name: &'static str,
         type_name: &str,
@@ -181,25 +184,28 @@ impl<'a> Fields<'a> {
     }
 
     /// A list of integers of 32 bits.
-    pub fn integers(&self, name: &'static str) -> Result<Option<Vec<i32>>, Exception> {
+    pub(super) fn integers(&self, name: &'static str) -> Result<Option<Vec<i32>>, Exception> {
         self.list(name, "integers of 32 bits", |value| {
             i32::try_from(value.as_i64()?).ok()
         })
     }
 
     /// The entries of an object, in its own order.
-    pub fn entries(&self, name: &'static str) -> Result<Option<&'a Map<String, Value>>, Exception> {
+    pub(super) fn entries(
+        &self,
+        name: &'static str,
+    ) -> Result<Option<&'a Map<String, Value>>, Exception> {
         self.read(name, "an object", Value::as_object)
     }
 
     /// The fields of an object inside this one.
-    pub fn inside(&self, name: &'static str) -> Result<Option<Fields<'a>>, Exception> {
+    pub(super) fn inside(&self, name: &'static str) -> Result<Option<Fields<'a>>, Exception> {
         let place = format!("`{name}` of {}", self.place);
         Ok(self.entries(name)?.map(|object| Fields::of(place, object)))
     }
 
     /// The fields of each object in a list.
-    pub fn each_inside(&self, name: &'static str) -> Result<Vec<Fields<'a>>, Exception> {
+    pub(super) fn each_inside(&self, name: &'static str) -> Result<Vec<Fields<'a>>, Exception> {
         let objects = self.list(name, "objects", Value::as_object)?;
         let place = |at: usize| format!("`{name}[{at}]` of {}", self.place);
         let objects = objects.into_iter().flatten().enumerate();
@@ -217,7 +223,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Checks that every field was read, so that there are no unknown fields.
-    pub fn all_are_known(&self) -> Result<(), Exception> {
+    pub(super) fn all_are_known(&self) -> Result<(), Exception> {
         let read = self.read.borrow();
         let mut names = self.object.keys();
         let Some(unknown) = names.find(|name| !read.contains(&name.as_str())) else {

@@ -11,7 +11,7 @@ pub(super) struct ScheduleTerms {
 
 impl ScheduleTerms {
     /// All features that the surrounding servers support, by name.
-    pub fn supported_features(&self) -> Vec<(&'static str, VersionRange)> {
+    pub(super) fn supported_features(&self) -> Vec<(&'static str, VersionRange)> {
         let mut supported: Vec<_> = self
             .rules
             .features

@@ -5,7 +5,7 @@ use records::visit::{Secrecy, Visitor};
 
 /// A visitor that writes the fields of a record as `{name: value, …}`.
 #[derive(Default)]
-pub struct OneLine {
+pub(super) struct OneLine {
     text: String,
     /// Whether the next value is the first one of its struct or array, so that it needs no comma before it.
     first: Position,
@@ -22,7 +22,7 @@ enum Position {
 
 impl OneLine {
     /// The visited fields on one line. Secrets are hidden, unless the caller requested them.
-    pub fn finish(self) -> String {
+    pub(super) fn finish(self) -> String {
         self.text
     }
 

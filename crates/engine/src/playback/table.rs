@@ -1,13 +1,13 @@
 /// A table whose columns are as wide as their widest cells.
 #[derive(Clone, Debug, Default)]
-pub struct Table {
+pub(super) struct Table {
     rows: Vec<Vec<String>>,
     right: Vec<usize>,
 }
 
 impl Table {
     /// A table with these headings. If a heading ends in `>`, its column is aligned to the right.
-    pub fn new(headings: &[&str]) -> Self {
+    pub(super) fn new(headings: &[&str]) -> Self {
         let right = headings
             .iter()
             .enumerate()
@@ -22,12 +22,12 @@ impl Table {
         }
     }
 
-    pub fn bare() -> Self {
+    pub(super) fn bare() -> Self {
         Table::default()
     }
 
     /// A table without headings, whose first column is aligned to the right.
-    pub fn right_then_left() -> Self {
+    pub(super) fn right_then_left() -> Self {
         Table {
             right: vec![0],
             ..Table::default()
@@ -35,12 +35,12 @@ impl Table {
     }
 
     /// Adds a row.
-    pub fn row<C: Into<String>>(&mut self, cells: impl IntoIterator<Item = C>) {
+    pub(super) fn row<C: Into<String>>(&mut self, cells: impl IntoIterator<Item = C>) {
         self.rows.push(cells.into_iter().map(Into::into).collect());
     }
 
     /// The lines of the table, with two blanks between columns and no blanks at the end.
-    pub fn lines(&self) -> Vec<String> {
+    pub(super) fn lines(&self) -> Vec<String> {
         let columns = self.rows.iter().map(Vec::len).max().unwrap_or(0);
         let widths: Vec<usize> = (0..columns).map(|column| self.width(column)).collect();
         let line = |row: &Vec<String>| {

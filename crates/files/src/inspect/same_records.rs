@@ -15,7 +15,7 @@ use super::file_report::Content;
 /// over batches, and the time of writing. The reason is that images contain hash maps. The hash of some keys, such as
 /// `ConfigResource`, contains the identity hash of an enum constant (`4.4:metadata/…/image/ConfigurationsImage.java`,
 /// `4.4:clients/…/common/config/ConfigResource.java`).
-pub fn hold_the_same_records(left: &FileReport, right: &FileReport) -> bool {
+pub(super) fn hold_the_same_records(left: &FileReport, right: &FileReport) -> bool {
     let id = |file: &FileReport| parse_name(file_name(&file.path)).ok().flatten();
     let (Some(a), Some(b)) = (id(left), id(right)) else {
         return false;

@@ -227,10 +227,10 @@ pub struct PartitionStanding {
 }
 
 /// A partition and the brokers to which it moves; `None` cancels its reassignment.
-pub type Target = (i32, Option<Vec<i32>>);
+pub(super) type Target = (i32, Option<Vec<i32>>);
 
 /// The id of a topic, and some of its partitions.
-pub type PartitionsById = (Uuid, Vec<i32>);
+pub(super) type PartitionsById = (Uuid, Vec<i32>);
 
 /// A request to move partitions to other brokers.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -64,7 +64,7 @@ macro_rules! rpc {
     ) => {
         $(#[$meta])*
         #[derive(Clone, Debug, PartialEq, Eq)]
-        pub struct $name {
+        pub(crate) struct $name {
             $($(#[$doc])* pub $field: $type,)*
             $($(#[$in_doc])* pub $in_field: $in_type,)*
             $($(#[$last_doc])* pub $last: $last_type,)*

@@ -21,7 +21,7 @@ struct Waiting {
 
 impl Deletions {
     /// Like [`Self::mark`], but a missing file is not an error.
-    pub fn mark_if_exists(
+    pub(super) fn mark_if_exists(
         &mut self,
         disk: &mut dyn Disk,
         dir: &str,
@@ -35,7 +35,7 @@ impl Deletions {
     }
 
     /// Renames `name` in `dir` to `deleted_name`, and removes it at `due_ms`.
-    pub fn mark(
+    pub(super) fn mark(
         &mut self,
         disk: &mut dyn Disk,
         dir: &str,
@@ -49,19 +49,19 @@ impl Deletions {
     }
 
     /// All files will be removed so much later on the clock that counts the time.
-    pub fn move_by(&mut self, ms: i64) {
+    pub(super) fn move_by(&mut self, ms: i64) {
         for waiting in &mut self.waiting {
             waiting.due_ms = waiting.due_ms.saturating_add(ms);
         }
     }
 
     /// The time at which the next file must be removed.
-    pub fn next_ms(&self) -> Option<i64> {
+    pub(super) fn next_ms(&self) -> Option<i64> {
         self.waiting.iter().map(|waiting| waiting.due_ms).min()
     }
 
     /// Removes all files whose time has come.
-    pub fn run(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), DiskError> {
+    pub(super) fn run(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), DiskError> {
         if self.next_ms().is_none_or(|next_ms| next_ms > now_ms) {
             return Ok(());
         }

@@ -67,7 +67,7 @@ const OWN_FLAGS: [&str; 1] = ["--json"];
 const MAX_BYTES: usize = 1 << 20;
 
 /// Converts the arguments after `format` to the form for clap. The error is that of the tool.
-pub fn canonical(arguments: Vec<String>) -> Result<Vec<String>, String> {
+pub(super) fn canonical(arguments: Vec<String>) -> Result<Vec<String>, String> {
     let (own, tools) = split(arguments);
     let mut parser = Parser {
         left: tools.into(),

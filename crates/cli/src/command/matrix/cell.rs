@@ -12,7 +12,7 @@ use super::prepared::Prepared;
 use files::given::standing;
 
 /// A cell of the matrix. `T` is the type of its rows.
-pub struct Cell<T> {
+pub(super) struct Cell<T> {
     pub row: T,
     /// How the controller learns its voters.
     pub quorum: QuorumKind,
@@ -23,7 +23,7 @@ pub struct Cell<T> {
 
 /// The result of starting a server with a disk.
 #[derive(Clone, Debug)]
-pub struct CellOutcome {
+pub(super) struct CellOutcome {
     /// Whether the controller became active, found no leader, or ended.
     pub verdict: PhaseVerdict,
     /// The source of the bootstrap records.
@@ -40,7 +40,7 @@ pub struct CellOutcome {
 
 /// How bootstrap records are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Write {
+pub(super) enum Write {
     /// In a metadata transaction, between its begin and end records.
     Transaction,
     /// In one batch.
@@ -49,7 +49,7 @@ pub enum Write {
 
 impl Write {
     /// `transaction`, `atomic-batch`.
-    pub fn name(self) -> &'static str {
+    pub(super) fn name(self) -> &'static str {
         match self {
             Write::Transaction => "transaction",
             Write::AtomicBatch => "atomic-batch",
@@ -59,7 +59,7 @@ impl Write {
 
 impl CellOutcome {
     /// Starts `server` on a copy of a prepared disk.
-    pub fn of(prepared: &Prepared, server: Release) -> Self {
+    pub(super) fn of(prepared: &Prepared, server: Release) -> Self {
         let node = PlannedNode {
             config: prepared.config.clone(),
             disk: prepared.disk.clone(),
@@ -101,12 +101,12 @@ impl CellOutcome {
     }
 
     /// `legacy-file`, …, `none`.
-    pub fn source_name(&self) -> &'static str {
+    pub(super) fn source_name(&self) -> &'static str {
         self.source.name()
     }
 
     /// A short code for the cell. The legend of the table explains it.
-    pub fn code(&self) -> String {
+    pub(super) fn code(&self) -> String {
         match (self.verdict, self.source) {
             (PhaseVerdict::Exited, _) => "x".to_owned(),
             (PhaseVerdict::NoLeader, _) => "o".to_owned(),

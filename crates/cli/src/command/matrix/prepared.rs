@@ -47,7 +47,7 @@ fn config_of(rules: &Rules, quorum: QuorumKind) -> ServerConfig {
 
 /// The states of KIP-1170: which of the two files exist, and what they contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DirectoryState {
+pub(super) enum DirectoryState {
     Neither,
     /// Only the legacy file.
     LegacyOnly,
@@ -61,7 +61,7 @@ pub enum DirectoryState {
 
 impl DirectoryState {
     /// All, by number.
-    pub const ALL: [DirectoryState; 5] = [
+    pub(super) const ALL: [DirectoryState; 5] = [
         DirectoryState::Neither,
         DirectoryState::LegacyOnly,
         DirectoryState::LegacyAndControl,
@@ -70,7 +70,7 @@ impl DirectoryState {
     ];
 
     /// The number in the KIP; 0 for the state that the KIP does not list.
-    pub fn number(self) -> u8 {
+    pub(super) fn number(self) -> u8 {
         match self {
             DirectoryState::Neither => 0,
             DirectoryState::LegacyOnly => 1,
@@ -81,7 +81,7 @@ impl DirectoryState {
     }
 
     /// Description of the files on the disk.
-    pub fn files(self) -> &'static str {
+    pub(super) fn files(self) -> &'static str {
         match self {
             DirectoryState::Neither => "neither file",
             DirectoryState::LegacyOnly => "bootstrap.checkpoint (3.8-IV0) only",
@@ -105,14 +105,14 @@ impl DirectoryState {
 
 /// A controller before its first start.
 #[derive(Clone, Debug)]
-pub struct Prepared {
+pub(super) struct Prepared {
     pub config: NodeConfig,
     pub disk: SimDisk,
 }
 
 impl Prepared {
     /// The disk after formatting with a release's kafka-storage.
-    pub fn formatted(formatter: Release, quorum: QuorumKind) -> Self {
+    pub(super) fn formatted(formatter: Release, quorum: QuorumKind) -> Self {
         Self::formatted_at(formatter, quorum, None)
     }
 
@@ -144,7 +144,7 @@ impl Prepared {
 
     /// Formats with the release of the server, and then creates the state with files of two other releases: the
     /// legacy file of 3.9.2 at 3.8-IV0, and the zero checkpoint of 4.4.0 at 3.9-IV0.
-    pub fn in_state(state: DirectoryState, server: Release, quorum: QuorumKind) -> Self {
+    pub(super) fn in_state(state: DirectoryState, server: Release, quorum: QuorumKind) -> Self {
         let mut prepared = Self::formatted(server, quorum);
         let made = prepared.bring_into(state, quorum);
         made.expect("a disk without faults takes any file");

@@ -23,7 +23,7 @@ The number counts the bootstrap records; t: in a metadata transaction, else in o
 ";
 
 /// Prints both tables and the legend.
-pub fn print(console: &mut Console, matrix: &Matrix) -> io::Result<()> {
+pub(super) fn print(console: &mut Console, matrix: &Matrix) -> io::Result<()> {
     let columns = "(columns: the release of the server)";
     for quorum in QuorumKind::ALL {
         let title = format!("Formatted by, {} quorum", quorum.name());
@@ -94,7 +94,7 @@ fn coloured(outcome: &CellOutcome) -> TableCell {
 }
 
 /// Both tables below each other, with one line for each cell.
-pub fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
+pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
     let mut writer = csv::Writer::from_writer(out);
     writer.write_record("table,row,quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal".split(','))?;
     let mut line =

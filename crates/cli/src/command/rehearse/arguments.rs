@@ -52,7 +52,7 @@ impl FromStr for Assignments {
 }
 
 /// What each node runs: `before` with the assignments applied, those for all first.
-pub fn assign(
+pub(super) fn assign(
     nodes: &[NodeId],
     before: &BTreeMap<NodeId, Release>,
     assignments: &[Assignment],

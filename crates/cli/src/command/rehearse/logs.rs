@@ -38,7 +38,7 @@ fn logs<'a>(
 }
 
 /// Prints the leader's log, or the longest, from where it is not as it was before the phase.
-pub fn print(
+pub(super) fn print(
     console: &mut Console,
     subjects: &[Subject],
     before: Option<&PhaseOutcome>,

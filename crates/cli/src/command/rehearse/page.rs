@@ -15,7 +15,11 @@ use terminal::Console;
 use terminal::console::Tone;
 
 /// Prints what was found, then phase by phase what came of it.
-pub fn print(console: &mut Console, subjects: &[Subject], rehearsal: &Rehearsal) -> io::Result<()> {
+pub(super) fn print(
+    console: &mut Console,
+    subjects: &[Subject],
+    rehearsal: &Rehearsal,
+) -> io::Result<()> {
     let phases = &rehearsal.phases;
     for subject in subjects {
         found(console, subject)?;

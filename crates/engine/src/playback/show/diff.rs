@@ -19,7 +19,7 @@ const OWN: [&str; 7] = [
 ];
 
 /// The differences between the logs and the files of two nodes.
-pub fn diff(a: &Machine, b: &Machine) -> Vec<String> {
+pub(crate) fn diff(a: &Machine, b: &Machine) -> Vec<String> {
     let (one, other) = (batches(a), batches(b));
     let same = one
         .iter()

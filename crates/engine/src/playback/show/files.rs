@@ -6,7 +6,7 @@ use world::Machine;
 const INDEXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
 
 /// The files in the metadata log directory, with a description of their content.
-pub fn files(machine: &Machine) -> Vec<String> {
+pub(crate) fn files(machine: &Machine) -> Vec<String> {
     let mut table = Table::bare();
     for file in machine.disk().files_in(machine.metadata_dir()) {
         if INDEXES.iter().any(|suffix| file.name.ends_with(suffix)) {

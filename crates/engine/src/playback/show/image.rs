@@ -6,12 +6,12 @@ use crate::playback::table::Table;
 use crate::run::version_name;
 
 /// The committed metadata according to the node's loader.
-pub fn image(node: &Node) -> Vec<String> {
+pub(crate) fn image(node: &Node) -> Vec<String> {
     abridged_image(node, usize::MAX)
 }
 
 /// The same with at most `max` configs and `max` SCRAM users.
-pub fn abridged_image(node: &Node, max: usize) -> Vec<String> {
+pub(crate) fn abridged_image(node: &Node, max: usize) -> Vec<String> {
     let image = node.image();
     let features = image.features();
     let mut table = Table::bare();
@@ -59,7 +59,7 @@ pub fn abridged_image(node: &Node, max: usize) -> Vec<String> {
 }
 
 /// The listeners of each registered controller, according to the node's loader.
-pub fn registrations(node: &Node) -> Vec<String> {
+pub(crate) fn registrations(node: &Node) -> Vec<String> {
     let mut lines = Vec::new();
     for controller in node.image().cluster().controllers() {
         for listener in &controller.end_points {

@@ -10,7 +10,7 @@ use world::Machine;
 ///
 /// Several batches of no-op records in a row are one line without a count, because their number depends on the
 /// duration of the run.
-pub fn log(machine: &Machine, from: i64) -> Vec<String> {
+pub(crate) fn log(machine: &Machine, from: i64) -> Vec<String> {
     let all = batches(machine);
     let batches: Vec<&Batch> = all
         .iter()
