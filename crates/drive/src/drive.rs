@@ -6,6 +6,7 @@ use node::{Connection, Node};
 use raft::Replica;
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
+use releases::raft::EmptySnapshotAppend;
 
 use super::driver_node::{DriverNode, ProcessFate};
 use super::flight::Flight;
@@ -335,6 +336,12 @@ impl Drive {
         records: &[VersionedRecord],
     ) -> Result<AnswerDetail, CommandRefusal> {
         let now_ms = self.now_ms;
+        let rule = self
+            .world
+            .machine(node)
+            .map(|machine| machine.rules().raft.empty_snapshot_append);
+        // Only a schedule can ask for this: a node never appends an empty list.
+        let is_ignored = records.is_empty() && rule == Some(EmptySnapshotAppend::Ignored);
         self.as_listener(node, |replica, now, disk| {
             let offset = offset.unwrap_or(replica.high_watermark().unwrap_or(0));
             let id = OffsetAndEpoch::new(offset, epoch);
@@ -344,9 +351,11 @@ impl Drive {
             let Some(mut writer) = writer else {
                 return Ok(AnswerDetail::Snapshot { created: false });
             };
-            writer
-                .append(disk, records, now_ms)
-                .map_err(|error| CommandRefusal::of_checkpoint(&error))?;
+            if !is_ignored {
+                writer
+                    .append(disk, records, now_ms)
+                    .map_err(|error| CommandRefusal::of_checkpoint(&error))?;
+            }
             replica
                 .freeze_snapshot(now, disk, writer)
                 .map_err(CommandRefusal::refused)?;

@@ -288,6 +288,13 @@ behaviours! {
         /// It is an error.
         Refused,
     }
+    /// What happens if no records are appended to a snapshot.
+    EmptySnapshotAppend {
+        /// Nothing, because each record looks for room on its own.
+        Ignored,
+        /// A batch begins, and takes a buffer from the pool.
+        TakesBuffer,
+    }
     /// How long a follower waits if a resigned leader does not name it as a successor.
     UnnamedSuccessor {
         /// It does not wait.
@@ -434,6 +441,9 @@ rules! {
         /// Can a listener append no records?
         empty_append: EmptyAppend = Accepted, since V3_9 Refused;
             "3.9:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does appending no records to a snapshot take a buffer?
+        empty_snapshot_append: EmptySnapshotAppend = Ignored, since V3_9 TakesBuffer;
+            "3.8:raft/src/main/java/org/apache/kafka/snapshot/RecordsSnapshotWriter.java";
         /// How long does a follower wait if it is not named as a successor?
         unnamed_successor: UnnamedSuccessor = StandsAtOnce, since V3_9 WaitsLongest;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
