@@ -236,8 +236,7 @@ impl<'l, 's> Executor<'l, 's> {
         let mut warnings = stage.warnings;
         warnings.extend(stage.waiting.iter().map(|waiting| waiting.in_vain(&run)));
         warnings.extend(run.in_vain());
-        warnings.extend(run.unjudged_requests());
-        warnings.extend(without_sessions(scenario, &run));
+        warnings.extend(unchecked(scenario, &run));
         let recorded = stage.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();
         let observer = run.observer();
@@ -315,6 +314,13 @@ fn implied_quorum(scenario: &Scenario) -> QuorumKind {
     } else {
         QuorumKind::Static
     }
+}
+
+/// Warnings about what a run has not checked.
+pub(super) fn unchecked(scenario: &Scenario, run: &Run) -> impl Iterator<Item = Problem> + use<> {
+    run.unjudged_requests()
+        .into_iter()
+        .chain(without_sessions(scenario, run))
 }
 
 /// Whether a command has printed the lines of its transcript.

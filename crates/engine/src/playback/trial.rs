@@ -2,7 +2,7 @@
 
 use determinism::Time;
 
-use super::executor::{Executor, LoadFiles, Options};
+use super::executor::{Executor, LoadFiles, Options, unchecked};
 use super::stage::TrialEnd;
 use crate::run::Run;
 use scenario::Problem;
@@ -82,7 +82,7 @@ pub fn finished(
     finished_with_warnings(scenario, options, load).map(|(run, _)| run)
 }
 
-/// Like [`finished`], with the commands that had no effect.
+/// Like [`finished`], with the warnings of a whole run.
 pub fn finished_with_warnings(
     scenario: &Scenario,
     options: &Options,
@@ -99,7 +99,8 @@ pub fn finished_with_warnings(
                 .suggesting("`kraftsim run` shows how"));
         }
     }
-    let Executor { run, stage, .. } = executor;
+    let Executor { run, mut stage, .. } = executor;
+    stage.warnings.extend(unchecked(scenario, &run));
     let waiting = stage.waiting.first().map(|waiting| waiting.in_vain(&run));
     let watching = stage.never.first().map(|(_, span)| {
         Problem::new(

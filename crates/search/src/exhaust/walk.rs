@@ -6,7 +6,7 @@ use determinism::{Fingerprint, Time};
 use invariants::Violation;
 use records::NodeId;
 use scenario::action::{ClientAction, Nodes};
-use scenario::condition::Fact;
+use scenario::condition::{Count, Fact};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition};
 
@@ -244,8 +244,11 @@ impl Walk<'_> {
             deadline = self.settle(&mut cluster);
         }
         // A path that has not used up its budget was judged at a smaller depth.
+        let mut written = None;
         if budget.total == 0 && is_well(&cluster) {
-            write_a_record(&mut cluster);
+            let grown = written.insert(write_a_record(&mut cluster));
+            // If the request is refused, a no-op record does as well.
+            cluster.advance(cluster.run.now() + LIVENESS_BOUND, |run| run.holds(grown));
             deadline = self.settle(&mut cluster);
         }
         let is_open = cluster.violations().is_empty() && !is_well(&cluster);
@@ -259,6 +262,8 @@ impl Walk<'_> {
             cluster.expect(settled(), "LIVE-3");
         } else if is_open {
             cluster.expect(Fact::Working, "LIVE-1");
+        } else if let Some(grown) = written.filter(|grown| !cluster.run.holds(grown)) {
+            cluster.expect(grown, "LIVE-1");
         }
         self.searched.paths += u64::from(budget.total == 0);
         if self.keeps_ends {
@@ -281,7 +286,13 @@ impl Walk<'_> {
 }
 
 /// A node that is stuck lacks no record until there is a new one. The registration of a new broker is one on every release.
-fn write_a_record(cluster: &mut Cluster) {
+///
+/// Returns the condition that the log has grown.
+fn write_a_record(cluster: &mut Cluster) -> Condition {
+    let end = cluster
+        .run
+        .active_node()
+        .map_or(0, |node| node.replica().log_end_offset());
     let brokers = cluster.run.active_node().map(|node| node.image().cluster());
     let is_free = |id: &NodeId| {
         brokers.is_none_or(|all| all.broker(*id).is_none())
@@ -291,6 +302,7 @@ fn write_a_record(cluster: &mut Cluster) {
         cluster.act(ClientAction::BrokerHeartbeat(id));
         cluster.advance(cluster.run.now(), |_| false);
     }
+    Fact::LogEnd(Count::AtLeast(end + 1), None).into()
 }
 
 fn starts_of(cluster: &Cluster) -> u32 {
