@@ -64,7 +64,8 @@ macro_rules! rpc {
     ) => {
         $(#[$meta])*
         #[derive(Clone, Debug, PartialEq, Eq)]
-        pub(crate) struct $name {
+        #[allow(unreachable_pub, reason = "only some of these messages are exported")]
+        pub struct $name {
             $($(#[$doc])* pub $field: $type,)*
             $($(#[$in_doc])* pub $in_field: $in_type,)*
             $($(#[$last_doc])* pub $last: $last_type,)*
