@@ -10,7 +10,6 @@ mod chance;
 mod command_line;
 mod control_oracle;
 mod crash_points;
-mod damage;
 mod edges;
 mod every_record;
 mod exhaust;
@@ -55,7 +54,6 @@ mod scenario_pages;
 mod scenarios;
 mod secrets;
 mod served_rpcs;
-mod sharing;
 mod slips;
 mod step_by_step;
 mod strict;
@@ -66,3 +64,7 @@ mod upgrades;
 mod verdicts;
 mod watched_rehearsals;
 mod written_scenarios;
+
+/// The allocator of the program, whose commands these tests call.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -208,7 +208,7 @@ fn damaged_text_files_do_no_harm() {
 }
 
 #[test]
-#[ignore = "minutes; `cargo test --release -p kraftsim-tests --test system -- damage --ignored`"]
+#[ignore = "minutes; `cargo test --release -p kraftsim-tests --test memory -- damage --ignored`"]
 fn every_byte_of_every_file() {
     batches_flipped(Reach::Everything);
     batches_cut(Reach::Everything);
