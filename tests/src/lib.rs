@@ -9,7 +9,7 @@
 //! inputs), [`museum`] (Kafka's known bugs and their scenarios), [`mutants`] (planted bugs that random runs must find),
 //! [`bug_search`] (searches both kinds of bugs),
 //! [`schedules`] (comparison with Kafka's own classes, step by step), [`upgrade_paths`] (random upgrades of
-//! real servers, compared with rehearsals), [`xtask`] (the tools).
+//! real servers, compared with rehearsals), [`tier`] (the length of tests), [`xtask`] (the tools).
 #![allow(
     clippy::float_arithmetic,
     reason = "recordings of Kafka have times and values as floats"
@@ -27,5 +27,6 @@ pub mod readers;
 pub mod recorded;
 pub mod repository;
 pub mod schedules;
+pub mod tier;
 pub mod upgrade_paths;
 pub mod xtask;

@@ -7,6 +7,7 @@ use std::fs;
 use kraftsim_tests::agree::Kraftsim;
 use kraftsim_tests::cli::golden_work;
 use kraftsim_tests::repository::root;
+use kraftsim_tests::tier::sample_or_whole;
 use serde::Deserialize;
 use serde_json::Value;
 use simulator::observer::EventData;
@@ -75,6 +76,9 @@ fn a_controller_activates_or_not_between_a_loaders_fault_and_the_end_of_the_proc
                 "seed {seed} on {release}"
             );
             found.insert(outcome);
+            if sample_or_whole(found == recorded, false) {
+                break;
+            }
         }
         assert_eq!(found, recorded, "{release}");
     }

@@ -15,6 +15,7 @@ use kraftsim::archive;
 use kraftsim::drive::{DrivenSchedule, ScheduleLine};
 use kraftsim_tests::cli::{Answer, ask};
 use kraftsim_tests::hostile::{self, Dice};
+use kraftsim_tests::tier::sample_or_whole;
 use releases::Release;
 
 /// Checks the rules for all results.
@@ -58,7 +59,7 @@ fn archives() {
     let config = format!("{config}log.dirs={}\n", path("unpacked"));
     fs::write(at("server.properties"), config).unwrap();
     bolero::check!()
-        .with_iterations(150)
+        .with_iterations(sample_or_whole(30, 150))
         .with_max_len(2_048)
         .for_each(|input: &[u8]| {
             fs::write(
@@ -126,7 +127,7 @@ fn scenarios() {
     let path = folder.path().join("a.scenario");
     let given = path.display().to_string();
     bolero::check!()
-        .with_iterations(400)
+        .with_iterations(sample_or_whole(80, 400))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             fs::write(&path, hostile::scenario::scenario(&mut Dice::new(input))).unwrap();
@@ -139,7 +140,7 @@ fn scenarios() {
 #[test]
 fn schedules() {
     bolero::check!()
-        .with_iterations(300)
+        .with_iterations(sample_or_whole(60, 300))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             let mut dice = Dice::new(input);
@@ -161,7 +162,7 @@ fn configurations() {
     let data = folder.path().join("data").display().to_string();
     let releases = Release::ALL.map(Release::name);
     bolero::check!()
-        .with_iterations(400)
+        .with_iterations(sample_or_whole(80, 400))
         .with_max_len(512)
         .for_each(|input: &[u8]| {
             let mut dice = Dice::new(input);

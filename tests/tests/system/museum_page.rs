@@ -8,6 +8,7 @@ use std::fs;
 use kraftsim_tests::bug_search::{Hit, read_searches};
 use kraftsim_tests::museum::{RESULTS, in_a_release, page, shows};
 use kraftsim_tests::repository;
+use kraftsim_tests::tier::sample_or_whole;
 use simulator::search::{Failure, Signature};
 
 /// The texts between backquotes.
@@ -76,26 +77,17 @@ const ONLY_IN_SCENARIOS: &str =
     "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 LATE-REGISTRATION OLD-LEADER-ADDRESS
     REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
-#[test]
-fn the_recorded_seeds_still_find_their_bugs() {
-    check_recorded_seeds(|hit| !is_stall(hit));
-}
-
-#[test]
-#[ignore = "minutes; `.ci/long` runs it"]
-fn the_recorded_stalls_are_still_attributed_to_their_bugs() {
-    check_recorded_seeds(is_stall);
-}
-
 /// A stalled quorum retries for the whole time limit, and its attribution repeats that run many times.
 fn is_stall(hit: &Hit) -> bool {
     hit.invariants.iter().any(|id| id == "LIVE-1")
 }
 
-fn check_recorded_seeds(is_checked: fn(&Hit) -> bool) {
+/// Every seed must fail as recorded. The attribution repeats a run many times, so the first tier checks it only for a sample.
+#[test]
+fn the_recorded_seeds_still_find_their_bugs() {
     let searches = read_searches(RESULTS).unwrap();
     let (mut not_found, mut wrong) = (BTreeSet::new(), Vec::new());
-    for bug in releases::QUIRKS {
+    for (index, bug) in releases::QUIRKS.iter().enumerate() {
         let Some(hit) = searches
             .get(bug.id)
             .and_then(|search| search.median.as_ref())
@@ -103,8 +95,8 @@ fn check_recorded_seeds(is_checked: fn(&Hit) -> bool) {
             not_found.extend((!bug.is_outside_the_contract()).then_some(bug.id));
             continue;
         };
-        if !is_checked(hit) {
-            if is_stall(hit) && in_a_release(bug).violated_by(hit) != hit.invariants {
+        if !sample_or_whole(index % 8 == 0 && !is_stall(hit), true) {
+            if in_a_release(bug).violated_by(hit) != hit.invariants {
                 wrong.push(format!(
                     "{}, {hit:?}: other invariants are violated",
                     bug.id

@@ -1,10 +1,11 @@
-//! Runs all scenarios in `simulations/` twice. Each must hold, print its expected output, give the same hash, and
+//! Runs all scenarios in `simulations/`. Each must hold, print its expected output, give the same hash again, and
 //! name its source.
 
 use std::path::{Path, PathBuf};
 
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::repository;
+use kraftsim_tests::tier::sample_or_whole;
 use rayon::prelude::*;
 use serde_json::Value;
 
@@ -33,15 +34,21 @@ fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
 /// scenario shows.
 #[test]
 fn every_scenario_holds_twice_with_and_without_encoded_messages() {
-    let differs = |path: &PathBuf| {
-        let ((exit, on), (_, off)) = (run(path, &["--wire", "on"]), run(path, &["--wire", "off"]));
+    let differs = |(index, path): (usize, &PathBuf)| {
+        let (exit, on) = run(path, &["--wire", "on"]);
         let name = path.display();
         if exit != Exit::Held {
             return Some(format!("{name} does not hold: {on:#}"));
         }
-        (on != off).then(|| format!("{name} is another run with messages as bytes"))
+        let is_repeated = index.is_multiple_of(sample_or_whole(4, 1));
+        (is_repeated && on != run(path, &["--wire", "off"]).1)
+            .then(|| format!("{name} is another run with messages as bytes"))
     };
-    let wrong: Vec<String> = scenarios().par_iter().filter_map(differs).collect();
+    let wrong: Vec<String> = scenarios()
+        .par_iter()
+        .enumerate()
+        .filter_map(differs)
+        .collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 

@@ -11,6 +11,7 @@ use kafka_protocol::protocol::{
     Decodable as _, Encodable as _, HeaderVersion as _, Request, StrBytes,
 };
 use kraftsim_tests::hostile::Dice;
+use kraftsim_tests::tier::sample_or_whole;
 use live::recording::Start;
 use node::Node;
 use protocol::wire::frame::FrameLimit;
@@ -134,6 +135,12 @@ fn text(text: &'static str) -> StrBytes {
     StrBytes::from_static_str(text)
 }
 
+fn api_versions() -> theirs::ApiVersionsRequest {
+    theirs::ApiVersionsRequest::default()
+        .with_client_software_name(text("test"))
+        .with_client_software_version(text("1"))
+}
+
 fn create_topic() -> theirs::CreateTopicsRequest {
     let topic =
         theirs::create_topics_request::CreatableTopic::default().with_name(text("orders").into());
@@ -143,13 +150,16 @@ fn create_topic() -> theirs::CreateTopicsRequest {
 }
 
 fn envelope(inner: Bytes) -> theirs::EnvelopeRequest {
-    theirs::EnvelopeRequest::default().with_request_data(inner)
+    theirs::EnvelopeRequest::default()
+        .with_request_data(inner)
+        .with_request_principal(Some(Bytes::from_static(b"\0\0\x05User\x02a\0\0")))
+        .with_client_host_address(Bytes::from_static(&[127, 0, 0, 1]))
 }
 
 #[test]
 fn api_versions_lists_exactly_what_is_served() {
     let bench = Bench::leader();
-    let listed = bench.clone().ask(&theirs::ApiVersionsRequest::default(), 4);
+    let listed = bench.clone().ask(&api_versions(), 4);
     for (key, version) in
         (0..100_i16).flat_map(|key| (0..20_i16).map(move |version| (key, version)))
     {
@@ -183,13 +193,10 @@ fn api_versions_lists_exactly_what_is_served() {
             .iter()
             .any(|one| &*one.name == "kraft.version")
     };
-    assert!(
-        has_kraft_version(listed)
-            && !has_kraft_version(bench.clone().ask(&theirs::ApiVersionsRequest::default(), 3))
-    );
+    assert!(has_kraft_version(listed) && !has_kraft_version(bench.clone().ask(&api_versions(), 3)));
     let too_new = bench
         .clone()
-        .exchange(Bytes::from_static(b"\0\x12\0\x63\0\0\0\x07"))
+        .exchange(Bytes::from_static(b"\0\x12\0\x63\0\0\0\x07\0\0\0"))
         .unwrap();
     let too_new = decoded::<theirs::ApiVersionsRequest>(too_new, 0);
     assert_eq!((too_new.error_code, too_new.api_keys.len()), (35, 1));
@@ -232,21 +239,19 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
         "the broker must try another controller"
     );
     assert_eq!(standby.ask(&create_topic(), 7).topics[0].error_code, 41);
-    for inner in [
-        frame(&theirs::BrokerHeartbeatRequest::default(), 0),
-        frame(&create_topic(), 7).slice(..14),
-        Bytes::new(),
+    for (inner, error) in [
+        (frame(&theirs::BrokerHeartbeatRequest::default(), 0), 42),
+        (frame(&create_topic(), 7).slice(..14), 35),
+        (Bytes::new(), 35),
     ] {
-        assert_eq!(leader.ask(&envelope(inner), 0).error_code, 42);
+        assert_eq!(leader.ask(&envelope(inner), 0).error_code, error);
     }
 }
 
 #[test]
 fn a_broker_gets_the_results_of_its_requests() {
     let mut leader = Bench::leader();
-    let listed = leader
-        .ask(&theirs::ApiVersionsRequest::default(), 4)
-        .supported_features;
+    let listed = leader.ask(&api_versions(), 4).supported_features;
     let features = listed.into_iter().map(|one| {
         let feature = theirs::broker_registration_request::Feature::default().with_name(one.name);
         feature
@@ -352,7 +357,7 @@ fn fuzzed_streams() {
         valid_frames(),
     );
     bolero::check!()
-        .with_iterations(3_000)
+        .with_iterations(sample_or_whole(600, 3_000))
         .for_each(|bytes: &[u8]| {
             let mut dice = Dice::new(bytes);
             let frame = dice.one(&valid);

@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use kraftsim::drive::{DrivenSchedule, ScheduleLine};
 use kraftsim_tests::repository;
 use kraftsim_tests::schedules::{Recording, first_difference, is_unavailable, ours};
+use kraftsim_tests::tier::sample_or_whole;
+use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
@@ -38,7 +40,13 @@ fn random_schedules_recorded_from_real_kafka() {
     let folder: PathBuf = repository::root().join("tests/fixtures/schedules");
     let files = repository::files(&folder, &[".jsonl.gz"]);
     assert!(files.len() >= 10, "recordings are missing");
-    for path in &files {
+    // A few very long recordings take half of the time.
+    let max_bytes = sample_or_whole(64 << 10, u64::MAX);
+    let files: Vec<&PathBuf> = files
+        .iter()
+        .filter(|path| path.metadata().unwrap().len() <= max_bytes)
+        .collect();
+    files.par_iter().for_each(|path| {
         let name = path.file_name().unwrap().to_string_lossy();
         let recordings = Recording::read_all(path).unwrap();
         assert!(!recordings.is_empty(), "{name} is empty");
@@ -46,7 +54,7 @@ fn random_schedules_recorded_from_real_kafka() {
             let name = format!("{name}, recording {number}");
             assert_eq!(check(&name, recording), recording.schedule.len());
         }
-    }
+    });
 }
 
 #[test]

@@ -15,6 +15,7 @@ use releases::Release;
 use serde_json::Value;
 
 use super::site::{LOG, Site, change, files, get, list, metadata_dir, set};
+use kraftsim_tests::tier::sample_or_whole;
 
 /// The topics, partitions, configs, ACLs, users and quotas after the newest checkpoint and the log.
 fn entities(log: &Path) -> BTreeSet<String> {
@@ -232,13 +233,16 @@ fn check(seed: u64) -> Vec<String> {
     reached
 }
 
-/// 60 seeds give each cluster each mistake. `KRAFTSIM_MISTAKES` sets another number.
+/// 60 seeds give each cluster each mistake, and `KRAFTSIM_MISTAKES` sets another number. The first tier ends when it has seen
+/// every kind of result.
 #[test]
 fn a_claim_of_no_loss_is_true() {
-    let count = std::env::var("KRAFTSIM_MISTAKES").map_or(60, |count| count.parse().unwrap());
-    let reached: BTreeSet<String> = (0..count).flat_map(check).collect();
+    let asked = std::env::var("KRAFTSIM_MISTAKES").ok();
+    let may_end_early = sample_or_whole(asked.is_none(), false);
+    let count = asked.map_or(60, |count| count.parse().unwrap());
+    let mut reached = BTreeSet::new();
     // The oracle has seen real losses, and the property is not met by claiming nothing.
-    for needed in [
+    let needed = [
         "whole false, claimed false",
         "whole true, claimed true",
         "change-config",
@@ -248,7 +252,13 @@ fn a_claim_of_no_loss_is_true() {
         "move-aside",
         "copy-log",
         "resync",
-    ] {
-        assert!(reached.contains(needed), "{needed}: {reached:?}");
+    ];
+    let is_complete = |reached: &BTreeSet<String>| needed.iter().all(|one| reached.contains(*one));
+    for seed in 0..count {
+        reached.extend(check(seed));
+        if may_end_early && is_complete(&reached) {
+            break;
+        }
     }
+    assert!(is_complete(&reached), "{reached:?}");
 }
