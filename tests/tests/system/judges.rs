@@ -1,6 +1,6 @@
 //! The Python judge that came with the cells and our judge must give the same verdicts.
 //!
-//! This test starts some thousand processes, so `.ci/run` runs it with the release build:
+//! This test starts some thousand processes, so `.ci/long` runs it with the release build:
 //! `KRAFTSIM=$PWD/target/release/kraftsim cargo test --workspace --test system -- judges --ignored`
 
 use std::collections::BTreeMap;

@@ -183,7 +183,7 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
     );
 }
 
-/// The build decides which of the two is right. With `CI=true`, `.ci/run` builds with the simulator.
+/// The build decides which of the two is right. `.ci/long` builds with the simulator.
 #[test]
 fn a_playground_has_scenarios_or_says_what_it_needs() {
     let folder = tempfile::tempdir().unwrap();
