@@ -7,6 +7,7 @@ use crate::command::{
     format, info, inspect, live, man, matrix, migrate, playground, random_uuid, rehearse, replay,
     run, shrink, step, sweep, version_mapping,
 };
+use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
 
 /// The whole command line.
@@ -88,6 +89,14 @@ pub enum CliCommand {
 impl CliCommand {
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
+        self.run_with(Secrets::Redacted, console)
+    }
+
+    pub(crate) fn run_with(
+        &self,
+        secrets: Secrets,
+        console: &mut Console,
+    ) -> Result<Exit, CommandError> {
         match self {
             CliCommand::Examples(args) => examples::run(args, console),
             CliCommand::Run(args) => run::run(args, console),
@@ -96,11 +105,11 @@ impl CliCommand {
             CliCommand::Explore(args) => explore::run(args, console),
             CliCommand::Merge(args) => explore::merge::run(args, console),
             CliCommand::Exhaust(args) => exhaust::run(args, console),
-            CliCommand::Shrink(args) => shrink::run(args, console),
-            CliCommand::Sweep(args) => sweep::run(args, console),
-            CliCommand::Replay(args) => replay::run(args, console),
+            CliCommand::Shrink(args) => shrink::run_with(args, secrets, console),
+            CliCommand::Sweep(args) => sweep::run_with(args, secrets, console),
+            CliCommand::Replay(args) => replay::run_with(args, secrets, console),
             CliCommand::Migrate(args) => migrate::run(args, console),
-            CliCommand::Step(args) => step::run(args, console),
+            CliCommand::Step(args) => step::run_with(args, secrets, console),
             CliCommand::Playground(args) => playground::run(args, console),
             CliCommand::Drive(args) => drive::run(args, console),
             CliCommand::Live(args) => live::run(args, console),

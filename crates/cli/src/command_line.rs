@@ -4,7 +4,7 @@ use std::ffi::OsString;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
 
-use crate::{cli, command, help};
+use crate::{cli, command, help, secrets_arg};
 use terminal::guard::{Guard, Stream};
 use terminal::{CommandError, Console, Diagnosis, Exit, Style};
 
@@ -53,8 +53,14 @@ where
         }
     };
     let matches = help::grouped(cli::Cli::command()).try_get_matches_from(args);
-    match matches.and_then(|matches| cli::Cli::from_arg_matches(&matches)) {
-        Ok(cli) => finish(cli.command.run(&mut guarded), &mut guarded),
+    let parsed = |matches| {
+        Ok((
+            cli::Cli::from_arg_matches(&matches)?,
+            secrets_arg::asked(&matches),
+        ))
+    };
+    match matches.and_then(parsed) {
+        Ok((cli, secrets)) => finish(cli.command.run_with(secrets, &mut guarded), &mut guarded),
         Err(error) => told_by_clap(&error, &mut guarded),
     }
 }

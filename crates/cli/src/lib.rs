@@ -15,6 +15,7 @@ mod help;
 pub mod log_args;
 pub mod output_args;
 pub mod release_args;
+mod secrets_arg;
 pub mod trace_args;
 
 pub use command_line::run;

@@ -2,7 +2,7 @@
 
 use engine::describe::visible;
 use engine::observer::{JournalEntry, JournalEvent, Weight};
-use engine::playback::{History, Options, Stop};
+use engine::playback::{History, Stop};
 use engine::run::{Roles, Run};
 use records::NodeId;
 use scenario::command::Command;
@@ -29,11 +29,10 @@ impl Play {
         let no_output = vec![Vec::new(); scenario.statements().count()];
         let text = scenario.bless(text, &no_output);
         let scenario = parse(&text)?;
-        let options = Options {
-            shows_secrets: secrets == Secrets::Shown,
-            ..Options::default()
+        let history = match secrets {
+            Secrets::Shown => History::with_secrets(&scenario, &mut |path| load.load(path))?,
+            Secrets::Redacted => History::of(&scenario, &mut |path| load.load(path))?,
         };
-        let history = History::with_options(&scenario, options, &mut |path| load.load(path))?;
         let Some(last) = history.stops().len().checked_sub(1) else {
             let problem = Problem::new(0..0, "nothing happens in this scenario");
             return Err(problem.suggesting("add commands such as `format 1` and `start 1`"));

@@ -171,6 +171,19 @@ impl Stepper {
             Prompt::Line(line) => self.play.text.lines().nth(line).unwrap_or_default(),
             _ => "",
         };
+        // Editing the masked line would replace the password by its mask.
+        if let Prompt::Line(line) = question
+            && self
+                .play
+                .shown(&self.play.text)
+                .lines()
+                .nth(line)
+                .is_some_and(|shown| shown != text)
+        {
+            "this line may contain a password; --show-secrets lets you edit it"
+                .clone_into(&mut self.message);
+            return;
+        }
         self.mode = Mode::Prompt(question, Input::new(text.to_owned()));
     }
 
@@ -237,7 +250,7 @@ impl Stepper {
             self.at.min(stops.len() - 1)
         };
         let number = Place::of(&self.play.text, place + end.len()).line;
-        self.message = format!("line {number} is new: {line}");
+        self.message = format!("line {number} is new: {}", self.play.shown(&line));
         Ok(Mode::Run)
     }
 
@@ -261,7 +274,7 @@ impl Stepper {
         let play = Play::of(text, self.play.secrets, &mut self.load);
         let play = play.map_err(|problem| {
             let line = Place::of(text, problem.span.start).line;
-            format!("line {line}: {}", said(&problem))
+            format!("line {line}: {}", said(&problem.without_secrets(text)))
         })?;
         let before = std::mem::replace(&mut self.play, play);
         self.past.push((before.text, self.at));

@@ -297,3 +297,21 @@ fn changes_are_not_lost_without_a_question() {
         "the file has another text"
     );
 }
+
+#[test]
+fn a_password_is_edited_only_if_secrets_are_shown() {
+    use files::json::Secrets;
+    let source = ScenarioText {
+        path: PathBuf::from("a.scenario"),
+        name: "a.scenario".to_owned(),
+        text: "controllers 1\nset ssl.key.password hunter2\nformat 1\n".to_owned(),
+    };
+    for secrets in [Secrets::Redacted, Secrets::Shown] {
+        let mut stepper = Stepper::new(&source, secrets).unwrap();
+        stepper.mode = Mode::Text { line: 1 };
+        key(&mut stepper, KeyCode::Char('e'));
+        let is_shown = secrets == Secrets::Shown;
+        assert_eq!(matches!(stepper.mode, Mode::Prompt(..)), is_shown);
+        assert_eq!(picture(&stepper, 100, 24).contains("hunter2"), is_shown);
+    }
+}

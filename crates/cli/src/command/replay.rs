@@ -21,6 +21,7 @@ use super::run::document::Document;
 use super::run::report::RunReport;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
+use files::json::Secrets;
 use files::limits::MAX_RECORDED_RUN_BYTES;
 use files::problems::LocatedProblem;
 use files::scenarios;
@@ -38,6 +39,7 @@ const MAX_BEFORE: usize = 3;
 /// Arguments of `kraftsim replay`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::secrets_arg::flag("Show the passwords in commands"))]
 pub struct ReplayArgs {
     /// The scenario of both runs
     #[arg(value_name = "FILE")]
@@ -51,9 +53,6 @@ pub struct ReplayArgs {
     /// The known bugs of the second run.
     #[command(flatten)]
     pub quirks: QuirkArgs,
-    /// Show the passwords in commands
-    #[arg(long)]
-    pub show_secrets: bool,
     /// How it is printed.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -102,13 +101,20 @@ struct Versioned {
 
 /// Runs the command.
 pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    run_with(args, Secrets::Redacted, console)
+}
+
+pub(crate) fn run_with(
+    args: &ReplayArgs,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
     let detail = Detail {
         progress: true,
         ..Detail::default()
     };
     let as_written = Options {
         detail,
-        shows_secrets: args.show_secrets,
         ..Options::default()
     };
     let changed = Options {
@@ -123,7 +129,9 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
         return Err(Diagnosis::new(what).advice(advice).into());
     }
     let run = |options: &Options| -> Result<Replayed, Refusal> {
-        let report = run::report(scenarios::one(&args.scenario)?, options)?;
+        let source = scenarios::one(&args.scenario)?;
+        let load = files::loader::Loader::beside(&source.path);
+        let report = run::report_under(source, options, load, None, secrets)?;
         Ok(Replayed::of(report))
     };
     let runs = || {
@@ -131,7 +139,7 @@ pub fn run(args: &ReplayArgs, console: &mut Console) -> Result<Exit, CommandErro
             return Ok((run(&as_written)?, run(&changed)?));
         };
         let mut first = recorded(path)?;
-        if !args.show_secrets {
+        if secrets == Secrets::Redacted {
             for event in &mut first.trace {
                 event.what = output_without_secrets(&event.what);
             }

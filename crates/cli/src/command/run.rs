@@ -111,7 +111,6 @@ pub(crate) fn run_sources(
         release: args.kafka,
         quirks: args.quirks.quirks()?,
         wire: args.wire,
-        shows_secrets: args.show_secrets,
         detail: args.trace.detail().and(for_output.detail),
         ..for_output
     };
@@ -122,11 +121,12 @@ pub(crate) fn run_sources(
     if let Some(file) = &args.report {
         check_new_file(file, "--report")?;
     }
+    let secrets = json::Secrets::shown_if(args.show_secrets);
     let mut reports = Vec::new();
     let mut unreadable = 0;
     for source in sources {
         let load = loader::Loader::beside(&source.path);
-        match report_under(source, &options, load, args.schedule) {
+        match report_under(source, &options, load, args.schedule, secrets) {
             Ok(report) => reports.push(report),
             Err(said) => {
                 unreadable += 1;
@@ -218,14 +218,16 @@ pub(crate) fn report_with(
     options: &Options,
     load: loader::Loader,
 ) -> Result<RunReport, problems::LocatedProblem> {
-    report_under(source, options, load, None)
+    report_under(source, options, load, None, json::Secrets::Redacted)
 }
 
-fn report_under(
+/// The same, under one of the schedules of `--seeds` if one is given.
+pub(crate) fn report_under(
     source: ScenarioText,
     options: &Options,
     mut load: loader::Loader,
     schedule: Option<u64>,
+    secrets: json::Secrets,
 ) -> Result<RunReport, problems::LocatedProblem> {
     let said = |problem| problems::LocatedProblem::new(&source, problem);
     let mut scenario = parse(&source.text).map_err(said)?;
@@ -233,9 +235,11 @@ fn report_under(
         scenario = scenario.with_schedule(seed);
     }
     let shared = load.shared.clone();
-    let mut outcome =
-        simulated::run_with_shared_files(&scenario, options, &mut |path| load.load(path), shared)
-            .map_err(said)?;
+    let run = match secrets {
+        json::Secrets::Shown => simulated::run_with_secrets,
+        json::Secrets::Redacted => simulated::run_with_shared_files,
+    };
+    let mut outcome = run(&scenario, options, &mut |path| load.load(path), shared).map_err(said)?;
     let cause = match outcome.unexpected_violations().next() {
         Some(_) => cause(&scenario, options, &load),
         None => Vec::new(),
@@ -260,6 +264,7 @@ fn report_under(
         scenario,
         outcome,
         options: options.clone(),
+        secrets,
         loaded: load.loaded,
         cause,
     })

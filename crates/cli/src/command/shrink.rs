@@ -12,6 +12,7 @@ use serde_json::json;
 use super::run::{self, report::RunReport, report::cause_words};
 use crate::output_args::{OutputArgs, OutputForm};
 use campaign::jobs::{Jobs, MAX_JOBS};
+use files::json::Secrets;
 use files::new_folder::{Access, check_new_file};
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
@@ -43,6 +44,7 @@ fn events(text: &str) -> Result<u64, String> {
 /// Arguments of `kraftsim shrink`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::secrets_arg::flag("Print the scenario with its passwords; the file of --write always has them"))]
 pub struct ShrinkArgs {
     /// The scenario in which an invariant is violated; or a folder, of which each such scenario becomes a line of a table
     #[arg(value_name = "FILE")]
@@ -53,9 +55,6 @@ pub struct ShrinkArgs {
     /// How many runs happen at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
-    /// Print the scenario with its passwords; the file of --write always has them
-    #[arg(long)]
-    pub show_secrets: bool,
     /// The search for shorter scenarios.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -66,6 +65,14 @@ pub struct ShrinkArgs {
 
 /// Runs the command.
 pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    run_with(args, Secrets::Redacted, console)
+}
+
+pub(crate) fn run_with(
+    args: &ShrinkArgs,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
     if args.scenario.is_dir() && args.write.is_none() {
         return table(args, console);
     }
@@ -99,8 +106,9 @@ pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandErro
         None => Ok(false),
     };
     let interrupted = jobs.interrupted();
-    let is_masked = !args.show_secrets && scenarios::access_for(&text) == Access::OwnerOnly;
-    let text = if args.show_secrets {
+    let is_masked =
+        secrets == Secrets::Redacted && scenarios::access_for(&text) == Access::OwnerOnly;
+    let text = if secrets == Secrets::Shown {
         text
     } else {
         without_secrets(&text)

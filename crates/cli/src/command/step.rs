@@ -9,16 +9,22 @@ use terminal::{CommandError, Console, Exit};
 /// Arguments of `kraftsim step`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Press ? for the keys. The file is not changed; w writes a new one.")]
+#[command(arg = crate::secrets_arg::flag("Show the passwords in commands"))]
 pub struct StepArgs {
     /// The scenario file
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// Show the passwords in commands
-    #[arg(long)]
-    pub show_secrets: bool,
 }
 
 /// Runs the command.
 pub fn run(args: &StepArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    tui::run(&args.file, Secrets::shown_if(args.show_secrets), console)
+    run_with(args, Secrets::Redacted, console)
+}
+
+pub(crate) fn run_with(
+    args: &StepArgs,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    tui::run(&args.file, secrets, console)
 }

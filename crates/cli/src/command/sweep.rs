@@ -42,6 +42,7 @@ pub enum SweepKind {
 /// Arguments of `kraftsim sweep`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(arg = crate::secrets_arg::flag("Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then"))]
 pub struct SweepArgs {
     /// The scenario that each run begins with
     #[arg(value_name = "FILE")]
@@ -55,9 +56,6 @@ pub struct SweepArgs {
     /// Write an interactive page with the first run of each ending: one HTML file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
-    /// Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
-    #[arg(long)]
-    pub show_secrets: bool,
     /// How many runs happen at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
@@ -79,6 +77,14 @@ struct Ended<'a> {
 
 /// Runs the command.
 pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    run_with(args, Secrets::Redacted, console)
+}
+
+pub(crate) fn run_with(
+    args: &SweepArgs,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
     check_different(&[("--write", &args.write), ("--report", &args.report)])?;
     if let Some(dir) = &args.write {
         check_new_folder(dir, "--write")?;
@@ -127,7 +133,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
         let reports = reports(&source, &sweep, &rows)?;
         let page = viewed::PageOptions {
             typed: Some(&console.typed),
-            secrets: Secrets::shown_if(args.show_secrets),
+            secrets,
             ..viewed::PageOptions::PLAIN
         };
         page.save(file, &reports)

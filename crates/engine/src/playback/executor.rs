@@ -8,6 +8,7 @@ use super::keeper::{Keeper, Occasion};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
 use super::recorder::Recorder;
 use super::stage::Stage;
+use crate::run::Echo;
 use crate::run::{Files, Quirks, Run, Setting};
 use scenario::action::{Action, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind};
 use scenario::check::check;
@@ -38,8 +39,6 @@ pub struct Options {
     /// Whether the journal contains messages and disk operations.
     pub detail: Detail,
     pub states: States,
-    /// Whether the output and the journal repeat commands with their passwords.
-    pub shows_secrets: bool,
 }
 
 /// Whether the outcome contains the files and the metadata of all nodes after each event.
@@ -73,7 +72,17 @@ pub fn run_with_shared_files(
     load: &mut LoadFiles<'_>,
     shared: SharedFiles,
 ) -> Result<ScenarioOutcome, Problem> {
-    run_with(scenario, options, load, None, shared).map(|(outcome, _)| outcome)
+    run_with(scenario, options, load, None, shared, Echo::Masked).map(|(outcome, _)| outcome)
+}
+
+/// Like [`run_with_shared_files`], but the output and the journal repeat commands with their passwords.
+pub fn run_with_secrets(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+    shared: SharedFiles,
+) -> Result<ScenarioOutcome, Problem> {
+    run_with(scenario, options, load, None, shared, Echo::Verbatim).map(|(outcome, _)| outcome)
 }
 
 type OptionalKeeper = Option<Box<Keeper<Stage>>>;
@@ -85,11 +94,13 @@ pub(super) fn run_with(
     load: &mut LoadFiles<'_>,
     keeper: OptionalKeeper,
     shared: SharedFiles,
+    echo: Echo,
 ) -> Result<(ScenarioOutcome, OptionalKeeper), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.stage.keeper = keeper;
     executor.run.shared = shared;
+    executor.run.set_echo(echo);
     let (mut began, mut printed) = (Vec::new(), Vec::new());
     for (number, statement) in scenario.statements().enumerate() {
         if let Some(keeper) = &mut executor.stage.keeper {
@@ -228,7 +239,7 @@ impl<'l, 's> Executor<'l, 's> {
             self.stage.fail(&self.run, &(0..0), &fault);
         }
         let mismatches = if options.is_plain() {
-            mismatches(scenario, &printed, options)
+            mismatches(scenario, &printed, self.run.setting().echo)
         } else {
             Vec::new()
         };
@@ -287,7 +298,6 @@ fn setting(scenario: &Scenario, options: &Options) -> Setting {
         };
         setting.take(declaration, &statement.command.span);
     }
-    setting.shows_secrets = options.shows_secrets;
     setting.wire = options.wire.unwrap_or(setting.wire);
     if let Some(release) = options.release {
         setting.force_release(release);
@@ -331,9 +341,9 @@ pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
 }
 
 /// The statements whose printed output differs from the expected output.
-fn mismatches(scenario: &Scenario, printed: &[Vec<String>], options: &Options) -> Vec<Mismatch> {
+fn mismatches(scenario: &Scenario, printed: &[Vec<String>], echo: Echo) -> Vec<Mismatch> {
     let shown = |line: &String| {
-        if options.shows_secrets {
+        if echo == Echo::Verbatim {
             line.clone()
         } else {
             output_without_secrets(line)

@@ -6,7 +6,7 @@ use super::executor::{LoadFiles, Options, run_with};
 use super::keeper::{Keeper, Kept, Stop};
 use super::outcome::ScenarioOutcome;
 use super::stage::Stage;
-use crate::run::Run;
+use crate::run::{Echo, Run};
 use scenario::document::Scenario;
 use scenario::{Condition, Problem};
 use world::Detail;
@@ -38,17 +38,21 @@ impl History {
     ///
     /// If the scenario is bad input, like [`run`](fn@super::run).
     pub fn of(scenario: &Scenario, load: &mut LoadFiles<'_>) -> Result<Self, Problem> {
-        History::with_options(scenario, Options::default(), load)
+        History::with_echo(scenario, Echo::Masked, load)
     }
 
-    /// [`Self::of`] with these options, except their `detail`.
+    /// Like [`Self::of`], but the output and the journal repeat commands with their passwords.
     ///
     /// # Errors
     ///
     /// If the scenario is bad input.
-    pub fn with_options(
+    pub fn with_secrets(scenario: &Scenario, load: &mut LoadFiles<'_>) -> Result<Self, Problem> {
+        History::with_echo(scenario, Echo::Verbatim, load)
+    }
+
+    fn with_echo(
         scenario: &Scenario,
-        options: Options,
+        echo: Echo,
         load: &mut LoadFiles<'_>,
     ) -> Result<Self, Problem> {
         let options = Options {
@@ -57,7 +61,7 @@ impl History {
                 disk: false,
                 progress: true,
             },
-            ..options
+            ..Options::default()
         };
         let keeper = Some(Box::new(Keeper::new()));
         let (outcome, keeper) = run_with(
@@ -66,6 +70,7 @@ impl History {
             load,
             keeper,
             disk::SharedFiles::default(),
+            echo,
         )?;
         let keeper = keeper.expect("the stage returns its keeper");
         Ok(History {

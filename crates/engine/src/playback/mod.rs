@@ -26,7 +26,7 @@ mod timing;
 pub mod trial;
 mod write;
 
-pub use executor::{LoadFiles, Options, States, run, run_with_shared_files};
+pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
 pub use external::ExternalRun;
 pub use history::History;
 pub use keeper::Stop;

@@ -105,7 +105,6 @@ impl Agent for Stage {
 
     /// Executes the commands whose condition holds now, and checks the conditions of `never`.
     fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
-        crate::run::check_scenario(run.turns())?;
         if let Some(end) = self.trial
             && (end.is_violated(run) || run.world().events() > end.most_events)
         {

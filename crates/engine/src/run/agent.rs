@@ -2,7 +2,7 @@ use determinism::Time;
 use records::NodeId;
 
 use super::run::Run;
-use super::stopping::{EVENTS, unwind_if_stopped};
+use super::stopping::{EVENTS, must_stop};
 use scenario::Problem;
 
 /// Decides which action comes next while time advances. Examples are the `at` and `when` commands of a scenario, and
@@ -43,11 +43,12 @@ impl Run {
     /// At each moment, all events of the world come first. Then the agent performs its actions one by one, and the
     /// effects of an action at this moment come before the next action.
     ///
-    /// If the run is [stopped](super::unless_stopped), this function does not return.
+    /// After a stop by [`determinism::unless_stopped`], this function does not return.
     ///
     /// # Errors
     ///
-    /// Returns the error of the agent.
+    /// Returns the error of the agent, or says that the run was interrupted: see [`until_stopped`](super::until_stopped).
+    /// [`Self::now`] is `deadline` then, so that a loop that ignores the error still ends.
     pub fn advance(
         &mut self,
         deadline: Time,
@@ -55,13 +56,14 @@ impl Run {
         mut until: impl FnMut(&Run) -> bool,
     ) -> Result<bool, Problem> {
         // The caller may be a loop in which no event happens.
-        unwind_if_stopped();
+        self.check_stopped(deadline)?;
+        self.skipped_to = None;
         loop {
             if until(self) {
                 return Ok(true);
             }
             if self.turns.is_multiple_of(EVENTS) {
-                unwind_if_stopped();
+                self.check_stopped(deadline)?;
             }
             let event = self.world.next_at().unwrap_or(Time::MAX);
             let action = agent.next_at().unwrap_or(Time::MAX).max(self.now());
@@ -89,6 +91,19 @@ impl Run {
         }
     }
 
+    fn check_stopped(&mut self, deadline: Time) -> Result<(), Problem> {
+        if must_stop() {
+            self.skipped_to = Some(deadline.max(self.now()));
+            return Err(Problem::new(0..0, "the run was interrupted"));
+        }
+        Ok(())
+    }
+
+    /// Whether [`until_stopped`](super::until_stopped) has ended the last [`Self::advance`].
+    pub fn is_stopped(&self) -> bool {
+        self.skipped_to.is_some()
+    }
+
     /// Advances time by `length` without an agent.
     pub fn run_for(&mut self, length: Time) {
         self.run_until(length, |_| false);
@@ -97,7 +112,7 @@ impl Run {
     /// Advances time without an agent until the condition holds, but at most by `within`. Returns whether it holds.
     pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let deadline = self.now() + within;
-        let came = self.advance(deadline, &mut (), until);
-        came.expect("only an agent can fail")
+        // Without an agent, only a signal ends a run early.
+        self.advance(deadline, &mut (), until).unwrap_or(false)
     }
 }

@@ -40,10 +40,8 @@ pub use registered_brokers::RegisteredBroker;
 pub use roles::Roles;
 pub use run::{Files, Run};
 pub use said::Said;
+pub(crate) use setting::Echo;
 pub use setting::{Delays, Setting};
-pub(crate) use stopping::check_scenario;
-pub use stopping::unless_stopped;
-#[expect(deprecated, reason = "it is released")]
 pub use stopping::until_stopped;
 
 pub use facts::version_name;

@@ -64,6 +64,8 @@ pub struct Run {
     said: Vec<Said>,
     sights: u64,
     pub(super) turns: u64,
+    /// The time of a stopped run, whose world stands still.
+    pub(super) skipped_to: Option<Time>,
     pub(super) registered: RegisteredBrokers,
     pub(super) sequential: Sequential,
     /// The requests to the controller since the first metadata request, and how many of them LIN-3 has judged.
@@ -118,6 +120,7 @@ impl Run {
             said: Vec::new(),
             sights: 0,
             turns: 0,
+            skipped_to: None,
             registered: RegisteredBrokers::default(),
             sequential: Sequential::default(),
             sent_requests: 0,
@@ -313,7 +316,7 @@ impl Run {
 
     /// Simulated time since the run began.
     pub fn now(&self) -> Time {
-        self.world.now()
+        self.skipped_to.unwrap_or(self.world.now())
     }
 
     /// The placeholders for ids.
@@ -334,6 +337,10 @@ impl Run {
     /// Number of events and of actions of the agent while time advanced.
     pub(crate) fn turns(&self) -> u64 {
         self.turns
+    }
+
+    pub(crate) fn set_echo(&mut self, echo: super::Echo) {
+        self.setting.echo = echo;
     }
 
     /// A clone with an empty journal. Its cost does not depend on the length of the run.

@@ -43,7 +43,7 @@ pub struct Setting {
     pub wire: Wire,
     /// Rules that are changed to find out whether they decide something.
     pub variation: Variation,
-    pub(crate) shows_secrets: bool,
+    pub(crate) echo: Echo,
     pub(super) connection_errors: bool,
     pub(super) is_strict: bool,
     pub(super) format_seed: Option<u64>,
@@ -70,6 +70,13 @@ struct SetProperty {
     /// The value; `None` removes the line.
     value: Option<String>,
     span: Span,
+}
+
+/// Whether a run repeats commands with their passwords.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Echo {
+    Masked,
+    Verbatim,
 }
 
 /// The delays of messages.
@@ -101,7 +108,7 @@ impl Default for Setting {
             small_appends: None,
             wire: Wire::Off,
             variation: Variation::default(),
-            shows_secrets: false,
+            echo: Echo::Masked,
             connection_errors: false,
             is_strict: false,
             format_seed: None,
@@ -124,7 +131,7 @@ impl Setting {
 
     /// A command as the journal, the transcript and errors repeat it.
     pub(crate) fn echo(&self, command: &impl ToString) -> String {
-        if self.shows_secrets {
+        if self.echo == Echo::Verbatim {
             command.to_string()
         } else {
             scenario::without_secrets(&command.to_string())

@@ -2,41 +2,39 @@
 
 use std::cell::Cell;
 
-pub use determinism::unless_stopped;
-pub(super) use determinism::unwind_if_stopped;
-use scenario::Problem;
-
 thread_local! {
-    static STOPS_SCENARIOS: Cell<fn() -> bool> = const { Cell::new(never) };
-}
-
-fn never() -> bool {
-    false
+    static STOPS: Cell<fn() -> bool> = const { Cell::new(|| false) };
 }
 
 /// How many events pass between two questions.
 pub(super) const EVENTS: u64 = 256;
 
-/// Calls `runs` on this thread. Soon after `stops` returns true, a scenario in it returns an error. Seeds and rehearsals cannot
-/// return one, so they run to their end.
-#[deprecated = "use `unless_stopped`, which ends all kinds of runs"]
+/// Calls `runs` on this thread. All runs in it end soon after `stops` returns true.
+///
+/// Such a run of a scenario returns an error. The outcome of such a seed is meaningless, so the caller has to drop it.
 pub fn until_stopped<R>(stops: fn() -> bool, runs: impl FnOnce() -> R) -> R {
-    let before = STOPS_SCENARIOS.replace(stops);
-    let result = runs();
-    STOPS_SCENARIOS.set(before);
-    result
+    let _restore = Restore(STOPS.replace(stops));
+    runs()
 }
 
-pub(crate) fn check_scenario(events: u64) -> Result<(), Problem> {
-    if events.is_multiple_of(EVENTS) && STOPS_SCENARIOS.get()() {
-        return Err(Problem::new(0..0, "the run was interrupted"));
+/// Puts the earlier function back, also if the stack unwinds.
+struct Restore(fn() -> bool);
+
+impl Drop for Restore {
+    fn drop(&mut self) {
+        STOPS.set(self.0);
     }
-    Ok(())
+}
+
+/// Whether [`until_stopped`] ends the run. Within [`determinism::unless_stopped`], a stop unwinds instead.
+pub(super) fn must_stop() -> bool {
+    determinism::unwind_if_stopped();
+    STOPS.get()()
 }
 
 #[cfg(test)]
 mod tests {
-    use determinism::Time;
+    use determinism::{Time, unless_stopped};
 
     use super::*;
     use crate::playback::{Options, run};
@@ -57,6 +55,18 @@ mod tests {
     }
 
     #[test]
+    fn a_loop_that_ignores_the_error_reaches_its_time() {
+        let mut run = Run::new(Setting::default()).unwrap();
+        let second = Time::from_secs(1);
+        let result = until_stopped(|| true, || run.advance(second, &mut (), |_| false));
+        assert!(result.is_err() && run.is_stopped());
+        assert_eq!(run.now(), second);
+        run.run_for(second);
+        assert!(!run.is_stopped());
+        assert_eq!(run.world().now(), second + second);
+    }
+
+    #[test]
     fn only_the_runs_inside_are_stopped() {
         assert_eq!(unless_stopped(|| true, scenario_ends), None);
         assert!(scenario_ends());
@@ -70,7 +80,6 @@ mod tests {
     }
 
     #[test]
-    #[expect(deprecated, reason = "it is released")]
     fn until_stopped_makes_a_scenario_fail() {
         assert!(!until_stopped(|| true, scenario_ends));
         assert!(until_stopped(|| false, scenario_ends));

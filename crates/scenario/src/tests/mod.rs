@@ -3,3 +3,4 @@
 mod problems;
 mod round_trip;
 mod strategies;
+mod values;

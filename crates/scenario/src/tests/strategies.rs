@@ -68,7 +68,7 @@ fn word() -> Made<String> {
 
 /// Random text, which may need quotes or escapes.
 fn any_text() -> Made<String> {
-    r#"[a-zé0-9 "\\#|:=,]{0,16}"#.boxed()
+    r#"[a-zé0-9 "\\#|:=,$\n\r\t\u{2028}]{0,16}"#.boxed()
 }
 
 fn release() -> Made<Release> {

@@ -13,9 +13,6 @@ use scenario::verbs::time::{Else, Timing};
 use scenario::{Condition, Spanned};
 use world::Machine;
 
-/// An error that was ignored would leave the time where it is, and a loop that waits for a later time would never end.
-const NO_PROBLEMS: &str = "a director meets no problems";
-
 /// A run with its director. The run is recorded: the commands from [`Cluster::into_script`] are a scenario with the
 /// same events and the same hash.
 #[derive(Clone, Debug)]
@@ -58,12 +55,14 @@ impl Cluster {
         machine.expect("every node of the cluster has a machine")
     }
 
+    // A director meets no problems. Only a signal ends these runs early, and then nobody uses their outcome.
+
     // ── Letting time pass ───────────────────────────────────────────────────────────────────────────────────────────
 
     /// Advances time up to `deadline`, or until `until` holds, without a record in the script.
     pub(crate) fn advance(&mut self, deadline: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let came = self.run.advance(deadline, &mut self.director, until);
-        came.expect(NO_PROBLEMS)
+        came.unwrap_or(false)
     }
 
     /// Waits until a condition holds, and returns the waiting time. If it does not hold in time, the invariant
@@ -78,7 +77,7 @@ impl Cluster {
         let waited = self
             .run
             .wait(&condition, within, broken, &mut self.director);
-        let came = waited.expect(NO_PROBLEMS).is_ok();
+        let came = waited.is_ok_and(|waited| waited.is_ok());
         let command = Timing::RunUntil(condition, within, named(broken));
         self.director.write_down(command.into());
         came.then(|| self.run.now().since(began))
@@ -91,8 +90,7 @@ impl Cluster {
         // The violations already contain the result.
         let _ = self
             .run
-            .stay(&condition, length, Some(broken), &mut self.director)
-            .expect(NO_PROBLEMS);
+            .stay(&condition, length, Some(broken), &mut self.director);
         let command = Timing::RunWhile(condition, length, named(Some(broken)));
         self.director.write_down(command.into());
     }

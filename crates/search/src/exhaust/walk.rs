@@ -123,6 +123,7 @@ impl Walk<'_> {
         let is_late = next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
         !state.cluster.violations().is_empty()
             || is_late
+            || state.cluster.run.is_stopped()
             || (now >= self.window_end && now > state.since && self.has_settled(state))
     }
 

@@ -9,6 +9,7 @@ use scenario::Scenario;
 use std::borrow::Borrow;
 
 use campaign::runs_hash::RunsHash;
+use files::json::Secrets;
 use files::scenarios::ScenarioText;
 
 /// A scenario that was run.
@@ -17,6 +18,7 @@ pub(crate) struct RunReport {
     pub(crate) scenario: Scenario,
     pub(crate) outcome: ScenarioOutcome,
     pub(crate) options: Options,
+    pub(crate) secrets: Secrets,
     /// The files that its `load` commands found, by path.
     pub(crate) loaded: BTreeMap<String, Files>,
     /// The events that led to the first violation that the scenario does not expect.
@@ -46,7 +48,7 @@ impl RunReport {
 
     /// The text of the scenario for output, with the same positions.
     pub(crate) fn shown(&self) -> String {
-        if self.options.shows_secrets {
+        if self.secrets == Secrets::Shown {
             self.source.text.clone()
         } else {
             self.source.shown()

@@ -5,7 +5,7 @@ use std::path::Path;
 use disk::path;
 
 use super::env_file::{self, Reader};
-use super::interpolation::Interpolation;
+use super::interpolation::{Interpolation, may_hold_secret, name_in_secret};
 use super::mounts::Mount;
 use super::service::Service;
 use super::variables::{Environment, Lookup};
@@ -110,16 +110,38 @@ impl Document<'_> {
     }
 
     fn text(&self, node: &Node, service: &mut Service) -> Result<String, Diagnosis> {
+        self.value(node, None, service)
+    }
+
+    /// Expands the value of `variable`, or a text that may be `NAME=value` or a command.
+    fn value(
+        &self,
+        node: &Node,
+        variable: Option<&str>,
+        service: &mut Service,
+    ) -> Result<String, Diagnosis> {
         let text = node
             .text()
             .ok_or_else(|| self.error(node, "a single value is expected here"))?;
+        let mut unset = std::collections::BTreeSet::new();
         let mut interpolation = Interpolation {
             lookup: self.lookup,
-            unset: &mut service.environment.unset,
+            unset: &mut unset,
         };
-        interpolation
-            .expand(text)
-            .map_err(|why| self.error(node, &why))
+        let expanded = interpolation.expand(text);
+        let assignment = variable.map(|name| (name, text)).or(text.split_once('='));
+        let is_secret = scenario::mask_urls(text) != text
+            || assignment.is_some_and(|(name, _)| may_hold_secret(name));
+        let value = assignment.map_or(text, |(_, value)| value);
+        let place = format!("{}:{}", self.file, node.line);
+        for name in unset {
+            service.environment.unset.insert(if is_secret {
+                name_in_secret(name, value, &place)
+            } else {
+                name
+            });
+        }
+        expanded.map_err(|why| self.error(node, &why))
     }
 
     fn field(
@@ -252,7 +274,10 @@ impl Document<'_> {
             ));
         }
         for (name, entry) in node.entries() {
-            let value = self.field(node, name, service)?;
+            let value = node
+                .get(name)
+                .map(|value| self.value(value, Some(name), service));
+            let value = value.transpose()?;
             set(service, name, value, entry.line)?;
         }
         if let Value::List(items) = &node.value {

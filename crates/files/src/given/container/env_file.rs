@@ -2,7 +2,9 @@
 //!
 //! The dotenv crates refuse unquoted values with spaces, which Docker and `env` write, and give no line numbers.
 
-use super::interpolation::Interpolation;
+use std::collections::BTreeSet;
+
+use super::interpolation::{Interpolation, may_hold_secret, name_in_secret};
 use super::variables::{Environment, Lookup};
 use terminal::Diagnosis;
 
@@ -148,7 +150,19 @@ impl Parser<'_> {
             self.inherit(name)?;
             return Ok(rest);
         };
-        let (value, rest) = self.value(raw, extent).map_err(|why| self.error(&why))?;
+        let mut unset = BTreeSet::new();
+        let (value, rest) = self
+            .value(raw, extent, &mut unset)
+            .map_err(|why| self.error(&why))?;
+        let written = &raw[..raw.len() - rest.len()];
+        for reference in unset {
+            let is_secret = may_hold_secret(name) || scenario::mask_urls(written) != written;
+            self.into.unset.insert(if is_secret {
+                name_in_secret(reference, written, name)
+            } else {
+                reference
+            });
+        }
         if name.starts_with("KAFKA_") {
             if !raw
                 .trim_start_matches(BLANKS)
@@ -197,7 +211,12 @@ impl Parser<'_> {
         Ok(())
     }
 
-    fn value<'t>(&mut self, raw: &'t str, extent: Extent) -> Result<(String, &'t str), String> {
+    fn value<'t>(
+        &self,
+        raw: &'t str,
+        extent: Extent,
+        unset: &mut BTreeSet<String>,
+    ) -> Result<(String, &'t str), String> {
         let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
         let mut end = line_end(0);
         if self.reader == Reader::Raw {
@@ -208,10 +227,7 @@ impl Parser<'_> {
             Reader::Compose => (self.outer)(name).or_else(|| own(name)),
             Reader::Unknown | Reader::Raw => own(name).or_else(|| (self.outer)(name)),
         };
-        let mut interpolation = Interpolation {
-            lookup,
-            unset: &mut self.into.unset,
-        };
+        let mut interpolation = Interpolation { lookup, unset };
         let trimmed = raw.trim_start_matches(BLANKS);
         if trimmed.starts_with(['"', '\'']) {
             return word(trimmed, &mut interpolation);

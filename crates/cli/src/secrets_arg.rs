@@ -1,0 +1,23 @@
+//! `--show-secrets` of the commands whose structs of arguments have no field for it. Callers build these structs with
+//! literals, so they cannot get one.
+
+use clap::{Arg, ArgAction, ArgMatches};
+use files::json::Secrets;
+
+const ID: &str = "show_secrets";
+
+/// The flag with its help text.
+pub(crate) fn flag(help: &'static str) -> Arg {
+    Arg::new(ID)
+        .long("show-secrets")
+        .action(ArgAction::SetTrue)
+        .help(help)
+}
+
+/// What a command line asks for.
+pub(crate) fn asked(matches: &ArgMatches) -> Secrets {
+    let given = matches
+        .subcommand()
+        .and_then(|(_, args)| args.try_get_one::<bool>(ID).ok()?);
+    Secrets::shown_if(given == Some(&true))
+}

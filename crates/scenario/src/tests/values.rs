@@ -1,0 +1,84 @@
+//! Values of properties: any text can be written, and secret ones are masked.
+
+use determinism::Rng;
+
+use crate::action::Declaration;
+use crate::{Command, Spanned, parse, parse_command, without_secrets};
+
+fn set(key: &str, value: &str) -> Command {
+    Command::Declaration(Declaration::Set {
+        node: None,
+        key: Spanned::made(key.to_owned()),
+        value: value.to_owned(),
+    })
+}
+
+#[test]
+fn any_value_is_one_word_that_is_read_back_and_masked_whole() {
+    const PIECES: [&str; 20] = [
+        "\n", "\r", "\r\n", "\t", "\"", "\\", "\\n", "$", "$\"", " ", "#", " #", "|", "`", "\0",
+        "\u{85}", "\u{2028}", "ä", "Q", "=",
+    ];
+    let mut rng = Rng::from_seed(1);
+    for _ in 0..2_000 {
+        let value: String = (0..rng.range(0, 8))
+            .map(|_| *rng.pick(&PIECES).unwrap())
+            .collect();
+        let command = set("ssl.key.password", &value);
+        let line = command.to_string();
+        assert!(!line.contains(['\n', '\r']), "{line:?}");
+        let scenario = parse(&format!("{line}\nrun 1s\n")).expect(&line);
+        assert_eq!(
+            scenario.statements().next().map(|one| &one.command.value),
+            Some(&command)
+        );
+        let masked = without_secrets(&line);
+        let stars = "*".repeat(line.len() - "set ssl.key.password ".len());
+        assert_eq!(
+            parse_command(&masked).ok(),
+            Some(set("ssl.key.password", &stars)),
+            "{line}"
+        );
+    }
+}
+
+#[test]
+fn only_a_text_with_a_dollar_has_escapes_for_line_breaks() {
+    for (written, value) in [(r#""a\nb""#, "anb"), (r#"$"a\nb""#, "a\nb"), ("$a", "$a")] {
+        let read = parse_command(&format!("set log.dirs {written}"));
+        assert_eq!(read.ok(), Some(set("log.dirs", value)));
+    }
+    assert!(parse_command(r#"set log.dirs $"a\qb""#).is_err());
+}
+
+#[test]
+fn values_of_secret_properties_are_hidden_and_others_are_not() {
+    for (text, shown) in [
+        ("set 1 ssl.kay.password x\n", "set 1 ssl.kay.password *\n"),
+        (
+            "set  ssl.key.password \"ä b\" # c",
+            "set  ssl.key.password ****** # *",
+        ),
+        ("sett 1 ssl.key.password x", "sett 1 ssl.key.password *"),
+        (
+            "at 5s set 1 my.own y\nstart 1\n",
+            "at 5s set 1 my.own *\nstart 1\n",
+        ),
+        (
+            "alter-config broker 1 set ssl.key.password x",
+            "alter-config broker 1 set ssl.key.password *",
+        ),
+        ("set-topic-config t my.own y", "set-topic-config t my.own *"),
+        ("# set ssl.key.password old", "# set ssl.key.password ***"),
+        (
+            "set ssl.keystore.key \"a\nMIIBVQ\"\n",
+            "set ssl.keystore.key **\n*******\n",
+        ),
+        ("set 1 log.dirs /x", "set 1 log.dirs /x"),
+        ("# We set the password.", "# We set the password."),
+        ("run 5s", "run 5s"),
+    ] {
+        assert_eq!(without_secrets(text), shown);
+        assert_eq!(shown.len(), text.len());
+    }
+}
