@@ -14,7 +14,8 @@ EDGES: dict[str, list[Any]] = {
     "string": ["", "no such", b"\xff"],
     "bytes": [b"", b"x"],
     "uuid": [0, 77],
-} | {f"int{bits}": [-1, 0, 2 ** (bits - 1) - 1] for bits in (8, 16, 32, 64)}
+    **{f"int{bits}": [-1, 0, 2 ** (bits - 1) - 1] for bits in (8, 16, 32, 64)},
+}
 # The response would depend on time.
 TIMES = ("TimeoutMs", "timeoutMs", "MaxWaitMs")
 # A higher value would end the leadership.
