@@ -24,6 +24,7 @@ use crate::directory::Directory;
 use crate::error::LiveError;
 use crate::limits::MAX_CONNECTIONS;
 use crate::network::Network;
+use crate::properties::SocketLimits;
 use crate::recording::{Start, Writer};
 use crate::sockets::{self, Event, Outgoing, Responder};
 
@@ -116,7 +117,11 @@ impl LiveNode {
                     }
                 })?;
             info!(address = %self.listener.local_addr().map_err(LiveError::Runtime)?, "listens");
-            tokio::spawn(sockets::accept(self.listener, events.clone()));
+            tokio::spawn(sockets::accept(
+                self.listener,
+                SocketLimits::of(&self.config),
+                events.clone(),
+            ));
             let driver = Driver {
                 node,
                 server: Server::default(),

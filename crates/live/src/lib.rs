@@ -3,15 +3,17 @@
 //! This crate only moves bytes and keeps time. The protocol is in [`server`], and the node is the one that the simulator runs.
 //!
 //! Reading order: [`Options`], [`LiveNode`] (the start and the loop), `sockets`, `network` (which addresses are allowed),
-//! `directory` (the lock, and whose log it is), [`recording`].
+//! `directory` (the lock, and whose log it is), `properties` (which have an effect), [`recording`].
 
 mod directory;
 mod driver;
 mod error;
 pub mod limits;
 mod network;
+mod properties;
 pub mod recording;
 mod sockets;
 
 pub use driver::{LiveNode, Options};
 pub use error::LiveError;
+pub use properties::IgnoredProperties;

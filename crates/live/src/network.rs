@@ -8,7 +8,7 @@ use protocol::Address;
 
 use crate::error::LiveError;
 
-const PLUG_INS: [&str; 3] = [
+pub(crate) const PLUG_INS: [&str; 3] = [
     "authorizer.class.name",
     "create.topic.policy.class.name",
     "alter.config.policy.class.name",

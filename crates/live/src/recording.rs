@@ -16,7 +16,7 @@ use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use releases::Rules;
 use serde::{Deserialize, Serialize};
-use server::Input;
+use server::{Input, Server};
 
 use crate::directory::LOCK;
 use crate::error::LiveError;
@@ -32,6 +32,9 @@ const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
 pub struct Start {
     #[serde(rename = "kraftsim-live")]
     version: u64,
+    /// False in the recordings of 0.1.1, which responded differently to unusual requests.
+    #[serde(default)]
+    lenient: bool,
     /// The name of the release.
     pub kafka: String,
     /// The known bugs that were added.
@@ -57,6 +60,15 @@ impl Start {
             parts: Parts::AllRoles,
             chance: NodeRng::from_rng(Rng::from_seed(self.seed)),
             wall_clock: raft::WallClock::starting_at(self.wall_clock_ms),
+        }
+    }
+
+    /// A server that responds like the one that was recorded.
+    pub fn server(&self) -> Server {
+        if self.lenient {
+            Server::default()
+        } else {
+            Server::strict()
         }
     }
 
@@ -117,7 +129,7 @@ impl Writer {
         config: &ServerConfig,
         disk: &mut impl Disk,
     ) -> Result<Self, LiveError> {
-        start.version = VERSION;
+        (start.version, start.lenient) = (VERSION, true);
         start.read_files(config, disk)?;
         let mut writer = Writer(file);
         writer.line(&start)?;

@@ -13,8 +13,9 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Duration, sleep, timeout};
 use tracing::{debug, warn};
 
-use crate::limits::{MAX_CONNECTIONS, MAX_IDLE, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES};
+use crate::limits::{MAX_CONNECTIONS, MAX_IDLE, MAX_RESPONSE_BYTES};
 use crate::network::Network;
+use crate::properties::SocketLimits;
 
 /// `accept` fails again at once while the process has too many open files.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
@@ -47,7 +48,11 @@ async fn read_frame(
     }
 }
 
-pub(crate) async fn accept(listener: TcpListener, events: mpsc::Sender<Event>) {
+pub(crate) async fn accept(
+    listener: TcpListener,
+    limits: SocketLimits,
+    events: mpsc::Sender<Event>,
+) {
     let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
         let (stream, from) = match listener.accept().await {
@@ -64,7 +69,7 @@ pub(crate) async fn accept(listener: TcpListener, events: mpsc::Sender<Event>) {
         };
         let events = events.clone();
         tokio::spawn(async move {
-            match serve(stream, &events).await {
+            match serve(stream, limits, &events).await {
                 Err(error) if error.kind() == io::ErrorKind::InvalidData => {
                     warn!(%from, "closes a connection: {}", error.to_string().escape_debug());
                 }
@@ -76,10 +81,19 @@ pub(crate) async fn accept(listener: TcpListener, events: mpsc::Sender<Event>) {
     }
 }
 
-async fn serve(mut stream: TcpStream, events: &mpsc::Sender<Event>) -> io::Result<()> {
+async fn serve(
+    mut stream: TcpStream,
+    limits: SocketLimits,
+    events: &mpsc::Sender<Event>,
+) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let mut buffer = BytesMut::new();
-    while timeout(MAX_IDLE, serve_one(&mut stream, &mut buffer, events)).await?? {}
+    while timeout(
+        MAX_IDLE,
+        serve_one(&mut stream, &mut buffer, limits, events),
+    )
+    .await??
+    {}
     Ok(())
 }
 
@@ -87,9 +101,15 @@ async fn serve(mut stream: TcpStream, events: &mpsc::Sender<Event>) -> io::Resul
 async fn serve_one(
     stream: &mut TcpStream,
     buffer: &mut BytesMut,
+    limits: SocketLimits,
     events: &mpsc::Sender<Event>,
 ) -> io::Result<bool> {
-    let Some(request) = read_frame(stream, buffer, MAX_REQUEST_BYTES).await? else {
+    let Some(request) = timeout(
+        limits.idle,
+        read_frame(stream, buffer, limits.request_bytes),
+    )
+    .await??
+    else {
         return Ok(false);
     };
     let (responder, response) = oneshot::channel();
@@ -97,10 +117,12 @@ async fn serve_one(
         .send(Event::Request(request, responder))
         .await
         .map_err(|_| io::ErrorKind::BrokenPipe)?;
-    let response = response.await.map_err(|_| io::ErrorKind::BrokenPipe)?;
+    let response = timeout(limits.idle, response)
+        .await?
+        .map_err(|_| io::ErrorKind::BrokenPipe)?;
     let response =
         response.map_err(|rejection| io::Error::new(io::ErrorKind::InvalidData, rejection))?;
-    stream.write_all(&response).await?;
+    timeout(limits.idle, stream.write_all(&response)).await??;
     Ok(true)
 }
 

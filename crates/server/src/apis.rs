@@ -5,15 +5,52 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use node::Node;
 use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors};
-use protocol::wire::Api;
-use protocol::wire::frame::{Frame, RequestHeader, RequestPrefix};
+use protocol::wire::frame::RequestPrefix;
+use protocol::wire::{self, Api};
+use records::StructSchema;
 use records::feature::KRAFT_VERSION;
-use records::wire::Layout;
+use records::wire::{Described as _, Layout, message};
 use releases::controller::KRaftVersionFeatureRecord;
 use releases::{Rules, controller_api_versions};
 
 use crate::io::Rejection;
-use crate::{cluster, envelope};
+use crate::requests::Mode;
+use crate::{cluster, envelope, lenient};
+
+message! {
+    /// The request of `API_VERSIONS`.
+    pub struct Greeting {
+        software_name: String = "clientSoftwareName", since 3;
+        software_version: String = "clientSoftwareVersion", since 3;
+        cluster_id: Option<String> = "clusterId", since 5;
+        node_id: i32 = "nodeId", since 5, default -1;
+    }
+}
+
+impl Greeting {
+    /// Source: `isValid` in `4.4:clients/…/ApiVersionsRequest.java`.
+    fn is_valid(&self, version: i16) -> bool {
+        let is_plain = |c: char| c.is_ascii_alphanumeric();
+        let is_word = |text: &str| {
+            text.starts_with(is_plain)
+                && text.ends_with(is_plain)
+                && text.chars().all(|c| is_plain(c) || c == '-' || c == '.')
+        };
+        self.cluster_id.is_none() == (self.node_id == -1)
+            && (version < 3 || is_word(&self.software_name) && is_word(&self.software_version))
+    }
+}
+
+/// The fields of a request, and their encoding.
+pub(crate) fn request_schema(prefix: RequestPrefix) -> Option<(&'static StructSchema, Layout)> {
+    let (schema, first_flexible) = match prefix.api_key {
+        envelope::API_KEY => (envelope::EnvelopeRequest::SCHEMA, 0),
+        cluster::API_KEY => (cluster::DescribeClusterRequest::SCHEMA, 0),
+        key => Api::of_code(key)
+            .map(|api| (wire::schema(api.request()), api.first_flexible_version()))?,
+    };
+    Some((schema, Layout::of(prefix.version, first_flexible)))
+}
 
 /// Each API key that a release serves here, with its versions.
 pub fn served_apis(rules: &Rules) -> impl Iterator<Item = (i16, RangeInclusive<i16>)> {
@@ -47,17 +84,26 @@ pub(crate) fn api_versions_layout(version: i16) -> Layout {
 
 pub(crate) fn api_versions(
     node: &Node,
+    mode: Mode,
     prefix: RequestPrefix,
     frame: &Bytes,
 ) -> Result<Bytes, Rejection> {
     let rules = node.rules();
-    if check(rules, prefix).is_err() {
+    let layout = api_versions_layout(prefix.version);
+    if check(rules, prefix).is_err() && (mode == Mode::Strict || lenient::has_header(frame, layout))
+    {
         // A newer client learns in version 0 which version it can try next (KIP-511).
         let own = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);
         let form = ApiVersionsResponseForm::new(Errors::UNSUPPORTED_VERSION, own);
         return Ok(prefix.response(&form, api_versions_layout(0))?);
     }
-    Frame::<RequestHeader>::decode(frame)?;
+    let greeting: Greeting = RequestPrefix::request(frame, layout)?;
+    if mode == Mode::Kafka && !greeting.is_valid(prefix.version) {
+        return Ok(prefix.response(
+            &ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []),
+            layout,
+        )?);
+    }
     let supported = rules
         .features
         .supported_features(node.config().server().unstable_feature_versions);
@@ -72,5 +118,5 @@ pub(crate) fn api_versions(
     let form = ApiVersionsResponseForm::new(Errors::NONE, served_apis(rules))
         .supporting(supported, prefix.version)
         .finalized(told.epoch, told.levels);
-    Ok(prefix.response(&form, api_versions_layout(prefix.version))?)
+    Ok(prefix.response(&form, layout)?)
 }

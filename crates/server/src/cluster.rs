@@ -8,10 +8,13 @@ use records::feature::Capability;
 use records::wire::{Layout, message};
 
 use crate::io::Rejection;
+use crate::requests::Mode;
 
 pub(crate) const API_KEY: i16 = 60;
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;
+/// Without an authorizer, a bit for each operation on a cluster: `CREATE`, and those from `ALTER` to `IDEMPOTENT_WRITE`.
+const ALL_OPERATIONS: i32 = 0b1_1111_1010_0000;
 const MISMATCHED_ENDPOINT_TYPE: Errors = Errors(114);
 const UNSUPPORTED_ENDPOINT_TYPE: Errors = Errors(115);
 
@@ -47,6 +50,7 @@ message! {
 
 pub(crate) fn describe(
     node: &Node,
+    mode: Mode,
     prefix: RequestPrefix,
     frame: &Bytes,
 ) -> Result<Bytes, Rejection> {
@@ -68,6 +72,12 @@ pub(crate) fn describe(
                 Errors::UNSUPPORTED_VERSION,
                 "this controller knows no metadata.version in which controllers register",
             )
+        }
+        CONTROLLERS if request.include_authorized_operations && mode == Mode::Kafka => {
+            DescribeClusterResponse {
+                authorized_operations: ALL_OPERATIONS,
+                ..controllers(node)
+            }
         }
         CONTROLLERS => controllers(node),
         BROKERS if prefix.version == 0 => failed(

@@ -1,4 +1,6 @@
-//! `Envelope`, in which a broker forwards the request of a client (KIP-590, `4.4:core/…/server/EnvelopeUtils.scala`).
+//! `Envelope`, in which a broker forwards the request of a client (KIP-590, `4.4:server/…/EnvelopeUtils.java`).
+
+use std::ops::RangeInclusive;
 
 use bytes::Bytes;
 use node::Payload;
@@ -7,11 +9,17 @@ use protocol::message::{ApiKey, Errors, Response};
 use protocol::wire::Api;
 use protocol::wire::controller_rpc::ControllerApi;
 use protocol::wire::frame::{RequestPrefix, SIZE_BYTES};
-use records::wire::{Layout, message};
+use records::wire::{Described as _, Layout, message};
 
 use crate::io::Rejection;
+use crate::lenient;
 
 pub(crate) const API_KEY: i16 = 58;
+const PRINCIPAL_DESERIALIZATION_FAILURE: Errors = Errors(97);
+/// The keys that are in use in 4.4. Those between the ranges were for `ZooKeeper` clusters.
+const KAFKA_APIS: [RangeInclusive<i16>; 2] = [0..=3, 8..=94];
+/// `AlterConfigs`, three APIs of delegation tokens, and `ListPartitionReassignments`.
+const FORWARDABLE_BUT_NOT_SERVED: [i16; 5] = [33, 38, 39, 40, 46];
 
 message! {
     /// The request of `ENVELOPE`.
@@ -21,6 +29,13 @@ message! {
         client_host: Bytes = "clientHostAddress", since 0;
     }
 
+    /// Kafka's `DefaultPrincipalData`.
+    pub struct Principal {
+        kind: String = "type", since 0;
+        name: String = "name", since 0;
+        is_token_authenticated: bool = "tokenAuthenticated", since 0;
+    }
+
     /// The response of `ENVELOPE`.
     pub struct EnvelopeResponse {
         response: Option<Bytes> = "responseData", since 0;
@@ -28,9 +43,41 @@ message! {
     }
 }
 
-/// The frame of the forwarded request.
-pub(crate) fn open(frame: &Bytes) -> Result<Bytes, Rejection> {
-    Ok(RequestPrefix::request::<EnvelopeRequest>(frame, Layout::of(0, 0))?.request)
+pub(crate) fn open(frame: &Bytes) -> Result<EnvelopeRequest, Rejection> {
+    Ok(RequestPrefix::request(frame, Layout::of(0, 0))?)
+}
+
+impl EnvelopeRequest {
+    /// Kafka's checks before it parses the body of the forwarded request, in their order.
+    pub(crate) fn check(&self) -> Result<(), Errors> {
+        let of_version_0 = self
+            .principal
+            .as_ref()
+            .and_then(|bytes| bytes.strip_prefix(&[0, 0]));
+        if !of_version_0
+            .is_some_and(|bytes| lenient::has_fields(bytes, Principal::SCHEMA, Layout::flexible(0)))
+        {
+            return Err(PRINCIPAL_DESERIALIZATION_FAILURE);
+        }
+        // An address of IPv4 or IPv6.
+        if !matches!(self.client_host.len(), 4 | 16) {
+            return Err(Errors::INVALID_REQUEST);
+        }
+        let key = RequestPrefix::decode(&self.request)
+            .map_err(|_| Errors::UNSUPPORTED_VERSION)?
+            .api_key;
+        // Only the part that all versions of a header have is checked.
+        if !KAFKA_APIS.iter().any(|keys| keys.contains(&key))
+            || !lenient::has_header(&self.request, Layout::of(0, 1))
+        {
+            return Err(Errors::UNSUPPORTED_VERSION);
+        }
+        if is_forwardable(key) || FORWARDABLE_BUT_NOT_SERVED.contains(&key) {
+            Ok(())
+        } else {
+            Err(Errors::INVALID_REQUEST)
+        }
+    }
 }
 
 /// The response with the frame of the inner response, or with an error for the broker itself.

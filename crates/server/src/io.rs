@@ -86,7 +86,7 @@ impl Output {
     }
 }
 
-/// Why a request gets no response. Kafka closes the connection in these cases, too.
+/// Why a request gets no response. Kafka also closes the connection for a malformed request, but it serves more APIs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum Rejection {

@@ -2,13 +2,16 @@
 //! raft and the quorum controller, and no I/O: a driver passes in frames and the time, and gets frames back.
 //!
 //! Reading order: [`Input`] and [`Output`], [`Server`], `apis` (what is served), `requests` (from a frame to the node and back),
+//! `lenient` and `checks` (what Kafka tolerates and refuses),
 //! `cluster` and `envelope` (two RPCs that never reach the node), `client` (the node's own requests).
 
 mod apis;
+mod checks;
 mod client;
 mod cluster;
 mod envelope;
 mod io;
+mod lenient;
 mod requests;
 mod server;
 

@@ -5,19 +5,44 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use determinism::Time;
 use node::{Node, Payload, error_code};
-use protocol::message::{ApiKey, Errors, Request};
+use protocol::message::{ApiKey, ControllerRegistrationResponse, Errors, Request};
 use protocol::transit;
-use protocol::wire::Message;
 use protocol::wire::controller_rpc::ControllerMessage;
 use protocol::wire::frame::{Frame, RequestHeader, RequestPrefix};
+use protocol::wire::{Api, Message};
 use records::NodeId;
 
+use crate::envelope::EnvelopeRequest;
 use crate::io::{Output, Rejection, Step};
-use crate::{apis, cluster, envelope};
+use crate::{apis, checks, cluster, envelope, lenient};
 
 /// The requests that wait for the node, by the driver's numbers.
 #[derive(Debug, Default)]
-pub(crate) struct Requests(BTreeMap<u64, Pending>);
+pub(crate) struct Requests {
+    pending: BTreeMap<u64, Pending>,
+    mode: Mode,
+}
+
+/// How unusual requests are treated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Mode {
+    #[default]
+    Kafka,
+    /// See [`crate::Server::strict`].
+    Strict,
+}
+
+impl Mode {
+    fn read(self, prefix: RequestPrefix, frame: &Bytes) -> lenient::Read {
+        match apis::request_schema(prefix) {
+            Some((schema, layout)) if self == Mode::Kafka => lenient::read(frame, schema, layout),
+            _ => lenient::Read {
+                frame: frame.clone(),
+                cluster_id: None,
+            },
+        }
+    }
+}
 
 #[derive(Debug)]
 struct Pending {
@@ -35,6 +60,13 @@ enum Routed {
 }
 
 impl Requests {
+    pub(crate) fn of(mode: Mode) -> Self {
+        Requests {
+            pending: BTreeMap::new(),
+            mode,
+        }
+    }
+
     pub(crate) fn receive(
         &mut self,
         node: &mut Node,
@@ -43,7 +75,7 @@ impl Requests {
         frame: &Bytes,
         step: &mut Step,
     ) {
-        let (pending, payload) = match route(node, frame) {
+        let (pending, payload) = match route(node, self.mode, frame) {
             Ok(Routed::ToNode(both)) => *both,
             Ok(Routed::Answered(response)) => {
                 return step.outputs.push(Output::Respond(number, Ok(response)));
@@ -57,11 +89,11 @@ impl Requests {
             pending.prefix.version,
             payload,
         );
-        self.0.insert(number, pending);
+        self.pending.insert(number, pending);
     }
 
     pub(crate) fn respond(&mut self, number: u64, reply: &Payload, step: &mut Step) {
-        if let Some(pending) = self.0.remove(&number) {
+        if let Some(pending) = self.pending.remove(&number) {
             step.sent(pending.peer, reply.kind());
             step.outputs
                 .push(Output::Respond(number, pending.response(reply)));
@@ -69,40 +101,64 @@ impl Requests {
     }
 }
 
-fn route(node: &Node, frame: &Bytes) -> Result<Routed, Rejection> {
+fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Routed, Rejection> {
     let prefix = RequestPrefix::decode(frame)?;
     if prefix.api_key == ApiKey::ApiVersions.code() {
-        return apis::api_versions(node, prefix, frame).map(Routed::Answered);
+        return apis::api_versions(node, mode, prefix, &mode.read(prefix, frame).frame)
+            .map(Routed::Answered);
     }
     apis::check(node.rules(), prefix)?;
+    let request = mode.read(prefix, frame);
     match prefix.api_key {
-        cluster::API_KEY => cluster::describe(node, prefix, frame).map(Routed::Answered),
-        envelope::API_KEY => forwarded(node, prefix, &envelope::open(frame)?),
-        _ => decoded(node, prefix, None, frame),
+        cluster::API_KEY => {
+            cluster::describe(node, mode, prefix, &request.frame).map(Routed::Answered)
+        }
+        // The broker shares its connection among all clients, so a bad request inside an envelope must not close it.
+        envelope::API_KEY => forwarded(node, mode, prefix, &envelope::open(&request.frame)?)
+            .or_else(|error| envelope::close(prefix, Err(error)).map(Routed::Answered)),
+        _ => decoded(node, mode, prefix, None, &request),
     }
 }
 
-/// The broker shares its connection among all clients, so a bad request inside an envelope must not close it.
-fn forwarded(node: &Node, outer: RequestPrefix, frame: &Bytes) -> Result<Routed, Rejection> {
-    let failed = |error| envelope::close(outer, Err(error)).map(Routed::Answered);
-    match RequestPrefix::decode(frame) {
-        Ok(prefix) if apis::check(node.rules(), prefix).is_err() => {
-            failed(Errors::UNSUPPORTED_VERSION)
-        }
-        Ok(prefix) if envelope::is_forwardable(prefix.api_key) => {
-            decoded(node, prefix, Some(outer), frame).or_else(|_| failed(Errors::INVALID_REQUEST))
-        }
-        _ => failed(Errors::INVALID_REQUEST),
+fn forwarded(
+    node: &Node,
+    mode: Mode,
+    outer: RequestPrefix,
+    envelope: &EnvelopeRequest,
+) -> Result<Routed, Errors> {
+    let unparsable = match mode {
+        Mode::Kafka => envelope.check().map(|()| Errors::UNSUPPORTED_VERSION)?,
+        Mode::Strict => Errors::INVALID_REQUEST,
+    };
+    let prefix = RequestPrefix::decode(&envelope.request).map_err(|_| unparsable)?;
+    apis::check(node.rules(), prefix).map_err(|_| Errors::UNSUPPORTED_VERSION)?;
+    if !envelope::is_forwardable(prefix.api_key) {
+        return Err(Errors::INVALID_REQUEST);
     }
+    decoded(
+        node,
+        mode,
+        prefix,
+        Some(outer),
+        &mode.read(prefix, &envelope.request),
+    )
+    .map_err(|_| unparsable)
 }
 
 fn decoded(
     node: &Node,
+    mode: Mode,
     prefix: RequestPrefix,
     envelope: Option<RequestPrefix>,
-    frame: &Bytes,
+    request: &lenient::Read,
 ) -> Result<Routed, Rejection> {
-    let message = Frame::<RequestHeader>::decode(frame)?.message;
+    let frame = Frame::<RequestHeader>::decode(&request.frame);
+    if mode == Mode::Kafka
+        && let Some(response) = checks::other_partition(node, prefix, request, &frame)?
+    {
+        return enveloped(envelope, response).map(Routed::Answered);
+    }
+    let message = frame?.message;
     let form = match &message {
         Message::Controller(form) => Some(form.clone()),
         _ => None,
@@ -119,6 +175,11 @@ fn decoded(
         return pending
             .error(Errors::INCONSISTENT_CLUSTER_ID, "")
             .map(Routed::Answered);
+    }
+    if mode == Mode::Kafka
+        && let Some((error, text)) = checks::refusal(node, &message)?
+    {
+        return pending.error(error, text).map(Routed::Answered);
     }
     match transit::typed(prefix.correlation_id, message) {
         Ok(payload) => Ok(Routed::ToNode(Box::new((pending, payload)))),
@@ -174,6 +235,14 @@ impl Pending {
     }
 
     fn error(&self, code: Errors, message: &str) -> Result<Bytes, Rejection> {
+        if self.prefix.api_key == Api::ControllerRegistration.code() {
+            let response = ControllerRegistrationResponse {
+                error_code: code,
+                error_message: Some(message.to_owned()),
+                ..ControllerRegistrationResponse::default()
+            };
+            return self.frame(Some(Message::ControllerRegistrationResponse(response)));
+        }
         self.frame(
             self.form
                 .as_ref()
@@ -186,9 +255,13 @@ impl Pending {
         let message = message.expect("the node replies in the API of the request");
         let frame =
             transit::response_frame(self.prefix.version, self.prefix.correlation_id, message)?;
-        match self.envelope {
-            Some(outer) => envelope::close(outer, Ok(frame)),
-            None => Ok(frame),
-        }
+        enveloped(self.envelope, frame)
+    }
+}
+
+fn enveloped(envelope: Option<RequestPrefix>, frame: Bytes) -> Result<Bytes, Rejection> {
+    match envelope {
+        Some(outer) => envelope::close(outer, Ok(frame)),
+        None => Ok(frame),
     }
 }

@@ -6,7 +6,7 @@ use node::{Destination, Ended, Lifecycle, Node, RaftEvent, Thread};
 
 use crate::client::Client;
 use crate::io::{Input, Step};
-use crate::requests::Requests;
+use crate::requests::{Mode, Requests};
 
 /// The connections and open requests of one node. The node itself belongs to the caller, so that an observer can own it.
 #[derive(Debug, Default)]
@@ -18,6 +18,15 @@ pub struct Server {
 }
 
 impl Server {
+    /// A server that responds as in kraftsim 0.1.1, so that the recordings of that version replay. It refuses some requests that Kafka
+    /// tolerates, and accepts some that Kafka refuses.
+    pub fn strict() -> Self {
+        Server {
+            requests: Requests::of(Mode::Strict),
+            ..Server::default()
+        }
+    }
+
     /// The next input that only time causes, and its time. Threads that are due take turns, so that none starves.
     pub fn next_due(&self, node: &Node, now: Time) -> (Time, Input) {
         let threads = Thread::ALL

@@ -10,7 +10,7 @@ use files::config_file::read_config;
 use files::new_folder::{Access, check_new_file};
 use files::system_draws::random_uuid;
 use live::recording::Start;
-use live::{LiveError, LiveNode, Options};
+use live::{IgnoredProperties, LiveError, LiveNode, Options};
 use node::Ended;
 use releases::Release;
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -70,6 +70,7 @@ fn serve(
         .try_for_each(|file| check_new_file(file, "--record"))?;
     let mut options = Options::default();
     (options.allow_remote, options.allow_foreign_log) = (args.allow_remote, args.allow_foreign_log);
+    let ignored = IgnoredProperties::of(&config);
     let node = LiveNode::open(config, options).map_err(refused)?;
     let record = args
         .record
@@ -81,6 +82,20 @@ fn serve(
         (release.name().to_owned(), quirks.with, quirks.without);
     start.seed = u128::from_be_bytes(*random_uuid().as_bytes()) as u64;
     writeln!(console.err, "{WARNING}")?;
+    if !ignored.names.is_empty() {
+        writeln!(
+            console.err,
+            "warning: the live node ignores these properties: {}",
+            ignored.names.join(", ")
+        )?;
+    }
+    if ignored.unnamed > 0 {
+        writeln!(
+            console.err,
+            "warning: ignored lines that are not shown, because they may be parts of a password: {}",
+            ignored.unnamed
+        )?;
+    }
     if let Some(file) = &args.record {
         Access::OwnerOnly.warn(file, console);
     }

@@ -54,7 +54,8 @@ pub(super) fn run(
     let node = node_start(args, &args.quirks.quirks()?, &start).map_err(unreadable)?;
     let (id, release) = (node.config.node_id(), node.rules.release);
     let mut run = ExternalRun::start(node, &files);
-    let replayed = replay(&mut run, &mut reader, args.report.is_some()).map_err(damaged)?;
+    let replayed =
+        replay(&mut run, start.server(), &mut reader, args.report.is_some()).map_err(damaged)?;
     if replayed.steps == 0 && replayed.difference.is_none() {
         let why = run
             .machine()
@@ -133,10 +134,11 @@ fn node_start(args: &LiveArgs, given: &Quirks, start: &Start) -> Result<NodeStar
 /// Ends at the first difference, because later inputs were reactions to the recorded outputs.
 fn replay(
     run: &mut ExternalRun,
+    mut server: Server,
     reader: &mut Reader<impl BufRead>,
     is_observed: bool,
 ) -> Result<Replayed, RecordingError> {
-    let (mut server, mut replayed) = (Server::default(), Replayed::default());
+    let mut replayed = Replayed::default();
     if is_observed {
         run.look();
     }

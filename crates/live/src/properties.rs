@@ -1,0 +1,214 @@
+//! Which properties have an effect on a live node.
+
+use std::time::Duration;
+
+use config::{ServerConfig, whole_number};
+use releases::Definitions;
+use releases::topic_configs::TopicConfig;
+
+use crate::limits::{MAX_IDLE, MAX_REQUEST_BYTES};
+use crate::network::PLUG_INS;
+
+const REQUEST_BYTES: &str = "socket.request.max.bytes";
+const IDLE_MS: &str = "connections.max.idle.ms";
+
+/// The keys that the node reads, if its release defines them. A key that is missing here is reported, so that none is silently lost.
+const HONOURED: &[&str] = &[
+    "advertised.listeners",
+    "auto.leader.rebalance.enable",
+    "broker.id",
+    "broker.session.timeout.ms",
+    "controller.listener.names",
+    "controller.quorum.append.linger.ms",
+    "controller.quorum.auto.join.enable",
+    "controller.quorum.election.backoff.max.ms",
+    "controller.quorum.election.timeout.ms",
+    "controller.quorum.fetch.max.bytes",
+    "controller.quorum.fetch.snapshot.max.bytes",
+    "controller.quorum.fetch.timeout.ms",
+    "controller.quorum.request.timeout.ms",
+    "controller.quorum.retry.backoff.ms",
+    "controller.quorum.voters",
+    "default.replication.factor",
+    "internal.metadata.log.segment.bytes",
+    "leader.imbalance.check.interval.seconds",
+    "listener.security.protocol.map",
+    "listeners",
+    "log.dir",
+    "log.dirs",
+    "metadata.log.dir",
+    "metadata.log.max.record.bytes.between.snapshots",
+    "metadata.log.max.snapshot.interval.ms",
+    "metadata.log.segment.bytes",
+    "metadata.log.segment.min.bytes",
+    "metadata.log.segment.ms",
+    "metadata.max.idle.interval.ms",
+    "metadata.max.retention.bytes",
+    "metadata.max.retention.ms",
+    "node.id",
+    "num.partitions",
+    "process.roles",
+    "unstable.feature.versions.enable",
+    "unstable.metadata.versions.enable",
+];
+
+/// The limits of the connections of other processes. A property can only lower them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct SocketLimits {
+    pub(crate) request_bytes: usize,
+    pub(crate) idle: Duration,
+}
+
+impl SocketLimits {
+    pub(crate) fn of(config: &ServerConfig) -> Self {
+        SocketLimits {
+            request_bytes: request_bytes(config).unwrap_or(MAX_REQUEST_BYTES),
+            idle: idle(config).unwrap_or(MAX_IDLE),
+        }
+    }
+}
+
+fn request_bytes(config: &ServerConfig) -> Option<usize> {
+    whole_number(config.lines.get(REQUEST_BYTES)?.trim())
+        .filter(|bytes| *bytes <= MAX_REQUEST_BYTES)
+}
+
+fn idle(config: &ServerConfig) -> Option<Duration> {
+    let idle = Duration::from_millis(whole_number(config.lines.get(IDLE_MS)?.trim())?);
+    (idle <= MAX_IDLE).then_some(idle)
+}
+
+fn is_defined(config: &ServerConfig, key: &str) -> bool {
+    Definitions::of(config.release).get(key).is_some()
+}
+
+fn is_honoured(config: &ServerConfig, key: &str) -> bool {
+    let is_topic_default = || {
+        TopicConfig::of_release(config.release)
+            .any(|topic| topic.synonyms.iter().any(|synonym| synonym.name == key))
+    };
+    match key {
+        REQUEST_BYTES => request_bytes(config).is_some(),
+        IDLE_MS => idle(config).is_some(),
+        "controller.quorum.bootstrap.servers" => {
+            !config.quorum_bootstrap_servers.is_empty() || config.lines[key].trim().is_empty()
+        }
+        _ if key == "config.providers" || key.starts_with("config.providers.") => true,
+        _ => {
+            is_defined(config, key)
+                && (HONOURED.contains(&key) || PLUG_INS.contains(&key) || is_topic_default())
+        }
+    }
+}
+
+/// The properties of a configuration that have no effect on a live node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct IgnoredProperties {
+    /// Their keys, in alphabetical order.
+    pub names: Vec<String>,
+    /// The number of further lines that do not look like properties. They may be the rest of a password, so they are not named.
+    pub unnamed: usize,
+}
+
+impl IgnoredProperties {
+    /// Every property that the node is not known to honour.
+    pub fn of(config: &ServerConfig) -> Self {
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+        let mut ignored = Self::default();
+        for (key, value) in config
+            .lines
+            .iter()
+            .filter(|(key, _)| !is_honoured(config, key))
+        {
+            let has_value = !value.trim_matches('=').is_empty();
+            if is_defined(config, key)
+                || (has_value && key.contains('.') && key.chars().all(is_plain))
+            {
+                ignored.names.push(key.clone());
+            } else {
+                ignored.unnamed += 1;
+            }
+        }
+        ignored
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use releases::Release;
+
+    use super::*;
+
+    fn config(release: Release, more: &[(&str, &str)]) -> ServerConfig {
+        let needed = [
+            ("process.roles", "controller"),
+            ("node.id", "1"),
+            ("controller.quorum.voters", "1@localhost:9093"),
+            ("controller.listener.names", "CONTROLLER"),
+            ("listeners", "CONTROLLER://localhost:9093"),
+        ];
+        ServerConfig::parse(&release.rules(), needed.iter().chain(more).copied()).unwrap()
+    }
+
+    #[test]
+    fn every_property_without_an_effect_is_reported() {
+        let more = [
+            ("controller.quorum.auto.join.enable", "false"),
+            ("min.insync.replicas", "2"),
+            ("num.network.threads", "2"),
+            ("ssl.key.password", "first"),
+            ("rest.of.the.password", ""),
+            ("some.plugin.key", "1"),
+        ];
+        let new = IgnoredProperties::of(&config(Release::V4_4_0, &more));
+        assert_eq!(
+            new.names,
+            ["num.network.threads", "some.plugin.key", "ssl.key.password"]
+        );
+        assert_eq!(new.unnamed, 1);
+        let old = IgnoredProperties::of(&config(Release::V3_9_2, &more));
+        assert_eq!(
+            (&*old.names[0], &old.names[1..]),
+            (more[0].0, &new.names[..])
+        );
+    }
+
+    #[test]
+    fn a_socket_limit_is_either_applied_or_reported() {
+        let lower = config(
+            Release::V4_4_0,
+            &[(REQUEST_BYTES, "100"), (IDLE_MS, "3000")],
+        );
+        let limits = SocketLimits::of(&lower);
+        assert_eq!((limits.request_bytes, limits.idle.as_secs()), (100, 3));
+        assert_eq!(IgnoredProperties::of(&lower), IgnoredProperties::default());
+        for idle in ["600001", "-1"] {
+            let higher = config(
+                Release::V4_4_0,
+                &[(REQUEST_BYTES, "104857600"), (IDLE_MS, idle)],
+            );
+            let limits = SocketLimits::of(&higher);
+            assert_eq!(
+                (limits.request_bytes, limits.idle),
+                (MAX_REQUEST_BYTES, MAX_IDLE)
+            );
+            assert_eq!(
+                IgnoredProperties::of(&higher).names,
+                [IDLE_MS, REQUEST_BYTES]
+            );
+        }
+    }
+
+    #[test]
+    fn every_honoured_key_is_one_of_kafka() {
+        let configs =
+            [Release::V3_7_2, Release::V3_9_2, Release::V4_4_0].map(|release| config(release, &[]));
+        for key in HONOURED {
+            assert!(
+                configs.iter().any(|config| is_defined(config, key)),
+                "{key}"
+            );
+        }
+    }
+}

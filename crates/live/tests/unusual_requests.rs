@@ -1,0 +1,395 @@
+//! Replays the requests of `kafka-oracle unusual-requests`, and compares the responses with those of the real controller.
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{BufRead as _, BufReader};
+
+use bytes::Bytes;
+use config::ServerConfig;
+use determinism::Time;
+use disk::{Disk as _, MemDisk};
+use flate2::read::GzDecoder;
+use live::recording::Start;
+use node::Node;
+use protocol::message::ApiKey;
+use protocol::wire::frame::RequestPrefix;
+use protocol::wire::{self, Api};
+use records::Uuid;
+use records::visit::{Secrecy, Visitor};
+use records::wire::{Path, Reader};
+use serde_json::Value;
+use server::{Input, Output, Server};
+
+const ENVELOPE: i16 = 58;
+const DESCRIBE_CLUSTER: i16 = 60;
+/// Texts, times, the served APIs, and values that depend on the offset at which a record was written.
+const NOT_COMPARED: [&str; 6] = [
+    "errorMessage",
+    "lastFetchTimestamp",
+    "lastCaughtUpTimestamp",
+    "apiKeys",
+    "configs",
+    "brokerEpoch",
+];
+
+/// Each remaining kind of difference, with the names of its requests. `docs/live.md` has the same list.
+const KINDS: &[(&str, &[&str])] = &[
+    (
+        "A registration with a bad listener gets Kafka's error, but the controller does not resign",
+        &[
+            "BrokerRegistration: Listeners.Host = ''",
+            "BrokerRegistration: Listeners.Port = 0",
+            "BrokerRegistration: Listeners.SecurityProtocol = -1",
+            "BrokerRegistration: Listeners.SecurityProtocol = 32767",
+            "ControllerRegistration: Listeners.Host = ''",
+            "ControllerRegistration: Listeners.Port = 0",
+            "ControllerRegistration: Listeners.SecurityProtocol = -1",
+            "ControllerRegistration: Listeners.SecurityProtocol = 32767",
+        ],
+    ),
+    (
+        "A broker with a rack, or one that migrates from ZooKeeper, gets INVALID_REQUEST",
+        &[
+            "BrokerRegistration: Rack = ''",
+            "BrokerRegistration: Rack = 'no such'",
+            "BrokerRegistration: Rack = b'\\xff'",
+            "BrokerRegistration: IsMigratingZkBroker = True",
+        ],
+    ),
+    (
+        "A broker without features gets UNSUPPORTED_VERSION instead of INVALID_REGISTRATION",
+        &["BrokerRegistration: Features is empty"],
+    ),
+    (
+        "A config of an unknown resource type or with an unknown operation gets INVALID_REQUEST; for the operation, Kafka resigns",
+        &[
+            "IncrementalAlterConfigs: Resources.ResourceType = -1",
+            "IncrementalAlterConfigs: Resources.ResourceType = 0",
+            "IncrementalAlterConfigs: Resources.ResourceType = 127",
+            "IncrementalAlterConfigs: Resources.Configs.ConfigOperation = -1",
+            "IncrementalAlterConfigs: Resources.Configs.ConfigOperation = 127",
+        ],
+    ),
+    (
+        "An election of an unknown type or for all partitions gets INVALID_REQUEST, without results for partitions",
+        &[
+            "ElectLeaders: ElectionType = -1",
+            "ElectLeaders: ElectionType = 127",
+            "ElectLeaders: TopicPartitions is null",
+        ],
+    ),
+    (
+        "A topic that occurs twice in `DeleteTopics` is not refused",
+        &["DeleteTopics: Topics has a duplicate"],
+    ),
+];
+
+/// The values of a message, with their paths.
+#[derive(Default)]
+struct Fields {
+    path: Vec<&'static str>,
+    values: Vec<String>,
+}
+
+impl Fields {
+    fn add(&mut self, value: impl std::fmt::Debug) {
+        if !self.path.iter().any(|name| NOT_COMPARED.contains(name)) {
+            self.values
+                .push(format!("{}={value:?}", self.path.join(".")));
+        }
+    }
+}
+
+impl Visitor for Fields {
+    fn begin_struct(&mut self) {
+        self.path.push("");
+    }
+    fn end_struct(&mut self) {
+        self.path.pop();
+        // Kafka lists features in hash order, so the fields of each become one value, which can be sorted.
+        if self
+            .path
+            .last()
+            .is_some_and(|name| name.ends_with("Features"))
+        {
+            let feature = self.values.split_off(self.values.len() - 3).join(" ");
+            let at = self
+                .values
+                .iter()
+                .rposition(|it| !it.contains("Features.name") || *it < feature);
+            self.values.insert(at.map_or(0, |at| at + 1), feature);
+        }
+    }
+    fn field(&mut self, name: &'static str, _: Secrecy) {
+        *self.path.last_mut().unwrap() = name;
+    }
+    fn begin_array(&mut self, len: usize) {
+        self.add(len);
+    }
+    fn end_array(&mut self) {}
+    fn null(&mut self) {
+        self.add(());
+    }
+    fn boolean(&mut self, value: bool) {
+        self.add(value);
+    }
+    fn integer(&mut self, value: i64) {
+        self.add(value);
+    }
+    fn float(&mut self, value: f64) {
+        self.add(value);
+    }
+    fn string(&mut self, value: &str) {
+        self.add(value);
+    }
+    /// Batches contain times.
+    fn bytes(&mut self, value: &[u8]) {
+        self.add(value.is_empty());
+    }
+    /// The ids of new topics are random.
+    fn uuid(&mut self, value: Uuid) {
+        self.add(value == Uuid::ZERO);
+    }
+}
+
+/// The compact bytes at a position, and what follows them.
+fn compact(frame: &Bytes, position: usize) -> (Bytes, Bytes) {
+    let (mut reader, at) = (Reader::shared(frame, position), Path::Root("envelope"));
+    let length = reader.uvarint(&at).unwrap().saturating_sub(1);
+    (
+        reader.take_bytes(&at, length.into()).unwrap(),
+        frame.slice(reader.position()..),
+    )
+}
+
+fn forwarded(envelope: &Bytes) -> Bytes {
+    let client_id = i16::from_be_bytes([envelope[8], envelope[9]]);
+    let (mut reader, at) = (
+        Reader::shared(envelope, 10 + usize::try_from(client_id).unwrap_or(0)),
+        Path::Root("header"),
+    );
+    for _ in 0..reader.uvarint(&at).unwrap() {
+        reader.uvarint(&at).unwrap();
+        let size = reader.uvarint(&at).unwrap();
+        reader.take(&at, size.into()).unwrap();
+    }
+    compact(envelope, reader.position()).0
+}
+
+fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
+    let Some(response) = response else {
+        return vec!["closed".to_owned()];
+    };
+    let RequestPrefix {
+        api_key, version, ..
+    } = RequestPrefix::decode(request).unwrap();
+    let mut values = match api_key {
+        ENVELOPE => match compact(response, 5) {
+            (inner, error) if inner.is_empty() => vec![format!("{error:?}")],
+            (inner, error) => [
+                fields(&forwarded(request), Some(&inner)),
+                vec![format!("{error:?}")],
+            ]
+            .concat(),
+        },
+        DESCRIBE_CLUSTER => vec![format!("{:?}", (&response[4..11], compact(response, 11).1))],
+        _ => {
+            let api = Api::of_code(api_key).unwrap();
+            let is_api_versions = api == Api::Raft(ApiKey::ApiVersions);
+            let has_tags = !is_api_versions && version >= api.first_flexible_version();
+            let version = if is_api_versions && response[4..6] == [0, 35] {
+                0
+            } else {
+                version
+            };
+            let mut fields = Fields::default();
+            wire::visit(
+                api.response(),
+                version,
+                &response.slice(4 + usize::from(has_tags)..),
+                &mut fields,
+            )
+            .unwrap();
+            fields.values
+        }
+    };
+    values.push(format!("correlationId={:?}", &response[..4]));
+    values
+}
+
+/// A sole voter.
+struct Bench {
+    server: Server,
+    node: Node,
+    disk: MemDisk,
+    now: Time,
+}
+
+impl Bench {
+    fn start(server: Server, head: &Value, port: i32) -> Self {
+        let mut disk = MemDisk::new();
+        let meta = format!(
+            "version=1\ncluster.id={}\nnode.id=1\n",
+            head["cluster_id"].as_str().unwrap()
+        );
+        disk.create_dir_all("/data").unwrap();
+        disk.create("/data/meta.properties").unwrap();
+        disk.append("/data/meta.properties", &meta.into()).unwrap();
+        let (voters, listeners) = (
+            format!("1@127.0.0.1:{port}"),
+            format!("CONTROLLER://127.0.0.1:{port}"),
+        );
+        let own = [
+            ("process.roles", "controller"),
+            ("node.id", "1"),
+            ("controller.quorum.voters", &voters),
+            ("controller.listener.names", "CONTROLLER"),
+            ("listeners", &listeners),
+            ("log.dirs", "/data"),
+        ];
+        let recorded = head["properties"]
+            .as_object()
+            .unwrap()
+            .iter()
+            .map(|(key, value)| (&**key, value.as_str().unwrap()));
+        let rules = head["release"]
+            .as_str()
+            .unwrap()
+            .parse::<releases::Release>()
+            .unwrap()
+            .rules();
+        let config = ServerConfig::parse(&rules, own.into_iter().chain(recorded)).unwrap();
+        let node =
+            Node::start(Start::default().node(config, rules), Time::ZERO, &mut disk).unwrap();
+        let mut bench = Bench {
+            server,
+            node,
+            disk,
+            now: Time::ZERO,
+        };
+        bench.run(Vec::new(), Time::from_secs(3));
+        assert!(bench.node.is_active());
+        bench
+    }
+
+    /// Runs until the request with the number 0 has its response. The node's own requests come back to it.
+    fn run(&mut self, mut inputs: Vec<Input>, length: Time) -> Vec<Option<Bytes>> {
+        let (end, mut responses) = (self.now + length, Vec::new());
+        while responses.is_empty() {
+            let (at, input) = match inputs.pop() {
+                Some(input) => (self.now, input),
+                None => self.server.next_due(&self.node, self.now),
+            };
+            if at > end {
+                break;
+            }
+            self.now = at.max(self.now + Time::from_micros(10));
+            let step = self
+                .server
+                .handle(&mut self.node, self.now, &input, &mut self.disk);
+            assert_eq!(step.ended, None);
+            for output in step.outputs {
+                match output {
+                    Output::Respond(0, response) => {
+                        responses.push(response.ok().map(|frame| frame.slice(4..)))
+                    }
+                    Output::Respond(number, response) => {
+                        inputs.push(Input::Response(number, response.unwrap().slice(4..)))
+                    }
+                    Output::Send(number, frame) => {
+                        inputs.push(Input::Request(number, frame.slice(4..)))
+                    }
+                    _ => {}
+                }
+            }
+        }
+        responses
+    }
+}
+
+fn bytes(hex: &Value) -> Option<Bytes> {
+    let hex = hex.as_str()?;
+    Some(
+        (0..hex.len())
+            .step_by(2)
+            .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap())
+            .collect(),
+    )
+}
+
+/// The requests whose response or effect on the leadership is not Kafka's, with both responses.
+fn differences(server: Server, count: usize) -> BTreeMap<String, String> {
+    let path = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../tests/fixtures/unusual-requests.jsonl.gz"
+    );
+    let lines = BufReader::new(GzDecoder::new(File::open(path).unwrap())).lines();
+    let lines: Vec<Value> = lines
+        .map(|line| serde_json::from_str(&line.unwrap()).unwrap())
+        .collect();
+    let described = lines
+        .iter()
+        .find(|line| line["name"] == "DescribeCluster: version 2")
+        .unwrap();
+    // After the port of the only node come its rack, whether it is fenced, the authorized operations, and two lists of tags.
+    let described = bytes(&described["response"]).unwrap();
+    let port = i32::from_be_bytes(*described[described.len() - 12..].first_chunk().unwrap());
+    let mut bench = Bench::start(server, &lines[0], port);
+    let mut found = BTreeMap::new();
+    for line in &lines[1..=count] {
+        let (name, request) = (
+            line["name"].as_str().unwrap(),
+            bytes(&line["request"]).unwrap(),
+        );
+        let epoch = bench.node.replica().epoch();
+        let responses = bench.run(
+            vec![Input::Request(0, request.clone())],
+            Time::from_secs(90),
+        );
+        assert_eq!(responses.len(), 1, "{name}");
+        bench.run(Vec::new(), Time::from_millis(1));
+        let resigns = !bench.node.is_active() || bench.node.replica().epoch() != epoch;
+        let ours = (fields(&request, responses[0].as_ref()), resigns);
+        let kafka = (
+            fields(&request, bytes(&line["response"]).as_ref()),
+            line["resigns"] == true,
+        );
+        if ours != kafka {
+            found.insert(
+                name.to_owned(),
+                format!("Kafka {kafka:?}, kraftsim {ours:?}"),
+            );
+        }
+    }
+    found
+}
+
+#[test]
+fn only_the_documented_responses_differ_from_kafka() {
+    let mut found = differences(Server::default(), 1_370);
+    let page = include_str!("../../../docs/live.md");
+    for (kind, names) in KINDS {
+        for name in *names {
+            assert!(found.remove(*name).is_some(), "{name} agrees now");
+        }
+        assert!(
+            page.contains(&format!("| {kind} | {} |", names.len())),
+            "{kind}"
+        );
+    }
+    assert!(found.is_empty(), "{found:#?}");
+}
+
+#[test]
+fn the_server_for_older_recordings_differs() {
+    let found = differences(Server::strict(), 200);
+    for name in [
+        "Envelope: RequestPrincipal is null",
+        "Envelope: bytes after the last field",
+        "ApiVersions: the software 'a b'",
+    ] {
+        assert!(found.contains_key(name), "{name}");
+    }
+}

@@ -1,0 +1,196 @@
+//! The requests that Kafka refuses before raft or the controller acts on them.
+
+use bytes::Bytes;
+use node::Node;
+use protocol::message::{ApiKey, Errors, RegisteredListener, Request, Response};
+use protocol::transit;
+use protocol::wire::controller_rpc::ControllerMessage;
+use protocol::wire::frame::{Frame, RequestHeader, RequestPrefix};
+use protocol::wire::{Api, DecodeError, Message};
+use records::Uuid;
+use records::wire::{Layout, message};
+
+use crate::io::Rejection;
+use crate::lenient::Read;
+
+const SECURITY_DISABLED: Errors = Errors(54);
+/// The last version of `Fetch` without topic ids. Raft compares the id, so it refuses such a request.
+const LAST_FETCH_BY_NAME: i16 = 12;
+/// From `PLAINTEXT` to `SASL_SSL`.
+const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
+
+message! {
+    /// The request of `DESCRIBE_QUORUM`, for any partitions.
+    pub struct AskedQuorums {
+        topics: Vec<AskedTopic> = "topics", since 0;
+    }
+
+    /// A topic of that request.
+    pub struct AskedTopic {
+        name: String = "topicName", since 0;
+        partitions: Vec<AskedPartition> = "partitions", since 0;
+    }
+
+    /// A partition of that request.
+    pub struct AskedPartition {
+        index: i32 = "partitionIndex", since 0;
+    }
+
+    /// The response of `DESCRIBE_QUORUM` without a quorum, so that its lists of replicas and nodes are empty.
+    pub struct UnknownQuorums {
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
+        topics: Vec<UnknownTopic> = "topics", since 0;
+        nodes: Vec<i32> = "nodes", since 2;
+    }
+
+    /// A topic of that response.
+    pub struct UnknownTopic {
+        name: String = "topicName", since 0;
+        partitions: Vec<UnknownPartition> = "partitions", since 0;
+    }
+
+    /// A partition of that response.
+    pub struct UnknownPartition {
+        index: i32 = "partitionIndex", since 0;
+        error_code: Errors = "errorCode", since 0;
+        error_message: Option<String> = ignorable "errorMessage", since 2;
+        leader_id: i32 = "leaderId", since 0;
+        leader_epoch: i32 = "leaderEpoch", since 0;
+        high_watermark: i64 = "highWatermark", since 0;
+        current_voters: Vec<i32> = "currentVoters", since 0;
+        observers: Vec<i32> = "observers", since 0;
+    }
+}
+
+/// The response to a request of raft that does not name exactly the metadata partition (`4.4:raft/…/KafkaRaftClient.java`).
+pub(crate) fn other_partition(
+    node: &Node,
+    prefix: RequestPrefix,
+    Read { frame, cluster_id }: &Read,
+    decoded: &Result<Frame<RequestHeader>, DecodeError>,
+) -> Result<Option<Bytes>, Rejection> {
+    let Some(Api::Raft(api)) = Api::of_code(prefix.api_key) else {
+        return Ok(None);
+    };
+    let field = match decoded.as_ref().map(|frame| &frame.message) {
+        Err(DecodeError::Content { field, .. }) if field.contains(".topics") => field.as_str(),
+        Ok(Message::Request(Request::Fetch(_))) if prefix.version <= LAST_FETCH_BY_NAME => "",
+        _ => return Ok(None),
+    };
+    let is_count = field.ends_with(".topics") || field.ends_with(".partitions");
+    let error = match api {
+        ApiKey::DescribeQuorum => return unknown_quorums(prefix, frame).map(Some),
+        _ if cluster_id
+            .as_deref()
+            .is_some_and(|id| id != &*node.replica().config().cluster_id) =>
+        {
+            Errors::INCONSISTENT_CLUSTER_ID
+        }
+        // Kafka cannot encode the error of the partition: see `wire::as_sent`.
+        ApiKey::FetchSnapshot if !is_count => Errors::UNKNOWN_SERVER_ERROR,
+        _ => Errors::INVALID_REQUEST,
+    };
+    let response = Message::Response(Response::failed(api, error));
+    Ok(Some(transit::response_frame(
+        prefix.version,
+        prefix.correlation_id,
+        response,
+    )?))
+}
+
+fn unknown_quorums(prefix: RequestPrefix, frame: &Bytes) -> Result<Bytes, Rejection> {
+    let layout = Layout::flexible(prefix.version);
+    let asked: AskedQuorums = RequestPrefix::request(frame, layout)?;
+    let unknown = |asked: &AskedPartition| UnknownPartition {
+        index: asked.index,
+        error_code: Errors::UNKNOWN_TOPIC_OR_PARTITION,
+        error_message: Some("only the metadata partition has a quorum".to_owned()),
+        ..UnknownPartition::default()
+    };
+    let topics = asked.topics.into_iter().map(|topic| UnknownTopic {
+        partitions: topic.partitions.iter().map(unknown).collect(),
+        name: topic.name,
+        ..UnknownTopic::default()
+    });
+    let response = UnknownQuorums {
+        topics: topics.collect(),
+        ..UnknownQuorums::default()
+    };
+    Ok(prefix.response(&response, layout)?)
+}
+
+/// The error for a whole request of the controller, with its message.
+pub(crate) fn refusal(
+    node: &Node,
+    request: &Message,
+) -> Result<Option<(Errors, &'static str)>, Rejection> {
+    match request {
+        Message::Controller(ControllerMessage::CreateAclsRequest(it)) => {
+            without_authorizer(it.creations.iter().flat_map(|it| {
+                [
+                    it.resource_type,
+                    it.resource_pattern_type,
+                    it.operation,
+                    it.permission_type,
+                ]
+            }))
+        }
+        Message::Controller(ControllerMessage::DeleteAclsRequest(it)) => {
+            without_authorizer(it.filters.iter().flat_map(|it| {
+                [
+                    it.resource_type_filter,
+                    it.pattern_type_filter,
+                    it.operation,
+                    it.permission_type,
+                ]
+            }))
+        }
+        Message::Controller(ControllerMessage::BrokerRegistrationRequest(it)) => {
+            Ok(bad_listener(node, &it.listeners))
+        }
+        // The model would delete such a topic by its name. Kafka refuses only that part of the request.
+        Message::Controller(ControllerMessage::DeleteTopicsRequest(it)) => Ok(it
+            .topics
+            .iter()
+            .any(|it| it.name.is_some() && it.topic_id != Uuid::ZERO)
+            .then_some((Errors::INVALID_REQUEST, "a topic has both a name and an id"))),
+        Message::ControllerRegistrationRequest(it) => Ok(bad_listener(node, &it.listeners)),
+        _ => Ok(None),
+    }
+}
+
+/// A live node has no authorizer. The code `UNKNOWN` already fails in `4.4:clients/…/CreateAclsRequest.java` and `DeleteAclsRequest.java`.
+fn without_authorizer(
+    mut codes: impl Iterator<Item = i8>,
+) -> Result<Option<(Errors, &'static str)>, Rejection> {
+    if codes.any(|code| code == 0) {
+        return Err(Rejection::Malformed(DecodeError::Content {
+            field: "a code of an ACL".to_owned(),
+            expected: "a known one",
+            found: "UNKNOWN".to_owned(),
+        }));
+    }
+    Ok(Some((
+        SECURITY_DISABLED,
+        "this controller has no authorizer",
+    )))
+}
+
+/// Such a listener must not reach the log: an unknown protocol is a fatal fault for each node that applies the record.
+fn bad_listener(node: &Node, listeners: &[RegisteredListener]) -> Option<(Errors, &'static str)> {
+    let is_bad = |it: &RegisteredListener| {
+        it.host.trim().is_empty()
+            || it.port == 0
+            || !SECURITY_PROTOCOLS.contains(&it.security_protocol)
+    };
+    let error = if node.is_active() {
+        Errors::UNKNOWN_SERVER_ERROR
+    } else {
+        Errors::NOT_CONTROLLER
+    };
+    listeners.iter().any(is_bad).then_some((
+        error,
+        "a listener lacks its host, its port or a known security protocol",
+    ))
+}

@@ -1,0 +1,189 @@
+//! Rewrites a request into what Kafka reads from it, because the decoders of `protocol` are stricter than Kafka's generated classes.
+//!
+//! Kafka ignores the bytes after the last field and the stated size of a known tagged field, and it replaces invalid UTF-8
+//!.
+
+use bytes::Bytes;
+use records::wire::{Encoding, Layout, Path, Reader};
+use records::{FieldKind, FieldSchema, StructSchema};
+
+/// The API key, the version and the correlation id.
+const PREFIX_BYTES: u64 = 8;
+/// Errors are not shown: the strict decoder describes a malformed frame.
+const AT: Path<'static> = Path::Root("request");
+
+/// A request as Kafka reads it.
+pub(crate) struct Read {
+    pub(crate) frame: Bytes,
+    /// Kafka checks this field before the others, so it is needed even if those are refused.
+    pub(crate) cluster_id: Option<String>,
+}
+
+/// A frame that Kafka cannot read either stays as it is.
+pub(crate) fn read(frame: &Bytes, schema: &StructSchema, layout: Layout) -> Read {
+    let mut copy = Copier::of(frame, layout);
+    let is_read = copy.header().and_then(|()| copy.fields(schema)).is_some();
+    Read {
+        frame: if is_read {
+            copy.out.into()
+        } else {
+            frame.clone()
+        },
+        cluster_id: copy.cluster_id,
+    }
+}
+
+/// Whether the frame begins with a whole header.
+pub(crate) fn has_header(frame: &Bytes, layout: Layout) -> bool {
+    Copier::of(frame, layout).header().is_some()
+}
+
+/// Whether the bytes begin with a whole struct.
+pub(crate) fn has_fields(bytes: &[u8], schema: &StructSchema, layout: Layout) -> bool {
+    Copier::of(bytes, layout).fields(schema).is_some()
+}
+
+/// Each method copies one value, and returns `None` if it is malformed.
+struct Copier<'a> {
+    input: Reader<'a>,
+    layout: Layout,
+    out: Vec<u8>,
+    last_text: Option<String>,
+    cluster_id: Option<String>,
+}
+
+impl<'a> Copier<'a> {
+    fn of(frame: &'a [u8], layout: Layout) -> Self {
+        Copier {
+            input: Reader::new(frame),
+            layout,
+            out: Vec::new(),
+            last_text: None,
+            cluster_id: None,
+        }
+    }
+
+    fn header(&mut self) -> Option<()> {
+        self.raw(PREFIX_BYTES)?;
+        // The client id has a plain length even in a flexible header.
+        self.text(Encoding::Plain)?;
+        self.tagged(&[])
+    }
+
+    fn has(&self, field: &FieldSchema) -> bool {
+        (field.since..=field.until).contains(&self.layout.version)
+    }
+
+    fn fields(&mut self, schema: &StructSchema) -> Option<()> {
+        for field in schema.fields {
+            if field.tag.is_none() && self.has(field) {
+                self.field(field)?;
+            }
+        }
+        self.tagged(schema.fields)
+    }
+
+    fn field(&mut self, field: &FieldSchema) -> Option<()> {
+        self.value(field.kind)?;
+        if field.name == "clusterId" {
+            self.cluster_id = self.last_text.take();
+        }
+        Some(())
+    }
+
+    fn tagged(&mut self, fields: &[FieldSchema]) -> Option<()> {
+        if self.layout.encoding == Encoding::Plain {
+            return Some(());
+        }
+        for _ in 0..self.varint()? {
+            let tag = self.varint()?;
+            let size = self.input.uvarint(&AT).ok()?;
+            let before = std::mem::take(&mut self.out);
+            match fields.iter().find(|it| it.tag == Some(tag) && self.has(it)) {
+                Some(field) => self.field(field)?,
+                None => self.raw(size.into())?,
+            }
+            let content = std::mem::replace(&mut self.out, before);
+            self.write_varint(content.len().try_into().ok()?);
+            self.out.extend(content);
+        }
+        Some(())
+    }
+
+    fn value(&mut self, kind: FieldKind) -> Option<()> {
+        match kind {
+            FieldKind::Bool | FieldKind::Int8 => self.raw(1),
+            FieldKind::Int16 | FieldKind::Uint16 => self.raw(2),
+            FieldKind::Int32 => self.raw(4),
+            FieldKind::Int64 | FieldKind::Float64 => self.raw(8),
+            FieldKind::Uuid => self.raw(16),
+            FieldKind::String => self.text(self.layout.encoding),
+            FieldKind::Bytes => self.count().and_then(|count| self.raw(count.into())),
+            FieldKind::Array(element) => (0..self.count()?).try_for_each(|_| self.value(*element)),
+            FieldKind::Nullable(FieldKind::Struct(schema)) => {
+                self.raw(1)?;
+                let is_null = self.out.last()?.cast_signed() < 0;
+                if is_null {
+                    Some(())
+                } else {
+                    self.fields(schema)
+                }
+            }
+            FieldKind::Nullable(kind) => self.value(*kind),
+            FieldKind::Struct(schema) => self.fields(schema),
+        }
+    }
+
+    fn text(&mut self, encoding: Encoding) -> Option<()> {
+        let length = match encoding {
+            Encoding::Flexible => i64::from(self.input.uvarint(&AT).ok()?) - 1,
+            Encoding::Plain => i16::from_be_bytes(self.input.array(&AT).ok()?).into(),
+        };
+        let text = match u64::try_from(length) {
+            Ok(length) => Some(String::from_utf8_lossy(self.input.take(&AT, length).ok()?)),
+            Err(_) => None,
+        };
+        let length = match &text {
+            Some(text) => i16::try_from(text.len()).ok()?,
+            None => -1,
+        };
+        match encoding {
+            Encoding::Flexible => self.write_varint((i32::from(length) + 1).cast_unsigned()),
+            Encoding::Plain => self.out.extend(length.to_be_bytes()),
+        }
+        self.out.extend(text.as_deref().unwrap_or_default().bytes());
+        self.last_text = text.map(Into::into);
+        Some(())
+    }
+
+    /// The number of elements or bytes that follow; 0 for null.
+    fn count(&mut self) -> Option<u32> {
+        match self.layout.encoding {
+            Encoding::Flexible => Some(self.varint()?.saturating_sub(1)),
+            Encoding::Plain => {
+                let count = i32::from_be_bytes(self.input.array(&AT).ok()?).max(-1);
+                self.out.extend(count.to_be_bytes());
+                Some(count.try_into().unwrap_or(0))
+            }
+        }
+    }
+
+    fn raw(&mut self, length: u64) -> Option<()> {
+        self.out.extend(self.input.take(&AT, length).ok()?);
+        Some(())
+    }
+
+    fn varint(&mut self) -> Option<u32> {
+        let value = self.input.uvarint(&AT).ok()?;
+        self.write_varint(value);
+        Some(value)
+    }
+
+    fn write_varint(&mut self, mut value: u32) {
+        while value >= 0x80 {
+            self.out.push(value as u8 | 0x80);
+            value >>= 7;
+        }
+        self.out.push(value as u8);
+    }
+}
