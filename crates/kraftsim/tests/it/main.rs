@@ -5,6 +5,7 @@ mod an_upgrade_ends_as_asked;
 mod broker_upgrades;
 mod campaigns;
 mod compat;
+mod edges;
 mod examples;
 mod inputs;
 mod live_nodes;

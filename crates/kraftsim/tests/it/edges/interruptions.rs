@@ -1,0 +1,179 @@
+//! Every kind of run ends when it is stopped, and no command reports it as passed.
+
+use std::cell::Cell;
+
+use determinism::unless_stopped;
+use kraftsim::Release;
+use kraftsim::upgrade::{Path, Scope, run};
+use simulator::explore::{Exploration, Profile, Quirks};
+use simulator::run::until_stopped;
+
+thread_local! {
+    static ASKED: Cell<u64> = const { Cell::new(0) };
+    static STOP_AT: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Says to stop from a certain question on. A loop that outlives its run fails here, instead of blocking the tests.
+fn stops() -> bool {
+    ASKED.set(ASKED.get() + 1);
+    assert!(
+        ASKED.get() < STOP_AT.get().saturating_add(5_000),
+        "the run goes on"
+    );
+    ASKED.get() > STOP_AT.get()
+}
+
+/// Stops a run at several points, in both ways. `hash` runs it, and returns the hash of its events.
+fn is_stopped_everywhere(name: &str, hash: impl Fn() -> u64) {
+    let stop_at = |question| {
+        ASKED.set(0);
+        STOP_AT.set(question);
+    };
+    stop_at(u64::MAX);
+    let whole = unless_stopped(stops, &hash).unwrap();
+    let questions = ASKED.get();
+    for question in [0, 1, questions / 8, questions / 3, questions / 2] {
+        stop_at(question);
+        assert_eq!(unless_stopped(stops, &hash), None, "{name}, {question}");
+        assert_eq!(ASKED.get(), question + 1, "{name}");
+        stop_at(question);
+        assert_ne!(until_stopped(stops, &hash), whole, "{name}, {question}");
+    }
+}
+
+#[test]
+fn a_seed_of_every_profile_can_be_stopped() {
+    for profile in Profile::ALL {
+        let exploration = Exploration::new(profile, &[Release::V4_4_0], Quirks::default()).unwrap();
+        is_stopped_everywhere(profile.name(), || exploration.seed(1).hash);
+    }
+}
+
+#[test]
+fn an_upgrade_can_be_stopped() {
+    let path = Path::drawn(2, Scope::Supported);
+    is_stopped_everywhere("upgrade", || run(&path, 7).rehearsal.hash);
+}
+
+#[cfg(target_os = "linux")]
+mod signals {
+    use std::fs;
+    use std::process::{Command, Stdio};
+
+    use serde_json::Value;
+
+    use super::super::Work;
+    use super::Profile;
+
+    /// Whether a process handles SIGTERM, and for how many clock ticks it has computed.
+    fn state(pid: &str) -> (bool, u64) {
+        let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
+        let fields: Vec<&str> = stat.rsplit_once(") ").unwrap().1.split(' ').collect();
+        let number = |field: usize| fields[field - 3].parse::<u64>().unwrap();
+        (
+            stat.contains("(kraftsim)") && number(34) & (1 << 14) != 0,
+            number(14),
+        )
+    }
+
+    /// Sends SIGTERM in the middle of a command, and returns its JSON, if it prints any.
+    fn interrupted(work: &Work, arguments: &str) -> Value {
+        // The result of a shard is its file.
+        let json = if arguments.contains("--shard") {
+            ""
+        } else {
+            " --json"
+        };
+        // The limit of CPU time ends a process that spins.
+        let mut command = work.after(
+            "ulimit -t 30; exec >stdout",
+            &format!("{arguments} --jobs 1{json}"),
+        );
+        let mut child = command.stdin(Stdio::null()).spawn().unwrap();
+        let (pid, mut began) = (child.id().to_string(), None);
+        loop {
+            assert_eq!(child.try_wait().unwrap(), None, "{arguments}");
+            if let (true, ticks) = state(&pid)
+                && ticks >= *began.get_or_insert(ticks) + 10
+            {
+                break;
+            }
+            std::thread::sleep(std::time::Duration::from_millis(10));
+        }
+        assert!(Command::new("kill").arg(&pid).status().unwrap().success());
+        let (status, printed) = (child.wait().unwrap(), work.read("stdout"));
+        assert_eq!(status.code(), Some(130), "{arguments}: {printed}");
+        if printed.is_empty() || json.is_empty() {
+            return Value::Null;
+        }
+        serde_json::from_str(&printed).expect(arguments)
+    }
+
+    #[test]
+    fn explore_ends_with_every_profile() {
+        for profile in Profile::ALL
+            .map(Profile::name)
+            .into_iter()
+            .chain(["upgrade"])
+        {
+            let explore = format!("explore --profile {profile} --kafka 4.4.0 --seeds 1..1000000");
+            let new_only = if profile == "upgrade" {
+                ""
+            } else {
+                " --new-only"
+            };
+            let summary = interrupted(&Work::new(), &(explore + new_only));
+            assert_eq!(summary["interrupted"], true, "{profile}: {summary}");
+        }
+    }
+
+    #[test]
+    fn progress_files_are_continued() {
+        let work = Work::new();
+        let explore = "explore --profile tiny --kafka 4.4.0 --seeds 1..1000000 --new-only";
+        for progress in [
+            "--shard 1/1 --out shard.json",
+            "--resume --coverage reached.tsv",
+        ] {
+            for _ in 0..2 {
+                interrupted(&work, &format!("{explore} {progress}"));
+            }
+        }
+        assert!(work.read("reached.tsv").contains("\taction\t"));
+        assert!(serde_json::from_str::<Value>(&work.read("shard.json")).is_ok());
+        assert!(!work.run("merge shard.json").status.success());
+    }
+
+    #[test]
+    fn no_long_command_passes() {
+        let work = Work::new();
+        let start = "controllers 1 2 3\nformat all\nstart all\nrun until active within 10s\n";
+        work.write("short.scenario", start);
+        work.succeeds("run short.scenario --bless");
+        work.write("long.scenario", &format!("{start}run 15h\n"));
+        for command in ["sweep", "shrink", "exhaust --crashes 1"] {
+            assert_eq!(
+                interrupted(&work, &format!("{command} long.scenario")),
+                Value::Null
+            );
+        }
+        assert_eq!(
+            interrupted(&work, "sweep short.scenario")["interrupted"],
+            true
+        );
+        interrupted(
+            &work,
+            "exhaust short.scenario --crashes 3 --drops 3 --window 600ms",
+        );
+        let run = interrupted(&work, "run short.scenario --seeds 1000000");
+        assert_eq!(run["held"], 0, "{run}");
+        assert_eq!(run["scenarios"][0]["verdict"], "interrupted");
+        work.format("", "");
+        for command in ["rehearse", "diagnose"] {
+            interrupted(
+                &work,
+                &format!("{command} -c server.properties --on 4.4.0 --seeds 10000"),
+            );
+        }
+    }
+}
