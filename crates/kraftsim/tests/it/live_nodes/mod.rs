@@ -2,6 +2,7 @@
 #![cfg(feature = "cli")]
 
 mod lab;
+mod properties;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
