@@ -4,32 +4,51 @@
 import json
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tarfile
 import tempfile
+import time
 import tomllib
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 
-def run(program: Path, work: Path, line: str) -> subprocess.CompletedProcess[str]:
+def run(program: Path, work: Path, line: str, may_refuse: bool = False) -> subprocess.CompletedProcess[str]:
     line, _, output = line.partition(" > ")
     line, _, source = line.partition(" < ")
     stdin = (work / source).read_text() if source else ""
     done = subprocess.run([program, *line.split()], cwd=work, input=stdin, capture_output=True, text=True)
-    if not done.stdout:
+    if not done.stdout and not may_refuse:
         sys.exit(f"{line}: {done.stderr}")
     if output:
         (work / output).write_text(done.stdout)
     return done
 
 
-def flags(program: Path, work: Path) -> Iterator[str]:
+def interrupt(program: Path, work: Path, group: dict[str, Any]) -> None:
+    """Runs the commands at once, and signals each in turn, some time after a file has appeared."""
+    processes = [subprocess.Popen([program, *line.split()], cwd=work, stdout=subprocess.DEVNULL) for line, _ in group["commands"]]
+    while not (work / group["file"]).exists() and all(process.poll() is None for process in processes):
+        time.sleep(0.001)
+    time.sleep(group["seconds"])
+    ended = [process.args for process in processes if process.poll() is not None]
+    for process, (_, name) in zip(processes, group["commands"], strict=True):
+        process.send_signal(signal.Signals[name])
+        process.wait()
+    if ended:
+        sys.exit(f"ended before the signal: {ended}")
+
+
+def flags(program: Path, work: Path, parent: str = "") -> Iterator[str]:
     """One line for each fact of `-h`, in the form that the test derives from clap."""
-    for command in re.findall(r"^  (?!help)([a-z][a-z-]+) ", run(program, work, "-h").stdout, re.M):
+    commands = re.split(r"^(?:Arguments:|Options:|  -)", run(program, work, f"{parent}-h").stdout, flags=re.M)[0]
+    for word in re.findall(r"^  (?!help)([a-z][a-z-]+)  ", commands, re.M):
+        command = parent + word
         yield command
+        yield from flags(program, work, f"{command} ")
         text, position = run(program, work, f"{command} -h").stdout, 0
         for entry in re.findall(r"^(?:  -\w, |  (?=[<\[])|      (?=--)).*(?:\n {7,}.*)*", text, re.M):
             entry = " ".join(entry.split())
@@ -41,6 +60,8 @@ def flags(program: Path, work: Path) -> Iterator[str]:
                     yield f"{name} with a value"
                 if option[3] != " <":
                     yield f"{name} without a value"
+                for alias in re.findall(r"--[\w-]+", "".join(re.findall(r"\[alias(?:es)?: (.*?)\]", entry))):
+                    yield f"{command} {alias} {'with' if option[3] else 'without'} a value"
             else:
                 position += 1
                 name = f"{command} #{position}"
@@ -75,9 +96,11 @@ def answers(program: Path, work: Path, plan: dict[str, Any]) -> Iterator[dict[st
             shutil.copytree(work, copy, dirs_exist_ok=True)
             for case in (case for case in plan["case"] if case["group"] == group):
                 for line in case["commands"]:
-                    line += "" if line.startswith("drive ") else " --json"
-                    done = run(program, Path(copy), line)
-                    yield {"group": group, "line": line, "same": case["same"], "status": done.returncode, "out": done.stdout}
+                    is_text = case.get("text", False)
+                    line += "" if is_text or line.startswith("drive ") else " --json"
+                    done = run(program, Path(copy), line, may_refuse=is_text)
+                    out = "" if is_text else done.stdout
+                    yield {"group": group, "line": line, "same": case["same"], "status": done.returncode, "out": out}
 
 
 def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:
@@ -94,8 +117,11 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         work = Path(folder)
         copy_inputs(checkout, work, plan)
+        (work / "shards").mkdir()
         for line in plan["setup"]:
             run(program, work, line)
+        for group in plan["interrupted"]:
+            interrupt(program, work, group)
         (work / "answers.json").write_text(json.dumps(list(answers(program, work, plan)), indent=1))
         (work / "flags.txt").write_text("\n".join(flags(program, work)) + "\n")
         with tarfile.open(archive, "x:xz") as tar:

@@ -11,16 +11,26 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-ROOTS = {"kraftsim": "kraftsim", "simulator": "kraftsim::simulator", "releases": "kraftsim::releases"}
+ROOTS = {
+    "kraftsim": "kraftsim",
+    "simulator": "kraftsim::simulator",
+    "releases": "kraftsim::releases",
+    "search": "kraftsim::simulator::search",
+    "drive": "kraftsim::simulator::drive",
+}
 # Names of other projects have no link in the pages.
 PRELUDE = """use {bytes::Bytes, clap::{Args, Command, CommandFactory, FromArgMatches, Parser, Subcommand, ValueEnum}};
 use {clap_complete::Shell, proptest::strategy::{Strategy, ValueTree}, serde as serde_core, tracing::subscriber::DefaultGuard};
-use std::mem::forget as is;
+use {std::mem::forget as is, tracing::level_filters::LevelFilter};
 const fn any<T>() -> T { loop {} }"""
 # Types in public signatures that a caller cannot name.
-UNNAMEABLE = re.compile(r"(?<![:\w])(Assignment|CountingArgs|PathArgs|RecordFault|ReleaseSet|ReportArgs|Requirement|Seeds|OrdMap<.*?>>)(?=[>,)])")
+UNNAMEABLE = re.compile(
+    r"(?<![:\w])(Assignment|CountingArgs|Director|PathArgs|RecordFault|ReleaseSet|ReportArgs|Requirement|Seeds|OrdMap<.*?>>)(?=[>,)])"
+)
+# A copied page expands this alias, and leaves out its lifetime.
+WANT_IN = re.compile(r"dyn std::ops::FnMut\(&str, &disk::tree::Candidate<'_>\) -> disk::tree::Want(?=\) ->)")
 STD_PRELUDE = set("Option Vec String Box Clone Copy Send Sync Eq PartialEq Ord PartialOrd Default From Into Iterator".split())
-UNSTABLE_OR_INCIDENTAL = re.compile(r"!|StructuralPartialEq|Freeze|Unpin|UnwindSafe")
+UNSTABLE_OR_INCIDENTAL = re.compile(r"!|StructuralPartialEq|Freeze|Unpin|UnwindSafe|From<NodeEndpointForm>")
 
 
 def split(text: str, separator: str = ",") -> list[str]:
@@ -51,6 +61,12 @@ def function(generics: list[str], arguments: str, body: str, bounds: str = "", c
     return f"{{ {const}fn f{parameters}({arguments}) {bounds and f'where {bounds} '}{{ {body} }} }}"
 
 
+def origin(page: Path) -> tuple[str, str]:
+    """The same for all pages of one item: rustdoc copies a page for each re-export from another crate."""
+    source = re.search(r'<a class="src" href="[./]*([^"]*?#\d+)', page.read_text())
+    return page.name, source[1] if source else str(page)
+
+
 class Api:
     def __init__(self, docs: Path) -> None:
         self.docs = docs
@@ -58,15 +74,26 @@ class Api:
         self.taken: set[str] = set()
         self.returned: set[str] = set()
         self.literals: dict[str, str] = {}
+        self.reached: dict[Path, Path] = {}
+        # Items are named as a caller names them, so that they can move between the crates behind the facades.
+        self.public: dict[tuple[str, str], Path] = {}
+        for crate in ROOTS:
+            for page in sorted((docs / crate).rglob("*.*.html"), key=lambda page: (len(page.parts), page)):
+                self.public.setdefault(origin(page), page)
 
     def path(self, page: Path) -> str:
         crate, *modules, name = page.relative_to(self.docs).parts
         return "::".join([ROOTS.get(crate, crate), *modules, *name.split(".")[1:-1]])
 
     def reach(self, page: Path) -> Path:
-        page = page.resolve()
+        if page not in self.reached:
+            self.reached[page] = self.public_page(page.resolve())
+        return self.reached[page]
+
+    def public_page(self, page: Path) -> Path:
         if redirect := re.search(r'content="0;URL=(.*?)"', page.read_text()[:600]):
             return self.reach(page.parent / redirect[1])
+        page = self.public.get(origin(page), page)
         if page not in self.pages:
             self.pages.append(page)
         return page
@@ -74,6 +101,9 @@ class Api:
     def code(self, page: Path, markup: str) -> str:
         def resolved(link: re.Match[str]) -> str:
             href, (crate, *modules, name) = link[1], link[2].split("::")
+            if crate == "campaign":
+                # No facade exports the types of this crate.
+                return "_"
             if not href.startswith("http"):
                 return self.path(self.reach(page.parent / href))
             if crate not in ("core", "alloc", "std"):
@@ -82,7 +112,7 @@ class Api:
 
         markup = re.sub(r'<div class="code-attribute">.*?</div>|<summary.*?</summary>|ⓘ', "", markup).replace("<div", " <div")
         markup = re.sub(r'<a class="(?:struct|enum|trait|type)" href="([^"]*)" title="\w+ ([^"]*)">\w+</a>', resolved, markup)
-        return " ".join(html.unescape(re.sub(r"<[^>]*>", "", markup)).split())
+        return WANT_IN.sub(r"(\g<0> + '_)", " ".join(html.unescape(re.sub(r"<[^>]*>", "", markup)).split()))
 
     def find(self, page: Path, pattern: str, text: str) -> list[str]:
         return [self.code(page, found) for found in re.findall(pattern, text, re.S)]

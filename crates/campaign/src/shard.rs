@@ -20,6 +20,9 @@ use crate::summary::Summary;
 const MAX_SHARDS: u64 = 100_000;
 /// A shard with more seeds would not fit into its file.
 pub const MAX_SEEDS_OF_A_SHARD: u64 = 10_000_000;
+/// The versions of the program that give a seed the same run and the same verdict, so that their shards can be mixed. Release
+/// 0.1.1 marked its shards 0.1.0. A version is added only if the frozen shards in `tests/compat` agree with it.
+const SAME_RUNS: [&str; 2] = ["0.1.0", "0.1.2"];
 
 /// Part `index` of `count`, counted from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -212,7 +215,10 @@ impl ShardFile {
                 self.shard.count, other.shard.count
             ))
         } else {
-            (self.kraftsim != other.kraftsim).then(|| {
+            let versions = [&self.kraftsim, &other.kraftsim].map(String::as_str);
+            let have_same_runs =
+                versions[0] == versions[1] || versions.iter().all(|one| SAME_RUNS.contains(one));
+            (!have_same_runs).then(|| {
                 format!(
                     "kraftsim {}, not {}",
                     visible(&self.kraftsim),

@@ -5,12 +5,22 @@ use std::collections::BTreeSet;
 use clap::{Arg, Command};
 
 /// The frozen facts that are not true of this command line. An alias is as good as a name.
-pub fn missing(frozen: &str, mut cli: Command) -> Vec<&str> {
+pub(crate) fn missing(frozen: &str, mut cli: Command) -> Vec<&str> {
     cli.build();
     let mut facts = BTreeSet::new();
-    for command in cli.get_subcommands() {
+    add_subcommands(&mut facts, "", &cli);
+    frozen
+        .lines()
+        .filter(|fact| !facts.contains(*fact))
+        .collect()
+}
+
+fn add_subcommands(facts: &mut BTreeSet<String>, prefix: &str, parent: &Command) {
+    for command in parent.get_subcommands() {
         for name in command.get_all_aliases().chain([command.get_name()]) {
-            facts.insert(name.to_owned());
+            let name = format!("{prefix}{name}");
+            facts.insert(name.clone());
+            add_subcommands(facts, &format!("{name} "), command);
             for arg in command.get_arguments() {
                 let longs = arg
                     .get_all_aliases()
@@ -28,10 +38,6 @@ pub fn missing(frozen: &str, mut cli: Command) -> Vec<&str> {
             }
         }
     }
-    frozen
-        .lines()
-        .filter(|fact| !facts.contains(*fact))
-        .collect()
 }
 
 fn facts_of(arg: &Arg) -> Vec<String> {

@@ -6,10 +6,10 @@ use std::mem::discriminant;
 use serde_json::{Deserializer, Value, json};
 
 /// The values at each path, such as `phases.*.leader`. Arrays and objects are listed empty.
-pub type Paths = BTreeMap<String, Vec<Value>>;
+pub(crate) type Paths = BTreeMap<String, Vec<Value>>;
 
 /// The paths of all documents in a text.
-pub fn flatten(text: &str) -> Paths {
+pub(crate) fn flatten(text: &str) -> Paths {
     let mut paths = Paths::new();
     for document in Deserializer::from_str(text).into_iter() {
         add(&mut paths, "", document.unwrap());
@@ -46,7 +46,7 @@ fn add(paths: &mut Paths, path: &str, value: Value) {
 }
 
 /// The old paths that are gone, or no longer have one of their types.
-pub fn missing(old: &Paths, new: &Paths) -> Vec<String> {
+pub(crate) fn missing(old: &Paths, new: &Paths) -> Vec<String> {
     let has_type = |values: &[Value], old: &Value| {
         old.is_null()
             || values

@@ -1,48 +1,66 @@
-//! What release 0.1.0 reads, writes and exports keeps working. Nothing here can be blessed: see `tests/compat/README.md`.
-#![cfg(all(unix, feature = "cli", feature = "proptest"))]
+//! What the releases read, write and export keeps working. Nothing here can be blessed: see `tests/compat/README.md`.
+#![cfg(all(unix, feature = "cli", feature = "mutants", feature = "proptest"))]
 
+mod answers;
+mod files;
 mod flags;
 mod json;
+mod library;
 mod release;
+mod shards;
 mod versions;
-
-#[allow(
-    warnings,
-    clippy::all,
-    clippy::pedantic,
-    reason = "frozen code, which only has to compile"
-)]
-mod api {
-    include!("../../../../../tests/compat/0.1.0/api.rs.frozen");
-}
 
 use std::collections::BTreeMap;
 use std::fs;
 
 use clap::CommandFactory as _;
 use kraftsim::cli::Cli;
+use sha2::{Digest as _, Sha256};
 
-use release::{Release, frozen, is_intact};
+use answers::{Answer, breaks};
+use files::{Files, frozen};
+use release::{RELEASES, Release};
 
 const FAILURE: &str = "BOOT-1-it-is-active-in-epoch-all-that-it-wrote-is-committed";
+const SCENARIOS_0_SHA256: &str = "1924fff8813351500c60021e89529b055e231898d9bc87ca67850d54331beac0";
 
-/// Runs the commands of a group, and returns the files that they leave.
-fn assert_compatible(group: &str) -> Release {
-    let release = Release::unpack();
-    let breaks = release.breaks(group);
-    assert!(breaks.is_empty(), "{}", breaks.join("\n"));
-    release
+/// Runs the commands of a group for each release that has it, and returns the files that they leave.
+fn assert_compatible(group: &str) -> Vec<(&'static Release, Files)> {
+    let mut left = Vec::new();
+    for release in &RELEASES {
+        let files = Files::of(release);
+        let mut answers = Answer::all(&files);
+        answers.retain(|answer| answer.group == group);
+        if answers.is_empty() {
+            assert!(left.is_empty(), "{} lacks the group {group}", release.name);
+            continue;
+        }
+        let breaks = breaks(release, &files, answers);
+        assert!(
+            breaks.is_empty(),
+            "{}:\n{}",
+            release.name,
+            breaks.join("\n")
+        );
+        left.push((release, files));
+    }
+    assert!(!left.is_empty(), "no release has the group {group}");
+    left
 }
 
 #[test]
 fn the_frozen_files_are_unchanged() {
-    for name in ["api.rs.frozen", "files.tar.xz", "../scenarios-0.tar.xz"] {
-        let content = frozen(name);
-        assert!(
-            is_intact(name, &content),
-            "restore {name}: it must never change"
-        );
-        assert!(!is_intact(name, &content[1..]));
+    let version_0 = ("scenarios-0.tar.xz".to_owned(), SCENARIOS_0_SHA256);
+    for (name, sum) in RELEASES
+        .iter()
+        .flat_map(Release::frozen_files)
+        .chain([version_0])
+    {
+        let digits: Vec<String> = Sha256::digest(frozen(&name))
+            .iter()
+            .map(|byte| format!("{byte:02x}"))
+            .collect();
+        assert_eq!(digits.concat(), sum, "restore {name}: it must never change");
     }
 }
 
@@ -53,19 +71,16 @@ fn scenarios_keep_their_output_and_hashes() {
 
 #[test]
 fn wrong_results_are_corrected() {
-    let files = Release::unpack();
-    let text = String::from_utf8(files.run(release::CORRECTED_SEED).stdout).unwrap();
-    assert!(
-        text.contains("DUR-3") && text.contains("MISSING-EPOCHS"),
-        "{text}"
-    );
-    for (file, correction) in release::CORRECTED {
-        let output = files.run(&format!("run {file}"));
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert!(
-            output.status.code() == Some(1) && text.contains(correction),
-            "{text}"
-        );
+    for release in &RELEASES {
+        let files = Files::of(release);
+        for (line, corrections) in release.corrected_commands {
+            let (_, text) = files.output(line);
+            assert!(corrections.iter().all(|one| text.contains(one)), "{text}");
+        }
+        for (file, correction) in release.corrected_scenarios {
+            let (status, text) = files.output(&format!("run {file}"));
+            assert!(status == Some(1) && text.contains(correction), "{text}");
+        }
     }
 }
 
@@ -95,42 +110,57 @@ fn commands_keep_their_json_keys() {
 }
 
 #[test]
+fn live_recordings_replay_without_a_difference() {
+    for (_, files) in assert_compatible("live") {
+        // A replay that stopped early would find no difference either.
+        let text = files.read("live/1.jsonl");
+        let (steps, _last_hash) = text.rsplit_once(',').unwrap();
+        fs::write(files.path("live/1.jsonl"), format!("{steps},0]\n")).unwrap();
+        assert_eq!(files.output("live --replay live/1.jsonl").0, Some(1));
+    }
+}
+
+#[test]
 fn a_coverage_file_is_added_to() {
-    let counts = |release: Release| -> BTreeMap<String, u64> {
-        let text = release.read("coverage.tsv");
+    let counts = |files: &Files| -> BTreeMap<String, u64> {
+        let text = files.read("coverage.tsv");
         let rows = text.lines().filter_map(|line| line.split_once('\t'));
         rows.map(|(count, what)| (what.to_owned(), count.parse().unwrap()))
             .collect()
     };
-    let (before, after) = (
-        counts(Release::unpack()),
-        counts(assert_compatible("coverage")),
-    );
-    assert!(before.iter().all(|(what, count)| after[what] >= *count));
-    // Every seed heals the network once: three did before, and two now.
-    assert_eq!((before["action\theal"], after["action\theal"]), (3, 5));
+    for (release, files) in assert_compatible("coverage") {
+        let (before, after) = (counts(&Files::of(release)), counts(&files));
+        assert!(before.iter().all(|(what, count)| after[what] >= *count));
+        // Every seed heals the network once: three did before, and two now.
+        assert_eq!((before["action\theal"], after["action\theal"]), (3, 5));
+    }
 }
 
 #[test]
 fn a_failure_folder_reproduces_and_keeps_its_layout() {
-    let release = assert_compatible("failures");
-    for file in fs::read_dir(release.path("failures").join(FAILURE)).unwrap() {
-        let new = release
-            .path("new-failures")
-            .join(FAILURE)
-            .join(file.unwrap().file_name());
-        assert!(new.is_file(), "{}", new.display());
+    for (_, files) in assert_compatible("failures") {
+        for file in fs::read_dir(files.path("failures").join(FAILURE)).unwrap() {
+            let new = files
+                .path("new-failures")
+                .join(FAILURE)
+                .join(file.unwrap().file_name());
+            assert!(new.is_file(), "{}", new.display());
+        }
+        let [old, new] = ["failures", "new-failures"]
+            .map(|folder| json::flatten(&files.read(&format!("{folder}/{FAILURE}/failure.json"))));
+        assert_eq!(json::missing(&old, &new), [""; 0]);
     }
-    let [old, new] = ["failures", "new-failures"]
-        .map(|folder| json::flatten(&release.read(&format!("{folder}/{FAILURE}/failure.json"))));
-    assert_eq!(json::missing(&old, &new), [""; 0]);
 }
 
 #[test]
 fn commands_keep_their_flags() {
-    let frozen = Release::unpack().read("flags.txt");
-    assert_eq!(flags::missing(&frozen, Cli::command()), [""; 0]);
+    for release in &RELEASES {
+        let frozen = Files::of(release).read("flags.txt");
+        assert!(frozen.contains("run --json"), "{}", release.name);
+        assert_eq!(flags::missing(&frozen, Cli::command()), [""; 0]);
+    }
 
+    let frozen = Files::of(&RELEASES[0]).read("flags.txt");
     let changed = |change: fn(clap::Arg) -> clap::Arg| {
         flags::missing(
             &frozen,
@@ -143,52 +173,6 @@ fn commands_keep_their_flags() {
     );
     assert!(changed(|arg| arg.long("repeat")).contains(&"bench --times with a value"));
     assert_eq!(changed(|arg| arg.long("repeat").alias("times")), [""; 0]);
-}
-
-/// Compiles the frozen uses of one type against changed copies of it.
-#[test]
-fn the_api_may_grow_and_move_but_not_change() {
-    const MOVED: &str = "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
-        #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Renamed { Shown, Redacted, Added }
-        impl Renamed { pub fn shown_if(_: bool) -> Self { loop {} } }";
-    let api = String::from_utf8(frozen("api.rs.frozen")).unwrap();
-    let uses = api
-        .split("const _")
-        .find(|block| block.contains("v: kraftsim::json::Secrets)"))
-        .unwrap();
-    let compiles = |library: &str| {
-        let folder = tempfile::tempdir().unwrap();
-        let source = folder.path().join("uses.rs");
-        fs::write(
-            &source,
-            format!("{library} use std::mem::forget as is; const _{uses}"),
-        )
-        .unwrap();
-        let mut rustc = std::process::Command::new("rustc");
-        rustc.args([
-            "--edition=2024",
-            "--crate-type=lib",
-            "--emit=metadata",
-            "--out-dir",
-        ]);
-        rustc
-            .arg(folder.path())
-            .arg(source)
-            .output()
-            .unwrap()
-            .status
-            .success()
-    };
-    assert!(compiles(MOVED));
-    for (from, to) in [
-        ("Shown,", ""),
-        ("Copy,", ""),
-        ("bool", "u8"),
-        ("-> Self", ""),
-        (" as Secrets", ""),
-    ] {
-        assert!(!compiles(&MOVED.replace(from, to)), "{from}");
-    }
 }
 
 /// A program that misreads a file answers like a correct program that reads another file.
@@ -224,11 +208,12 @@ fn a_misread_file_is_noticed() {
         ("run failures", &shrunk, "with KAFKA", "without KAFKA"),
         ("--recorded", "recording.json", "epoch 1", "epoch 9"),
     ] {
-        let release = Release::unpack();
-        let text = release.read(file);
+        let files = Files::of(&RELEASES[0]);
+        let text = files.read(file);
         assert!(text.contains(from), "{file}");
-        fs::write(release.path(file), text.replace(from, to)).unwrap();
-        let breaks = release.breaks_of(|answer| answer.line.contains(command));
-        assert!(!breaks.is_empty(), "{file}");
+        fs::write(files.path(file), text.replace(from, to)).unwrap();
+        let mut answers = Answer::all(&files);
+        answers.retain(|answer| answer.line.contains(command));
+        assert!(!breaks(&RELEASES[0], &files, answers).is_empty(), "{file}");
     }
 }

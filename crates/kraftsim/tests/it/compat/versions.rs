@@ -6,7 +6,8 @@ use std::fs;
 use serde_json::Value;
 
 use crate::compat::FAILURE;
-use crate::compat::release::Release;
+use crate::compat::files::Files;
+use crate::compat::release::RELEASES;
 
 /// Scenarios of version 0 whose expectations held only under the schedule that their seed gave then.
 const LUCKY: [&str; 3] = [
@@ -22,18 +23,12 @@ const WRONGLY_PASSED: [(&str, &str); 2] = [
         "simulations/museum/KAFKA-15489-planted.scenario",
         "LDR-4 violated",
     ),
-    // See `CORRECTED`.
+    // See the corrected scenarios of 0.1.0.
     (
         "simulations/museum/VOTERS-AFTER-TRUNCATION.scenario",
         "LOG-3 violated",
     ),
 ];
-
-fn output(files: &Release, line: &str) -> (Option<i32>, String) {
-    let output = files.run(line);
-    let text = String::from_utf8([output.stdout, output.stderr].concat());
-    (output.status.code(), text.unwrap())
-}
 
 fn commands(text: &str) -> Vec<&str> {
     let is_generated = |line: &str| {
@@ -46,7 +41,7 @@ fn commands(text: &str) -> Vec<&str> {
 
 #[test]
 fn scenarios_of_version_0_pass_after_migration() {
-    let (old, new) = (Release::of_version_0(), Release::of_version_0());
+    let (old, new) = (Files::of_version_0(), Files::of_version_0());
     let with = |text: &str, words: &str| -> BTreeSet<String> {
         let lines = text.lines().filter_map(|line| line.split_once(": "));
         lines
@@ -55,7 +50,7 @@ fn scenarios_of_version_0_pass_after_migration() {
             .collect()
     };
     let wrong = WRONGLY_PASSED.map(|(name, _)| name);
-    let (status, first) = output(&new, "migrate simulations");
+    let (status, first) = new.output("migrate simulations");
     assert_eq!(status, Some(1), "{first}");
     let left = with(&first, "NOT migrated");
     assert_eq!(
@@ -64,10 +59,11 @@ fn scenarios_of_version_0_pass_after_migration() {
     );
     assert!(left.iter().all(|name| old.read(name) == new.read(name)));
 
-    let (_, second) = output(
-        &new,
-        &format!("migrate --reseed {} {}", LUCKY.join(" "), wrong.join(" ")),
-    );
+    let (_, second) = new.output(&format!(
+        "migrate --reseed {} {}",
+        LUCKY.join(" "),
+        wrong.join(" ")
+    ));
     assert_eq!(
         with(&second, "NOT migrated"),
         wrong.map(str::to_owned).into()
@@ -97,14 +93,14 @@ fn scenarios_of_version_0_pass_after_migration() {
 
 #[test]
 fn a_changed_transcript_is_told_from_a_failed_expectation() {
-    let files = Release::unpack();
+    let files = Files::of(&RELEASES[0]);
     let says_so = |end: &str| {
         fs::write(
             files.path("a.scenario"),
             format!("controllers 1\nformat 1\n| other\n{end}"),
         )
         .unwrap();
-        let (status, text) = output(&files, "run a.scenario");
+        let (status, text) = files.output("run a.scenario");
         assert_eq!(status, Some(1));
         text.contains("only the transcript differs")
     };
@@ -143,7 +139,7 @@ fn a_newer_version_is_refused_and_left_alone() {
             "replay simulations/museum/KAFKA-20839.scenario --recorded recording.json",
         ),
     ] {
-        let files = Release::unpack();
+        let files = Files::of(&RELEASES[0]);
         let old = files.read(file);
         let newer = match file.rsplit('.').next() {
             Some("json") => old.replacen('{', "{\"version\": 2,", 1),
@@ -151,7 +147,7 @@ fn a_newer_version_is_refused_and_left_alone() {
             _ => format!("version 2\n{old}"),
         };
         fs::write(files.path(file), &newer).unwrap();
-        let (status, text) = output(&files, line);
+        let (status, text) = files.output(line);
         assert_eq!(status, Some(2), "{line}: {text}");
         assert!(
             text.contains("version 2") && text.contains("newer kraftsim"),
