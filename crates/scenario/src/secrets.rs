@@ -74,9 +74,14 @@ fn masked_line(line: &str) -> String {
 /// Whether a line begins like no command. Below a secret, it is probably more of it, such as a line of a PEM key.
 fn continues_value(line: &str) -> bool {
     let start = line.len() - line.trim_start().len();
+    // The quote that closes the value on its last line would be the only error that is reported.
+    let unquoted = line
+        .trim_end()
+        .strip_suffix('"')
+        .filter(|rest| !rest.contains('"'));
     !line.trim_start().starts_with(['#', '|'])
         && !["", "end"].contains(&line.trim())
-        && parse_command(line)
+        && parse_command(unquoted.unwrap_or(line))
             .is_err_and(|problem| problem.span.start == start && problem.suggestion.is_none())
 }
 
