@@ -13,8 +13,7 @@ use records::wire::{Described as _, Layout, message};
 use releases::controller::KRaftVersionFeatureRecord;
 use releases::{Rules, controller_api_versions};
 
-use crate::io::Rejection;
-use crate::requests::Mode;
+use crate::io::{Mode, Rejection};
 use crate::{cluster, envelope, lenient};
 
 message! {

@@ -7,8 +7,7 @@ use protocol::wire::frame::RequestPrefix;
 use records::feature::Capability;
 use records::wire::{Layout, message};
 
-use crate::io::Rejection;
-use crate::requests::Mode;
+use crate::io::{Mode, Rejection};
 
 pub(crate) const API_KEY: i16 = 60;
 const BROKERS: i8 = 1;

@@ -86,6 +86,15 @@ impl Output {
     }
 }
 
+/// How unusual requests are treated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Mode {
+    #[default]
+    Kafka,
+    /// As in 0.1.1, for its recordings.
+    Strict,
+}
+
 /// Why a request gets no response. Kafka also closes the connection for a malformed request, but it serves more APIs.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]

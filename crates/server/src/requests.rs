@@ -13,7 +13,7 @@ use protocol::wire::{Api, Message};
 use records::NodeId;
 
 use crate::envelope::EnvelopeRequest;
-use crate::io::{Output, Rejection, Step};
+use crate::io::{Mode, Output, Rejection, Step};
 use crate::{apis, checks, cluster, envelope, lenient};
 
 /// The requests that wait for the node, by the driver's numbers.
@@ -21,15 +21,6 @@ use crate::{apis, checks, cluster, envelope, lenient};
 pub(crate) struct Requests {
     pending: BTreeMap<u64, Pending>,
     mode: Mode,
-}
-
-/// How unusual requests are treated.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Mode {
-    #[default]
-    Kafka,
-    /// See [`crate::Server::strict`].
-    Strict,
 }
 
 impl Mode {

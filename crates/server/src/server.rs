@@ -5,8 +5,8 @@ use disk::Disk;
 use node::{Destination, Ended, Lifecycle, Node, RaftEvent, Thread};
 
 use crate::client::Client;
-use crate::io::{Input, Step};
-use crate::requests::{Mode, Requests};
+use crate::io::{Input, Mode, Step};
+use crate::requests::Requests;
 
 /// The connections and open requests of one node. The node itself belongs to the caller, so that an observer can own it.
 #[derive(Debug, Default)]
