@@ -293,13 +293,13 @@ impl Bench {
             for output in step.outputs {
                 match output {
                     Output::Respond(0, response) => {
-                        responses.push(response.ok().map(|frame| frame.slice(4..)))
+                        responses.push(response.ok().map(|frame| frame.slice(4..)));
                     }
                     Output::Respond(number, response) => {
-                        inputs.push(Input::Response(number, response.unwrap().slice(4..)))
+                        inputs.push(Input::Response(number, response.unwrap().slice(4..)));
                     }
                     Output::Send(number, frame) => {
-                        inputs.push(Input::Request(number, frame.slice(4..)))
+                        inputs.push(Input::Request(number, frame.slice(4..)));
                     }
                     _ => {}
                 }

@@ -52,12 +52,14 @@ impl ModuleGraph {
                 (at, source)
             })
             .collect();
-        let mut uses = BTreeMap::new();
+        let mut graph = ModuleGraph::default();
         for (at, source) in &sources {
             let used = source.used.iter().map(|path| owner(&sources, path, 0));
-            uses.insert(at.clone(), used.filter(|used| used != at).collect());
+            graph
+                .uses
+                .insert(at.clone(), used.filter(|used| used != at).collect());
         }
-        ModuleGraph { uses }
+        graph
     }
 
     pub(crate) fn len(&self) -> usize {

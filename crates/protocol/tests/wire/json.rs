@@ -91,7 +91,7 @@ impl Visitor for Json {
 }
 
 /// The fields of a message with Kafka's names.
-pub fn of(kind: Kind, version: i16, bytes: &Bytes) -> Value {
+pub(crate) fn of(kind: Kind, version: i16, bytes: &Bytes) -> Value {
     let mut json = Json::default();
     wire::visit(kind, version, bytes, &mut json)
         .unwrap_or_else(|error| panic!("{kind} {version}: {error}"));

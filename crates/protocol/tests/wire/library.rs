@@ -23,9 +23,9 @@ fn again<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<Byt
     Ok(out.into())
 }
 
-pub type Again = fn(Bytes, i16) -> Result<Bytes, String>;
+pub(crate) type Again = fn(Bytes, i16) -> Result<Bytes, String>;
 
-pub fn both<Q: Decodable + Encodable, A: Decodable + Encodable>(side: Side) -> Again {
+pub(crate) fn both<Q: Decodable + Encodable, A: Decodable + Encodable>(side: Side) -> Again {
     match side {
         Side::Request => again::<Q>,
         Side::Response => again::<A>,

@@ -17,7 +17,7 @@ use serde_json::Value;
 use crate::json;
 
 /// A line of the recording.
-pub struct Recorded {
+pub(crate) struct Recorded {
     pub kind: Kind,
     pub version: i16,
     pub name: String,
@@ -28,12 +28,12 @@ pub struct Recorded {
 
 impl Recorded {
     /// The name of this line in the message of a failing test.
-    pub fn place(&self) -> String {
+    pub(crate) fn place(&self) -> String {
         format!("{} {} \"{}\"", self.kind, self.version, self.name)
     }
 }
 
-pub fn all() -> Vec<Recorded> {
+pub(crate) fn all() -> Vec<Recorded> {
     let lines = include_str!("../fixtures/wire/recorded.jsonl").lines();
     lines.map(recorded).collect()
 }

@@ -451,7 +451,7 @@ fn raft_response(api: ApiKey) -> BoxedStrategy<Response> {
 }
 
 /// A random message of a kind.
-pub fn message(kind: Kind) -> BoxedStrategy<Message> {
+pub(crate) fn message(kind: Kind) -> BoxedStrategy<Message> {
     match (kind.api, kind.side) {
         (Api::Raft(api), Side::Request) => raft_request(api).prop_map(Message::Request).boxed(),
         (Api::Raft(api), Side::Response) => raft_response(api).prop_map(Message::Response).boxed(),
@@ -465,7 +465,7 @@ pub fn message(kind: Kind) -> BoxedStrategy<Message> {
     }
 }
 
-pub fn kinds() -> Vec<Kind> {
+pub(crate) fn kinds() -> Vec<Kind> {
     Api::all()
         .filter(|api| !matches!(api, Api::Controller(_)))
         .flat_map(|api| [api.request(), api.response()])

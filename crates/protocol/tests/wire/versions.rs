@@ -8,7 +8,7 @@ use releases::raft::RaftApiVersions;
 use releases::{RaftRules, Release, RuleSet};
 
 /// The versions that at least one release supports.
-pub fn of(api: Api) -> RangeInclusive<i16> {
+pub(crate) fn of(api: Api) -> RangeInclusive<i16> {
     RaftApiVersions::versions_of_any(api.code()).expect("an API of the wire")
 }
 

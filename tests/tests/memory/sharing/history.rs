@@ -17,13 +17,13 @@ use releases::Release;
 use simulator::SimDisk;
 use simulator::rehearse::PlannedNode;
 
-pub const PARTITION_DIR: &str = "/data/__cluster_metadata-0";
+pub(super) const PARTITION_DIR: &str = "/data/__cluster_metadata-0";
 const VERSION: i16 = 21;
 const TIME_MS: i64 = 2_000_000_000_000;
 
 /// The batches of one log.
 #[derive(Clone)]
-pub struct History {
+pub(super) struct History {
     pub batches: Vec<Batch>,
     pub epoch: i32,
 }
@@ -32,7 +32,7 @@ fn topic_id(number: u8) -> Uuid {
     Uuid::from_bytes([number; 16])
 }
 
-pub fn isr_change(version: i16, topic: u8, isr: Vec<i32>) -> VersionedRecord {
+pub(super) fn isr_change(version: i16, topic: u8, isr: Vec<i32>) -> VersionedRecord {
     let change = PartitionChangeRecord {
         topic_id: topic_id(topic),
         partition_id: 0,
@@ -44,7 +44,7 @@ pub fn isr_change(version: i16, topic: u8, isr: Vec<i32>) -> VersionedRecord {
 
 impl History {
     /// Three epochs, each with a new topic and `idle` further batches.
-    pub fn new(idle: usize) -> Self {
+    pub(super) fn new(idle: usize) -> Self {
         let mut history = History {
             batches: Vec::new(),
             epoch: 1,
@@ -57,11 +57,11 @@ impl History {
         history
     }
 
-    pub fn end_offset(&self) -> i64 {
+    pub(super) fn end_offset(&self) -> i64 {
         self.batches.last().map_or(0, Batch::next_offset)
     }
 
-    pub fn append(&mut self, records: &[VersionedRecord]) -> &mut Self {
+    pub(super) fn append(&mut self, records: &[VersionedRecord]) -> &mut Self {
         let mut builder = BatchBuilder::data(self.end_offset(), self.epoch, TIME_MS);
         for record in records {
             builder
@@ -73,7 +73,7 @@ impl History {
     }
 
     /// Broker 11, which supports no newer metadata.version.
-    pub fn register_broker(&mut self) -> &mut Self {
+    pub(super) fn register_broker(&mut self) -> &mut Self {
         let feature = BrokerFeature {
             name: "metadata.version".to_owned(),
             min_supported_version: 1,
@@ -91,11 +91,11 @@ impl History {
         self.append(&[VersionedRecord::new(3, broker)])
     }
 
-    pub fn create_topic(&mut self, number: u8) -> &mut Self {
+    pub(super) fn create_topic(&mut self, number: u8) -> &mut Self {
         self.create_topic_with(number, 3)
     }
 
-    pub fn create_topic_with(&mut self, number: u8, partitions: i32) -> &mut Self {
+    pub(super) fn create_topic_with(&mut self, number: u8, partitions: i32) -> &mut Self {
         let (name, topic_id) = (format!("topic.{number}"), topic_id(number));
         let config = ConfigRecord {
             resource_type: 2,
@@ -129,14 +129,14 @@ impl History {
         self.append(&records)
     }
 
-    pub fn abort_transaction(&mut self) -> &mut Self {
+    pub(super) fn abort_transaction(&mut self) -> &mut Self {
         self.append(&[VersionedRecord::new(0, BeginTransactionRecord::default())]);
         self.create_topic(99)
             .append(&[VersionedRecord::new(0, AbortTransactionRecord::default())])
     }
 
     /// No-op batches, and a partition change as every hundredth batch.
-    pub fn idle(&mut self, batches: usize) -> &mut Self {
+    pub(super) fn idle(&mut self, batches: usize) -> &mut Self {
         for number in 1..=batches {
             self.append(&[match number % 200 {
                 0 => isr_change(0, 1, vec![11, 12]),
@@ -173,7 +173,7 @@ impl History {
     }
 
     /// One of three voters. Its segments begin at the batches `starts`, and a checkpoint covers `checkpoint` batches.
-    pub fn node(&self, id: i32, starts: &[usize], checkpoint: Option<usize>) -> PlannedNode {
+    pub(super) fn node(&self, id: i32, starts: &[usize], checkpoint: Option<usize>) -> PlannedNode {
         let mut disk = SimDisk::new();
         let meta = format!("version=1\ncluster.id=a3JhZnRzaW0tb3JhY2xlMQ\nnode.id={id}\n");
         disk.put("/data/meta.properties", meta.into());

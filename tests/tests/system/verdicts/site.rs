@@ -9,15 +9,15 @@ use kraftsim_tests::repository::root;
 use serde_json::Value;
 use tempfile::TempDir;
 
-pub const LOG: &str = "__cluster_metadata-0";
+pub(super) const LOG: &str = "__cluster_metadata-0";
 
-pub struct Site {
+pub(super) struct Site {
     folder: TempDir,
     pub configs: Vec<String>,
 }
 
 /// The files of a folder with this suffix, sorted.
-pub fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
+pub(super) fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
     let all = fs::read_dir(folder)
         .into_iter()
         .flatten()
@@ -29,13 +29,13 @@ pub fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
-pub fn get(file: impl AsRef<Path>, key: &str) -> Option<String> {
+pub(super) fn get(file: impl AsRef<Path>, key: &str) -> Option<String> {
     let text = fs::read_to_string(file).ok()?;
     text.lines()
         .find_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned()))
 }
 
-pub fn set(file: impl AsRef<Path>, key: &str, value: &str) {
+pub(super) fn set(file: impl AsRef<Path>, key: &str, value: &str) {
     let text = fs::read_to_string(&file).unwrap();
     let others: Vec<&str> = text
         .lines()
@@ -44,23 +44,23 @@ pub fn set(file: impl AsRef<Path>, key: &str, value: &str) {
     fs::write(file, format!("{}\n{key}={value}\n", others.join("\n"))).unwrap();
 }
 
-pub fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
+pub(super) fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
     let dirs = get(&config, "metadata.log.dir").or_else(|| get(&config, "log.dirs"));
     dirs.unwrap().split(',').next().unwrap().into()
 }
 
-pub fn change(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
+pub(super) fn change(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
     let mut bytes = fs::read(file).unwrap();
     edit(&mut bytes);
     fs::write(file, bytes).unwrap();
 }
 
-pub fn list(value: &Value) -> &[Value] {
+pub(super) fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap()
 }
 
 /// One key of each object in a list.
-pub fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
+pub(super) fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
     list(value)
         .iter()
         .filter_map(|one| one[key].as_str())
@@ -68,7 +68,7 @@ pub fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
 }
 
 #[track_caller]
-pub fn assert_says(answer: &Answer, code: u8, parts: &[&str]) {
+pub(super) fn assert_says(answer: &Answer, code: u8, parts: &[&str]) {
     assert_eq!(answer.code, code, "{}{}", answer.out, answer.err);
     let mut rest = answer.out.as_str();
     for part in parts {
@@ -81,7 +81,7 @@ pub fn assert_says(answer: &Answer, code: u8, parts: &[&str]) {
 
 impl Site {
     /// A folder of `tests/operators`. The name of the copy needs quotes in a shell.
-    pub fn case(name: &str) -> Site {
+    pub(super) fn case(name: &str) -> Site {
         let folder = tempfile::Builder::new()
             .prefix("it's $x ")
             .tempdir()
@@ -105,7 +105,7 @@ impl Site {
     }
 
     /// The cluster of a folder in `tests/broker-paths`.
-    pub fn with_brokers(name: &str) -> Site {
+    pub(super) fn with_brokers(name: &str) -> Site {
         let mut site = Site {
             folder: TempDir::new().unwrap(),
             configs: Vec::new(),
@@ -121,7 +121,7 @@ impl Site {
     }
 
     /// Adds the configurations in a folder, with their relative paths made absolute.
-    pub fn adopt(&mut self, folder: &str) {
+    pub(super) fn adopt(&mut self, folder: &str) {
         for config in files(&self.path(folder), ".properties") {
             for key in ["log.dirs", "metadata.log.dir"] {
                 if let Some(dirs) = get(&config, key) {
@@ -136,7 +136,7 @@ impl Site {
     }
 
     /// A healthy combined node of 3.9.2 with the topic `orders` and its messages.
-    pub fn combined() -> Site {
+    pub(super) fn combined() -> Site {
         let site = Site::case("changed-node-id");
         set(&site.configs[0], "node.id", "1");
         set(
@@ -147,25 +147,25 @@ impl Site {
         site
     }
 
-    pub fn lived(cell: &str, label: &str) -> Site {
+    pub(super) fn lived(cell: &str, label: &str) -> Site {
         let (folder, configs) = lived_work(cell, label);
         Site { folder, configs }
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(super) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
     /// The folder of the metadata log of the configuration at this index.
-    pub fn log(&self, at: usize) -> PathBuf {
+    pub(super) fn log(&self, at: usize) -> PathBuf {
         metadata_dir(&self.configs[at]).join(LOG)
     }
 
-    pub fn run(&self, line: &str) -> Answer {
+    pub(super) fn run(&self, line: &str) -> Answer {
         self.run_with(line, &self.configs, &[])
     }
 
-    pub fn run_with(&self, line: &str, configs: &[String], more: &[&str]) -> Answer {
+    pub(super) fn run_with(&self, line: &str, configs: &[String], more: &[&str]) -> Answer {
         assert!(configs.iter().all(|config| self.configs.contains(config)));
         let mut words: Vec<&str> = line.split(' ').chain(more.iter().copied()).collect();
         words.extend(configs.iter().flat_map(|config| ["-c", config]));
@@ -176,12 +176,12 @@ impl Site {
         ask(&words)
     }
 
-    pub fn json(&self, line: &str) -> Value {
+    pub(super) fn json(&self, line: &str) -> Value {
         let answer = self.run(&format!("{line} --json"));
         serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}"))
     }
 
-    pub fn shell(&self, command: &str) -> String {
+    pub(super) fn shell(&self, command: &str) -> String {
         let mut shell = Command::new("sh");
         shell.args(["-c", command]).current_dir(self.folder.path());
         let output = shell
@@ -197,7 +197,7 @@ impl Site {
     }
 
     /// Types the commands of a procedure, up to its first start. `kraftsim format` stands in for the storage tool.
-    pub fn follow(&self, procedure: &Value) {
+    pub(super) fn follow(&self, procedure: &Value) {
         for command in list(&procedure["commands"])
             .iter()
             .take_while(|one| one["action"] != "start")

@@ -17,7 +17,7 @@ use records::metadata::{
 use records::{NodeId, OffsetAndEpoch};
 
 #[derive(Default)]
-pub struct Offsets {
+pub(crate) struct Offsets {
     pub high_watermark: Option<i64>,
     pub closed: Vec<i64>,
 }
@@ -72,19 +72,19 @@ impl RaftClient for Offsets {
     }
 }
 
-pub fn begin() -> VersionedRecord {
+pub(crate) fn begin() -> VersionedRecord {
     VersionedRecord::new(0, BeginTransactionRecord::default())
 }
 
-pub fn end() -> VersionedRecord {
+pub(crate) fn end() -> VersionedRecord {
     VersionedRecord::new(0, EndTransactionRecord::default())
 }
 
-pub fn abort() -> VersionedRecord {
+pub(crate) fn abort() -> VersionedRecord {
     VersionedRecord::new(0, AbortTransactionRecord::default())
 }
 
-pub fn batch(base_offset: i64, records: &[VersionedRecord]) -> Batch {
+pub(crate) fn batch(base_offset: i64, records: &[VersionedRecord]) -> Batch {
     let mut builder = BatchBuilder::data(base_offset, 1, 1000 + base_offset);
     for record in records {
         let mut value = Vec::new();
@@ -94,7 +94,7 @@ pub fn batch(base_offset: i64, records: &[VersionedRecord]) -> Batch {
     builder.finish()
 }
 
-pub fn control_batch(base_offset: i64) -> Batch {
+pub(crate) fn control_batch(base_offset: i64) -> Batch {
     let mut builder = BatchBuilder::control(base_offset, 1, 1000);
     builder
         .append_control(&ControlRecord::from(LeaderChangeMessage::default()))
@@ -102,7 +102,7 @@ pub fn control_batch(base_offset: i64) -> Batch {
     builder.finish()
 }
 
-pub fn commit(batches: Vec<Batch>) -> Event {
+pub(crate) fn commit(batches: Vec<Batch>) -> Event {
     let base_offset = batches[0].base_offset();
     Event::Commit(CommittedBatches {
         base_offset,
@@ -111,7 +111,7 @@ pub fn commit(batches: Vec<Batch>) -> Event {
     })
 }
 
-pub fn snapshot(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotReader {
+pub(crate) fn snapshot(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotReader {
     let mut writer = CheckpointWriter::new(id, 77, KRaftRecords::Absent, 5).unwrap();
     let mut bytes = BytesMut::new();
     for batch in writer.append(records, 5).unwrap() {

@@ -72,12 +72,13 @@ fn a_continued_shard_keeps_the_results_of_the_release() {
 fn a_shard_with_other_runs_is_refused() {
     let unknown_version = |shard: &mut Value| shard["kraftsim"] = json!("0.0.9");
     let other_run = |shard: &mut Value| shard["summary"]["hashes"]["1"][0] = json!(1);
-    let changes: [(fn(&mut Value), i32); 3] = [(|_| {}, 0), (unknown_version, 2), (other_run, 2)];
+    let unchanged: fn(&mut Value) = |_| {};
+    let cases = [(unchanged, 0), (unknown_version, 2), (other_run, 2)];
     let files = Files::of(&RELEASES[1]);
     assert_eq!([2, 3].map(|index| run_shard(&files, index)), [Some(0); 2]);
     let first = "shards/tiny-1.json";
     let frozen = files.read(first);
-    for (change, status) in changes {
+    for (change, status) in cases {
         fs::write(files.path(first), &frozen).unwrap();
         rewrite(&files, 1, change);
         let changed = files.read(first);

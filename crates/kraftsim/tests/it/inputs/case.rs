@@ -6,35 +6,35 @@ use std::{env, fs};
 
 use tempfile::TempDir;
 
-pub fn root() -> PathBuf {
+pub(super) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-pub struct Case(TempDir);
+pub(super) struct Case(TempDir);
 
 impl Case {
-    pub fn new(name: &str) -> Self {
+    pub(super) fn new(name: &str) -> Self {
         let case = Case(tempfile::tempdir().unwrap());
         case.sh(&format!("cp -R \"$ROOT\"/tests/operators/{name}/. ."));
         case
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(super) fn path(&self, name: &str) -> PathBuf {
         self.0.path().join(name)
     }
 
-    pub fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+    pub(super) fn write(&self, name: &str, content: impl AsRef<[u8]>) {
         fs::write(self.path(name), content).unwrap();
     }
 
     #[track_caller]
-    pub fn sh(&self, script: &str) -> String {
+    pub(super) fn sh(&self, script: &str) -> String {
         self.expect(script, 0, &[])
     }
 
     /// Checks the exit status and parts of the output, and returns the output with single spaces.
     #[track_caller]
-    pub fn expect(&self, script: &str, status: i32, parts: &[&str]) -> String {
+    pub(super) fn expect(&self, script: &str, status: i32, parts: &[&str]) -> String {
         let programs = Path::new(env!("CARGO_BIN_EXE_kraftsim")).parent().unwrap();
         let output = Command::new("sh")
             .args(["-ec", script])
@@ -57,7 +57,7 @@ impl Case {
     }
 
     #[track_caller]
-    pub fn rehearse(&self, options: &str, status: i32, parts: &[&str]) -> String {
+    pub(super) fn rehearse(&self, options: &str, status: i32, parts: &[&str]) -> String {
         let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --require active";
         self.expect(&format!("{common} {options}"), status, parts)
     }

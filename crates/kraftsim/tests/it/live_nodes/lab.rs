@@ -21,15 +21,15 @@ use tempfile::TempDir;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
 /// Only a failing test waits so long.
 const PATIENCE: Duration = Duration::from_mins(2);
-pub const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
+pub(super) const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
 
-pub struct Lab {
+pub(super) struct Lab {
     folder: TempDir,
     pub ports: BTreeMap<i32, u16>,
     children: BTreeMap<i32, Child>,
 }
 
-pub fn wait_for<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
+pub(super) fn wait_for<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
     let began = Instant::now();
     loop {
         if let Some(found) = attempt() {
@@ -54,7 +54,7 @@ fn free_port() -> u16 {
 
 impl Lab {
     /// Formatted directories of a static quorum.
-    pub fn of(nodes: i32) -> Self {
+    pub(super) fn of(nodes: i32) -> Self {
         let ports = (1..=nodes).map(|node| (node, free_port())).collect();
         let lab = Lab {
             folder: tempfile::tempdir().unwrap(),
@@ -74,7 +74,7 @@ impl Lab {
         lab
     }
 
-    pub fn configure(&self, node: i32, last_lines: &str) {
+    pub(super) fn configure(&self, node: i32, last_lines: &str) {
         let voters: Vec<String> = self
             .ports
             .iter()
@@ -89,11 +89,11 @@ impl Lab {
         fs::write(self.path(&format!("{node}.properties")), text).unwrap();
     }
 
-    pub fn path(&self, name: &str) -> PathBuf {
+    pub(super) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
 
-    pub fn log(&self, node: i32) -> Vec<u8> {
+    pub(super) fn log(&self, node: i32) -> Vec<u8> {
         fs::read(self.path(&format!("data-{node}/{LOG}"))).unwrap_or_default()
     }
 
@@ -111,7 +111,7 @@ impl Lab {
     }
 
     /// The exit status, and both outputs.
-    pub fn run(&self, line: &str) -> (i32, String) {
+    pub(super) fn run(&self, line: &str) -> (i32, String) {
         let mut child = self.spawn(line, "out");
         let began = Instant::now();
         wait_for(line, || {
@@ -127,7 +127,7 @@ impl Lab {
         )
     }
 
-    pub fn start(&mut self, node: i32, options: &str) {
+    pub(super) fn start(&mut self, node: i32, options: &str) {
         let child = self.spawn(
             &format!("live -c {node}.properties --kafka 4.4.0 {options}"),
             &format!("{node}.out"),
@@ -140,12 +140,12 @@ impl Lab {
         });
     }
 
-    pub fn output(&self, node: i32) -> String {
+    pub(super) fn output(&self, node: i32) -> String {
         fs::read_to_string(self.path(&format!("{node}.out"))).unwrap()
     }
 
     /// Sends a signal, and returns the exit status.
-    pub fn end(&mut self, node: i32, signal: &str) -> Option<i32> {
+    pub(super) fn end(&mut self, node: i32, signal: &str) -> Option<i32> {
         let mut child = self.children.remove(&node).unwrap();
         Command::new("sh")
             .args(["-c", &format!("kill -{signal} {}", child.id())])
@@ -154,14 +154,14 @@ impl Lab {
         child.wait().unwrap().code()
     }
 
-    pub fn connect(&self, node: i32) -> TcpStream {
+    pub(super) fn connect(&self, node: i32) -> TcpStream {
         let stream = TcpStream::connect(("127.0.0.1", self.ports[&node])).unwrap();
         stream.set_read_timeout(Some(PATIENCE)).unwrap();
         stream
     }
 
     /// Repeats a write until a node confirms it, and returns that node.
-    pub fn write(&self, value: &str) -> i32 {
+    pub(super) fn write(&self, value: &str) -> i32 {
         wait_for("a write", || {
             self.children
                 .keys()
@@ -181,7 +181,7 @@ impl Drop for Lab {
 }
 
 /// The next frame; `None` if the node has closed the connection.
-pub fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Bytes> {
+pub(super) fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Bytes> {
     let mut size = [0; 4];
     if let Err(error) = stream
         .write_all(request)
@@ -199,7 +199,7 @@ pub fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Bytes> {
     Some(frame.into())
 }
 
-pub fn is_written(stream: &mut TcpStream, value: &str) -> bool {
+pub(super) fn is_written(stream: &mut TcpStream, value: &str) -> bool {
     let request = ControllerRequest::SetConfigs(SetConfigs {
         resource: ConfigResource {
             kind: ResourceKind::Broker,

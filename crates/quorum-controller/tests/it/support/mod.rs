@@ -19,12 +19,12 @@ use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::{Release, Rules};
 
-pub const NODE: NodeId = NodeId(1);
-pub const PATH: &str = "data/bootstrap.checkpoint";
+pub(crate) const NODE: NodeId = NodeId(1);
+pub(crate) const PATH: &str = "data/bootstrap.checkpoint";
 
 /// A raft client that leads when the test says so, stores all appends, and commits on request.
 #[derive(Clone, Debug)]
-pub struct FakeRaft {
+pub(crate) struct FakeRaft {
     pub leader_and_epoch: LeaderAndEpoch,
     pub log: Vec<Batch>,
     prepared: Option<Batch>,
@@ -38,7 +38,7 @@ pub struct FakeRaft {
 }
 
 impl FakeRaft {
-    pub fn new() -> Self {
+    pub(crate) fn new() -> Self {
         FakeRaft {
             leader_and_epoch: LeaderAndEpoch::UNKNOWN,
             log: Vec::new(),
@@ -52,7 +52,7 @@ impl FakeRaft {
     }
 
     /// Becomes the leader, and appends the first control batch of the epoch.
-    pub fn lead(&mut self, epoch: i32) {
+    pub(crate) fn lead(&mut self, epoch: i32) {
         self.leader_and_epoch = LeaderAndEpoch::new(Some(NODE), epoch);
         let mut builder = BatchBuilder::control(self.log_end_offset(), epoch, 0);
         builder
@@ -62,18 +62,18 @@ impl FakeRaft {
     }
 
     /// Appends a batch of another leader.
-    pub fn replicate(&mut self, epoch: i32, records: &[VersionedRecord]) {
+    pub(crate) fn replicate(&mut self, epoch: i32, records: &[VersionedRecord]) {
         let batch = data_batch(self.log_end_offset(), epoch, records);
         self.log.push(batch);
     }
 
     /// Truncates the batches that the controller has not received, like a follower with a diverging log.
-    pub fn truncate(&mut self) {
+    pub(crate) fn truncate(&mut self) {
         self.log.truncate(self.handed_over);
     }
 
     /// Commits the next `count` batches.
-    pub fn commit(&mut self, count: usize) -> Option<Event> {
+    pub(crate) fn commit(&mut self, count: usize) -> Option<Event> {
         let from = self.handed_over;
         let to = self.log.len().min(from.saturating_add(count));
         self.handed_over = to;
@@ -87,7 +87,7 @@ impl FakeRaft {
     }
 
     /// All metadata records of the log with their offsets.
-    pub fn records(&self) -> Vec<(i64, VersionedRecord)> {
+    pub(crate) fn records(&self) -> Vec<(i64, VersionedRecord)> {
         self.log
             .iter()
             .filter(|batch| !batch.is_control())
@@ -95,7 +95,7 @@ impl FakeRaft {
             .collect()
     }
 
-    pub fn names(&self) -> Vec<&'static str> {
+    pub(crate) fn names(&self) -> Vec<&'static str> {
         self.records()
             .iter()
             .map(|(_, record)| record.record.name())
@@ -103,7 +103,7 @@ impl FakeRaft {
     }
 }
 
-pub fn records_of(batch: &Batch) -> Vec<(i64, VersionedRecord)> {
+pub(crate) fn records_of(batch: &Batch) -> Vec<(i64, VersionedRecord)> {
     let records = batch.data_records().unwrap();
     records
         .into_iter()
@@ -112,7 +112,7 @@ pub fn records_of(batch: &Batch) -> Vec<(i64, VersionedRecord)> {
         .collect()
 }
 
-pub fn data_batch(base_offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batch {
+pub(crate) fn data_batch(base_offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batch {
     let mut builder = BatchBuilder::data(base_offset, epoch, 0);
     for record in records {
         let mut value = Vec::new();
@@ -191,13 +191,13 @@ impl RaftClient for FakeRaft {
 
 /// A controller with its raft client.
 #[derive(Clone, Debug)]
-pub struct Bench {
+pub(crate) struct Bench {
     pub controller: Controller,
     pub raft: FakeRaft,
     pub now: Time,
 }
 
-pub fn config() -> ControllerConfig {
+pub(crate) fn config() -> ControllerConfig {
     // There are no periodic records. Tests that need them must enable them.
     ControllerConfig {
         max_idle_interval: None,
@@ -205,7 +205,7 @@ pub fn config() -> ControllerConfig {
     }
 }
 
-pub fn legacy(records: Vec<VersionedRecord>) -> LegacyBootstrap {
+pub(crate) fn legacy(records: Vec<VersionedRecord>) -> LegacyBootstrap {
     LegacyBootstrap {
         path: PATH.to_owned(),
         records,
@@ -214,11 +214,15 @@ pub fn legacy(records: Vec<VersionedRecord>) -> LegacyBootstrap {
 
 impl Bench {
     /// A controller with the bootstrap records of a legacy file.
-    pub fn new(release: Release, records: Vec<VersionedRecord>) -> Self {
+    pub(crate) fn new(release: Release, records: Vec<VersionedRecord>) -> Self {
         Self::with(&release.rules(), config(), records)
     }
 
-    pub fn with(rules: &Rules, config: ControllerConfig, records: Vec<VersionedRecord>) -> Self {
+    pub(crate) fn with(
+        rules: &Rules,
+        config: ControllerConfig,
+        records: Vec<VersionedRecord>,
+    ) -> Self {
         let bootstrap = BootstrapMetadata::at_start(rules, Some(legacy(records)), None).unwrap();
         let controller = Controller::new(config, rules.clone(), bootstrap);
         Bench {
@@ -229,17 +233,17 @@ impl Bench {
     }
 
     /// Adds a request to the queue of the controller.
-    pub fn ask(&mut self, request: ControllerRequest) -> RequestId {
+    pub(crate) fn ask(&mut self, request: ControllerRequest) -> RequestId {
         let asked = self.controller.handle_request(self.now, request);
         asked.expect("only heartbeats are refused before they are queued")
     }
 
-    pub fn tell(&mut self, event: Event) {
+    pub(crate) fn tell(&mut self, event: Event) {
         self.controller.handle_listener_event(self.now, event);
     }
 
     /// Runs all due events.
-    pub fn run(&mut self) -> Result<Vec<EventKind>, FatalFault> {
+    pub(crate) fn run(&mut self) -> Result<Vec<EventKind>, FatalFault> {
         let mut ran = Vec::new();
         while let Some(kind) = self.controller.poll_event(self.now, &mut self.raft)? {
             ran.push(kind);
@@ -247,20 +251,20 @@ impl Bench {
         Ok(ran)
     }
 
-    pub fn commit(&mut self, batches: usize) -> Result<(), FatalFault> {
+    pub(crate) fn commit(&mut self, batches: usize) -> Result<(), FatalFault> {
         if let Some(event) = self.raft.commit(batches) {
             self.tell(event);
         }
         self.run().map(|_| ())
     }
 
-    pub fn commit_all(&mut self) -> Result<(), FatalFault> {
+    pub(crate) fn commit_all(&mut self) -> Result<(), FatalFault> {
         self.commit(usize::MAX)
     }
 
     /// Becomes the leader of an epoch: appends the control batch, commits it, reports the leadership and runs the
     /// activation.
-    pub fn lead(&mut self, epoch: i32) -> Result<(), FatalFault> {
+    pub(crate) fn lead(&mut self, epoch: i32) -> Result<(), FatalFault> {
         self.raft.lead(epoch);
         self.commit_all()?;
         self.tell(Event::LeaderChange(self.raft.leader_and_epoch));
@@ -268,13 +272,13 @@ impl Bench {
     }
 
     /// Another node becomes the leader.
-    pub fn follow(&mut self, epoch: i32) -> Result<(), FatalFault> {
+    pub(crate) fn follow(&mut self, epoch: i32) -> Result<(), FatalFault> {
         self.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NodeId(2)), epoch);
         self.tell(Event::LeaderChange(self.raft.leader_and_epoch));
         self.run().map(|_| ())
     }
 
-    pub fn message(&self) -> &str {
+    pub(crate) fn message(&self) -> &str {
         &self
             .controller
             .activations()
@@ -285,7 +289,7 @@ impl Bench {
 }
 
 /// A checkpoint with these metadata records.
-pub fn checkpoint(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotReader {
+pub(crate) fn checkpoint(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotReader {
     let mut writer = CheckpointWriter::new(id, 77, KRaftRecords::Absent, 5).unwrap();
     let mut bytes = BytesMut::new();
     let middle = if records.is_empty() {
@@ -304,7 +308,7 @@ pub fn checkpoint(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotRe
     }
 }
 
-pub fn zero_checkpoint(records: &[VersionedRecord]) -> SnapshotReader {
+pub(crate) fn zero_checkpoint(records: &[VersionedRecord]) -> SnapshotReader {
     checkpoint(
         OffsetAndEpoch {
             offset: 0,

@@ -12,10 +12,10 @@ use records::visit::{Secrecy, Visitor};
 use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 
 /// A row of a fact table: column name to text.
-pub type Row = BTreeMap<String, String>;
+pub(crate) type Row = BTreeMap<String, String>;
 
 /// Reads a fact table.
-pub fn facts(file: &str) -> Vec<Row> {
+pub(crate) fn facts(file: &str) -> Vec<Row> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../tests/facts")
         .join(file);
@@ -42,19 +42,19 @@ pub fn facts(file: &str) -> Vec<Row> {
 }
 
 /// The line that a fact table names `branch`.
-pub fn line(branch: &str) -> Line {
+pub(crate) fn line(branch: &str) -> Line {
     branch.parse().expect("fact tables name known lines")
 }
 
 /// One field of a flattened schema.
-pub struct FlatField {
+pub(crate) struct FlatField {
     /// Path such as `EndPoints[].Name`, with every segment in lower camel case.
     pub path: String,
     pub schema: &'static FieldSchema,
 }
 
 /// The fields of `schema` in order. The fields of a nested struct follow the field that holds the struct.
-pub fn flatten(schema: &'static StructSchema) -> Vec<FlatField> {
+pub(crate) fn flatten(schema: &'static StructSchema) -> Vec<FlatField> {
     fn walk(schema: &'static StructSchema, prefix: &str, out: &mut Vec<FlatField>) {
         for field in schema.fields {
             let path = format!("{prefix}{}", field.name);
@@ -79,7 +79,7 @@ pub fn flatten(schema: &'static StructSchema) -> Vec<FlatField> {
 }
 
 /// Converts `EndPoints[].KRaftVersion` to `endPoints[].kRaftVersion`, which is Kafka's JSON name.
-pub fn json_path(path: &str) -> String {
+pub(crate) fn json_path(path: &str) -> String {
     let lower_first = |segment: &str| {
         let mut chars = segment.chars();
         chars.next().map_or(String::new(), |first| {
@@ -93,7 +93,7 @@ pub fn json_path(path: &str) -> String {
 }
 
 /// The name of a field type in the fact tables.
-pub fn kind_text(kind: &FieldKind) -> String {
+pub(crate) fn kind_text(kind: &FieldKind) -> String {
     match kind {
         FieldKind::Bool => "bool".into(),
         FieldKind::Int8 => "int8".into(),
@@ -117,7 +117,7 @@ pub fn kind_text(kind: &FieldKind) -> String {
 
 /// A visitor that writes all fields as JSON, including secrets.
 #[derive(Default)]
-pub struct Text(pub String);
+pub(crate) struct Text(pub String);
 
 impl Text {
     fn separate(&mut self) {
@@ -183,14 +183,14 @@ impl Visitor for Text {
 }
 
 /// The default of a field, as JSON.
-pub fn default_text(field: &FieldSchema) -> String {
+pub(crate) fn default_text(field: &FieldSchema) -> String {
     let mut text = Text::default();
     (field.visit_default)(&mut text);
     text.0
 }
 
 /// Converts a default value of the fact tables to JSON.
-pub fn default_as_json(cell: &str) -> String {
+pub(crate) fn default_as_json(cell: &str) -> String {
     match cell {
         "zero-uuid" => format!("\"{}\"", Uuid::ZERO),
         "empty" => "\"\"".into(),
@@ -199,7 +199,7 @@ pub fn default_as_json(cell: &str) -> String {
 }
 
 /// Converts hexadecimal digits to bytes, and ignores blanks.
-pub fn hex(digits: &str) -> Vec<u8> {
+pub(crate) fn hex(digits: &str) -> Vec<u8> {
     let digits: Vec<u8> = digits
         .bytes()
         .filter(|byte| !byte.is_ascii_whitespace())

@@ -27,7 +27,7 @@
 use crate::raft::cluster::Cluster;
 
 /// Runs a script, and returns it with the current output in place of the old one.
-pub fn rerun(script: &str) -> String {
+pub(super) fn rerun(script: &str) -> String {
     let mut cluster = Cluster::new();
     let mut lines = Vec::new();
     for line in script.lines() {
