@@ -54,6 +54,7 @@ mod checkers;
 pub mod checkpoint_voters;
 pub mod checkpoints;
 pub mod committed_is_kept;
+mod config_value;
 mod content;
 pub mod controller_model;
 pub mod format_model;

@@ -16,6 +16,7 @@ use releases::raft::SnapshotAlignment;
 
 use super::admin_model::{Request, Response, Server};
 use super::content::CommittedBatch;
+use crate::config_value::shown;
 use raft_log::SourceKind;
 
 /// An event or a state change on one node.
@@ -209,7 +210,7 @@ impl fmt::Display for AdminChange {
             AdminChange::DeleteTopic(name) => write!(f, "delete topic {name}"),
             AdminChange::EditTopicConfig(name, key) => write!(f, "edit {key} of topic {name}"),
             AdminChange::SetTopicConfig(name, key, value) => {
-                write!(f, "{key}={value} of topic {name}")
+                write!(f, "{key}={} of topic {name}", shown(key, value))
             }
         }
     }

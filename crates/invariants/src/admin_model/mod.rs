@@ -8,6 +8,7 @@ mod state;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use crate::config_value::shown;
 use raft::message::Errors;
 use records::feature::VersionRange;
 use records::{NodeId, ReplicaKey};
@@ -109,7 +110,7 @@ impl fmt::Display for Request {
             Request::CreateTopic { name, .. } => write!(f, "create topic {name}"),
             Request::DeleteTopic(name) => write!(f, "delete topic {name}"),
             Request::SetTopicConfig { topic, key, value } => {
-                write!(f, "{key}={value} of topic {topic}")
+                write!(f, "{key}={} of topic {topic}", shown(key, value))
             }
             Request::RegisterBroker { id, .. } => write!(f, "register broker {id}"),
             Request::Heartbeat { id, .. } => write!(f, "heartbeat of broker {id}"),
