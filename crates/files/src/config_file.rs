@@ -11,6 +11,7 @@ use disk::regular;
 use releases::Rules;
 
 use crate::limits::MAX_CONFIG_BYTES;
+use crate::misplaced_secret::joined_lines;
 use crate::text_file;
 use terminal::Diagnosis;
 
@@ -30,7 +31,8 @@ pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
     Properties::parse(&shown, &bytes).map_err(|corrupt| {
         Diagnosis::new("the configuration is no Java properties file")
             .at(shown.clone())
-            .found(corrupt.to_string())
+            // The wrong bytes may be a part of a password.
+            .expected(format!("{} at byte {}", corrupt.expected, corrupt.position))
     })
 }
 
@@ -56,7 +58,8 @@ pub fn read_config(
 ) -> Result<Result<ServerConfig, ConfigError>, Diagnosis> {
     let properties = read_properties(path)?;
     let lines = resolve(properties.iter(), &mut RealSources);
-    match lines.and_then(|lines| ServerConfig::parse(rules, lines)) {
+    let parsed = lines.and_then(|lines| ServerConfig::parse(rules, lines));
+    match parsed.map_err(|error| joined_lines(properties.iter()).unwrap_or(error)) {
         Err(error @ ConfigError::TooMuch { .. }) => {
             Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
         }

@@ -13,6 +13,7 @@ pub mod inspect;
 pub mod json;
 pub mod limits;
 pub mod loader;
+mod misplaced_secret;
 pub mod new_folder;
 pub mod parsed;
 pub mod problems;

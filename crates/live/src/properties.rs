@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use config::{ServerConfig, whole_number};
-use releases::Definitions;
 use releases::topic_configs::TopicConfig;
+use releases::{Definitions, is_known_key, may_be_secret};
 
 use crate::limits::{MAX_IDLE, MAX_REQUEST_BYTES};
 use crate::network::PLUG_INS;
@@ -107,7 +107,7 @@ fn is_honoured(config: &ServerConfig, key: &str) -> bool {
 pub struct IgnoredProperties {
     /// Their keys, in alphabetical order.
     pub names: Vec<String>,
-    /// The number of further lines that do not look like properties. They may be the rest of a password, so they are not named.
+    /// The number of further lines: those that do not look like properties, and all unknown keys beside a secret. They may be the rest of a password, so they are not named.
     pub unnamed: usize,
 }
 
@@ -115,6 +115,8 @@ impl IgnoredProperties {
     /// Every property that the node is not known to honour.
     pub fn of(config: &ServerConfig) -> Self {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+        let is_secret = |key: &String| is_known_key(key) && may_be_secret(key);
+        let has_secret = config.lines.keys().any(is_secret);
         let mut ignored = Self::default();
         for (key, value) in config
             .lines
@@ -122,8 +124,8 @@ impl IgnoredProperties {
             .filter(|(key, _)| !is_honoured(config, key))
         {
             let has_value = !value.trim_matches('=').is_empty();
-            if is_defined(config, key)
-                || (has_value && key.contains('.') && key.chars().all(is_plain))
+            if is_known_key(key)
+                || (!has_secret && has_value && key.contains('.') && key.chars().all(is_plain))
             {
                 ignored.names.push(key.clone());
             } else {
@@ -162,11 +164,10 @@ mod tests {
             ("some.plugin.key", "1"),
         ];
         let new = IgnoredProperties::of(&config(Release::V4_4_0, &more));
-        assert_eq!(
-            new.names,
-            ["num.network.threads", "some.plugin.key", "ssl.key.password"]
-        );
-        assert_eq!(new.unnamed, 1);
+        assert_eq!(new.names, ["num.network.threads", "ssl.key.password"]);
+        assert_eq!(new.unnamed, 2);
+        let without_secret = IgnoredProperties::of(&config(Release::V4_4_0, &more[4..]));
+        assert_eq!(without_secret.names, ["some.plugin.key"]);
         let old = IgnoredProperties::of(&config(Release::V3_9_2, &more));
         assert_eq!(
             (&*old.names[0], &old.names[1..]),

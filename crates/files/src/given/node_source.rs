@@ -11,6 +11,7 @@ use super::container::{bitnami, properties};
 use super::lines::Lines;
 use super::not_checked::NotChecked;
 use super::setting::Setting;
+use crate::misplaced_secret::shown_name;
 use terminal::Diagnosis;
 
 /// Properties that no release has validated yet, and how they came about.
@@ -151,7 +152,7 @@ fn unused(service: &Service, image: Image, lines: &Lines) -> Vec<String> {
     let names = service.environment.variables.keys();
     let mut names: Vec<String> = names
         .filter(|name| !used.contains(name.as_str()))
-        .cloned()
+        .map(|name| shown_name(name))
         .collect();
     names.sort_by_key(|name| !name.starts_with("KAFKA_"));
     names

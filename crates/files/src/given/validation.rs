@@ -11,6 +11,7 @@ use scenario::nearest_key;
 use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
 use crate::config_file::{RealSources, parse_for_any, read_named};
+use crate::misplaced_secret::{joined_lines, shown_name};
 use terminal::Diagnosis;
 use terminal::diagnosis::MAX_LISTED;
 
@@ -189,7 +190,7 @@ pub(super) fn typos(source: &NodeSource) -> Vec<String> {
             Some(container) if !setting.is_property() => container.image.variable(&near),
             _ => near,
         };
-        let (place, name) = (setting.place(), &setting.name);
+        let (place, name) = (setting.place(), shown_name(&setting.name));
         Some(format!("{place}: Kafka ignores `{name}`, which is not a property of any release; did you mean `{near}`?"))
     });
     warnings.collect()
@@ -205,6 +206,8 @@ fn is_of_vendor(key: &str) -> bool {
 
 /// The error for a configuration that cannot be used, with the wrong line, if it is known.
 fn unusable(source: &NodeSource, error: &ConfigError) -> Diagnosis {
+    let joined = joined_lines(source.lines.iter());
+    let error = joined.as_ref().unwrap_or(error);
     let what = error.to_string();
     let blamed = match error {
         ConfigError::Missing { key } | ConfigError::Listener { key, .. } => Some(*key),

@@ -238,3 +238,43 @@ fn environment_and_compose_files() {
         assert_hidden(&work, &format!("diagnose {input}"), &["-v", "--json"]);
     }
 }
+
+#[test]
+fn mistyped_lines() {
+    let work = Work::new();
+    work.format("", "");
+    let properties = work.read("server.properties");
+    let variable = |line: &str| {
+        let (key, value) = line.split_once('=').unwrap();
+        format!("KAFKA_{}={value}\n", key.to_uppercase().replace('.', "_"))
+    };
+    let variables: String = properties.lines().map(variable).collect();
+    for (file, start, line) in [
+        ("a.properties", &properties, "ssl.key.passwordZQXJ"),
+        ("a.properties", &properties, "ssl.key.password-ZQXJ"),
+        (
+            "a.properties",
+            &properties,
+            "num.io.threads=8 ssl.key.password=ZQXJ",
+        ),
+        (
+            "a.properties",
+            &properties,
+            "num.io.threads=8\\\nssl.key.password=ZQXJ",
+        ),
+        ("a.properties", &properties, "ssl.key.password=a\\uZQXJ"),
+        ("a.env", &variables, "KAFKA_SSL_KEY_PASSWORDZQXJ=a"),
+        (
+            "a.env",
+            &variables,
+            "KAFKA_NUM_IO_THREADS=\"8 KAFKA_SSL_KEY_PASSWORD=ZQXJ\"",
+        ),
+    ] {
+        work.write(file, &format!("{start}{line}\n"));
+        for command in ["rehearse --seeds 1", "rehearse --seeds 1 --json", "info"] {
+            let output = work.run(&format!("{command} -c {file} --kafka 4.4.0"));
+            let all = [output.stdout, output.stderr].concat();
+            assert_eq!(found(&all, 3), None, "{command}: {line}");
+        }
+    }
+}
