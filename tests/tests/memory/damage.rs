@@ -82,6 +82,14 @@ fn read((name, reader): &Reader, bytes: &Bytes, what: &str) -> Vec<Corrupt> {
     errors
 }
 
+/// A thread allocates its tables of recent results at the first valid input. That is no memory for the file.
+fn warm_up(file: &KafkaFile) {
+    for (_, reader) in OF_BATCHES.iter().chain(OF_TEXT) {
+        reader(&file.content);
+        reader(&Bytes::new());
+    }
+}
+
 fn read_all(readers: &[Reader], bytes: &Bytes, what: &str) {
     for reader in readers {
         read(reader, bytes, what);
@@ -90,6 +98,7 @@ fn read_all(readers: &[Reader], bytes: &Bytes, what: &str) {
 
 fn batches_flipped(reach: Reach) {
     of_batches().par_iter().for_each(|file| {
+        warm_up(file);
         for at in places(file, reach) {
             let mut bytes = file.content.to_vec();
             bytes[at] ^= [0x01, 0x80, 0xff, 0x40][at % 4];
@@ -122,6 +131,7 @@ fn outside_checksum(file: &KafkaFile, at: usize) -> bool {
 
 fn batches_cut(reach: Reach) {
     of_batches().par_iter().for_each(|file| {
+        warm_up(file);
         let mut ends = vec![0];
         for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
             ends.push(ends[ends.len() - 1] + batch.size());
@@ -138,6 +148,7 @@ fn batches_cut(reach: Reach) {
 
 fn batches_inflated(reach: Reach) {
     of_batches().par_iter().for_each(|file| {
+        warm_up(file);
         for at in places(file, reach) {
             let (before, after) = file.content.split_at(at);
             let what = format!("{} inflated at byte {at}", file.origin);
@@ -170,6 +181,7 @@ fn text_files_damaged(reach: Reach) {
     });
     assert!(files.len() > 10, "{} files", files.len());
     files.par_iter().for_each(|file| {
+        warm_up(file);
         for at in places(file, reach) {
             let what = format!("{} damaged at byte {at}", file.origin);
             let (before, after) = file.content.split_at(at);
