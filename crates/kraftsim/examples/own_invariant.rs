@@ -55,7 +55,7 @@ fn rolled(most: u32) -> Result<Vec<String>, Problem> {
         .collect())
 }
 
-pub(crate) fn main() -> Result<(), Problem> {
+pub fn main() -> Result<(), Problem> {
     assert_eq!(rolled(1)?, Vec::<String>::new());
     let violations = rolled(0)?;
     assert_eq!(violations.len(), 1, "{violations:?}");

@@ -45,7 +45,7 @@ fn violations(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> 
         .collect())
 }
 
-pub(crate) fn main() -> Result<(), Problem> {
+pub fn main() -> Result<(), Problem> {
     let before = violations(None)?;
     println!("{} as it is: {}", Release::V3_9_2, before.join("; "));
     assert!(

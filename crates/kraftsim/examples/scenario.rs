@@ -13,7 +13,7 @@ const POINTS: [&str; 4] = [
     "rename 1 of quorum-state",
 ];
 
-pub(crate) fn main() -> Result<(), Error> {
+pub fn main() -> Result<(), Error> {
     let (first, limit) = (Target::Node(NodeId(1)), Duration::from_secs(20));
     for point in POINTS {
         let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic)?;

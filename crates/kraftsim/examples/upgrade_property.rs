@@ -5,7 +5,7 @@
 use kraftsim::upgrade::{CRASH_POINTS, Path, PathError, run};
 use kraftsim::{NodeId, Release};
 
-pub(crate) fn main() -> Result<(), PathError> {
+pub fn main() -> Result<(), PathError> {
     for (seed, point) in (1..).zip(CRASH_POINTS) {
         let path = Path::builder(Release::V3_9_2)
             .roll(Release::V4_4_0)

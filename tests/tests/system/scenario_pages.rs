@@ -7,6 +7,7 @@
 //! `UPDATE_EXPECT=1 cargo test -p kraftsim-tests --test system -- scenario_pages` writes the output again, except for blocks
 //! with `…`.
 
+#[allow(unreachable_pub, reason = "the manual shows this program")]
 mod cluster_example;
 
 use std::fs;

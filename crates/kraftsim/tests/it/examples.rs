@@ -1,11 +1,15 @@
 //! The examples hold what they assert.
 
+#[allow(unreachable_pub, reason = "the manual shows this program")]
 #[path = "../../examples/own_invariant.rs"]
 mod own_invariant;
+#[allow(unreachable_pub, reason = "the manual shows this program")]
 #[path = "../../examples/proposal.rs"]
 mod proposal;
+#[allow(unreachable_pub, reason = "the manual shows this program")]
 #[path = "../../examples/scenario.rs"]
 mod scenario;
+#[allow(unreachable_pub, reason = "the manual shows this program")]
 #[path = "../../examples/upgrade_property.rs"]
 mod upgrade_property;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use kraftsim::{Action, Cluster, Error, QuorumKind, Release, Request, State, Target};
 
-pub(super) fn main() -> Result<(), Error> {
+pub fn main() -> Result<(), Error> {
     let mut cluster = Cluster::new(7, 3, QuorumKind::Dynamic)?;
     cluster.apply(Action::Format(Target::All, Release::V4_3_1))?;
     cluster.apply(Action::Start(Target::All, Release::V4_3_1))?;
