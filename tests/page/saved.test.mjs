@@ -59,8 +59,9 @@ test("a scenario with wrong output fails again", async (t) => {
 test("a file has no secret, and is offered only if it runs without them", async (t) => {
   const secrets = 'set ssl.key.password hunter2  # a comment\nset 1 ssl.keystore.password "two hunter2"\n';
   assert.doesNotMatch(await checkSaved(await opened(t, reportOf(STARTED.replace("format", `${secrets}format`)))), /hunter2/);
-  // The mask covers the rest of the line, with the closing quote.
-  const broken = `title "With ssl.key.password hunter2"\n${STARTED}`;
+  assert.doesNotMatch(await checkSaved(await opened(t, reportOf(`title "With ssl.key.password hunter2"\n${STARTED}`))), /hunter2/);
+  // The value of a request is a part of the run.
+  const broken = `${STARTED}alter-config cluster set ssl.key.password hunter2\nrun 1s\n`;
   assert.deepEqual(await checkRefused(await opened(t, reportOf(broken)), /secrets masked/), ["kraftsim run --trace given.scenario"]);
   await checkSaved(await opened(t, reportOf(broken, "--show-secrets")));
 });

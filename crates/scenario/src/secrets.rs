@@ -162,7 +162,7 @@ enum Kind {
     Command,
     /// A comment or output, in which `set` and `password` are ordinary words.
     Prose,
-    /// One word of a command, which has a secret only behind `=`.
+    /// One word of a command, which has a secret only behind `=`, or behind a known key and a blank.
     Word,
 }
 
@@ -197,7 +197,7 @@ fn value_start(text: &str, kind: Kind) -> Option<usize> {
         };
         if (is_key || is_known_key(word))
             && may_be_secret(word)
-            && (is_assigned || kind != Kind::Word)
+            && (is_assigned || kind != Kind::Word || is_known_key(word) && piece.ends_with(' '))
         {
             return Some(at);
         }
