@@ -11,7 +11,7 @@ use disk::regular;
 use releases::Rules;
 
 use crate::limits::MAX_CONFIG_BYTES;
-use crate::misplaced_secret::joined_lines;
+use crate::misplaced_secret::check_joined_lines;
 use crate::text_file;
 use terminal::Diagnosis;
 
@@ -57,9 +57,9 @@ pub fn read_config(
     path: &Path,
 ) -> Result<Result<ServerConfig, ConfigError>, Diagnosis> {
     let properties = read_properties(path)?;
+    check_joined_lines(properties.iter()).map_err(|error| error.at(path.display().to_string()))?;
     let lines = resolve(properties.iter(), &mut RealSources);
-    let parsed = lines.and_then(|lines| ServerConfig::parse(rules, lines));
-    match parsed.map_err(|error| joined_lines(properties.iter()).unwrap_or(error)) {
+    match lines.and_then(|lines| ServerConfig::parse(rules, lines)) {
         Err(error @ ConfigError::TooMuch { .. }) => {
             Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
         }

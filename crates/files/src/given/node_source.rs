@@ -11,7 +11,7 @@ use super::container::{bitnami, properties};
 use super::lines::Lines;
 use super::not_checked::NotChecked;
 use super::setting::Setting;
-use crate::misplaced_secret::shown_name;
+use crate::misplaced_secret::{has_secret, shown_name};
 use terminal::Diagnosis;
 
 /// Properties that no release has validated yet, and how they came about.
@@ -150,9 +150,18 @@ fn unused(service: &Service, image: Image, lines: &Lines) -> Vec<String> {
     let mut used: BTreeSet<&str> = used.map(|(_, setting)| setting.name.as_str()).collect();
     used.extend(image.cluster_id_variables());
     let names = service.environment.variables.keys();
+    let has_secret = has_secret(names.clone().map(String::as_str));
+    let is_usual = |name: &str| name.contains('_') && !name.contains(char::is_lowercase);
     let mut names: Vec<String> = names
         .filter(|name| !used.contains(name.as_str()))
         .map(|name| shown_name(name))
+        .map(|name| {
+            if has_secret && !is_usual(&name) {
+                "***".to_owned()
+            } else {
+                name
+            }
+        })
         .collect();
     names.sort_by_key(|name| !name.starts_with("KAFKA_"));
     names

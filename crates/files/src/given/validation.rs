@@ -11,7 +11,7 @@ use scenario::nearest_key;
 use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
 use crate::config_file::{RealSources, parse_for_any, read_named};
-use crate::misplaced_secret::{joined_lines, shown_name};
+use crate::misplaced_secret::{check_joined_lines, shown_name};
 use terminal::Diagnosis;
 use terminal::diagnosis::MAX_LISTED;
 
@@ -48,6 +48,7 @@ pub(super) fn accepted(
     source: &mut NodeSource,
     releases: &[Rules],
 ) -> Result<ServerConfig, Diagnosis> {
+    check_joined_lines(source.lines.iter()).map_err(|error| error.at(source.file.clone()))?;
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
     let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
     let is_unknown = |key: &str| {
@@ -206,8 +207,6 @@ fn is_of_vendor(key: &str) -> bool {
 
 /// The error for a configuration that cannot be used, with the wrong line, if it is known.
 fn unusable(source: &NodeSource, error: &ConfigError) -> Diagnosis {
-    let joined = joined_lines(source.lines.iter());
-    let error = joined.as_ref().unwrap_or(error);
     let what = error.to_string();
     let blamed = match error {
         ConfigError::Missing { key } | ConfigError::Listener { key, .. } => Some(*key),

@@ -15,6 +15,7 @@ use super::file_report::{BatchAt, Content, FileReport};
 use super::source::SourceKind;
 use crate::archive::Packing;
 use crate::json::{self, Each, Secrets};
+use crate::misplaced_secret::{has_joined_line, has_secret};
 
 /// The whole report. The batches are converted one after the other, so that printing needs no more memory than the
 /// files.
@@ -185,13 +186,16 @@ fn meta_properties(meta: &MetaProperties) -> Value {
 
 fn properties(found: &Properties, secrets: Secrets) -> Value {
     let mut unnamed = 0;
+    let has_secret = has_secret(found.iter().map(|(key, _)| key));
     let entries = found.iter().map(|(key, value)| {
-        if secrets == Secrets::Shown || !is_secret(key, value) {
+        if secrets == Secrets::Shown || !(is_secret(key, value) || has_joined_line(key, value)) {
             return (key.to_owned(), json!(value));
         }
         // If a line of a PEM key or a JAAS entry lacks its backslash, the next line is read as a property.
         let is_in_name = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
-        let key = if is_known_key(key) || key.contains('.') && key.chars().all(is_in_name) {
+        let key = if is_known_key(key)
+            || !has_secret && key.contains('.') && key.chars().all(is_in_name)
+        {
             key.to_owned()
         } else {
             unnamed += 1;

@@ -263,6 +263,13 @@ fn mistyped_lines() {
             "num.io.threads=8\\\nssl.key.password=ZQXJ",
         ),
         ("a.properties", &properties, "ssl.key.password=a\\uZQXJ"),
+        (
+            "a.properties",
+            &properties,
+            "log.dirs=d ssl.key.password=ZQXJ",
+        ),
+        ("a.properties", &properties, "ssl.key.password=\nZQXJ.a"),
+        ("a.env", &variables, "KAFKA_SSL_KEY_PASSWORD=\nZQXJ=="),
         ("a.env", &variables, "KAFKA_SSL_KEY_PASSWORDZQXJ=a"),
         (
             "a.env",
@@ -271,8 +278,14 @@ fn mistyped_lines() {
         ),
     ] {
         work.write(file, &format!("{start}{line}\n"));
-        for command in ["rehearse --seeds 1", "rehearse --seeds 1 --json", "info"] {
-            let output = work.run(&format!("{command} -c {file} --kafka 4.4.0"));
+        let rehearse = "rehearse --kafka 4.4.0 --seeds 1";
+        for command in [
+            &format!("{rehearse} -v -c"),
+            &format!("{rehearse} --json -c"),
+            "info -c",
+            "inspect",
+        ] {
+            let output = work.run(&format!("{command} {file}"));
             let all = [output.stdout, output.stderr].concat();
             assert_eq!(found(&all, 3), None, "{command}: {line}");
         }
