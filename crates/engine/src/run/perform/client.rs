@@ -29,6 +29,12 @@ use world::{AdminRequest, Machine};
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;
 
+/// Masking parses the command again. Random runs send so many of these requests that this would cost a tenth of their time.
+fn is_plain_config(action: &ClientAction) -> bool {
+    matches!(action, ClientAction::SetTopicConfig { key, value, .. }
+        if value.value.chars().all(char::is_alphanumeric) && !releases::may_be_secret(&key.value))
+}
+
 impl Run {
     pub(in crate::run) fn client(
         &mut self,
@@ -92,7 +98,12 @@ impl Run {
             }
         };
         if let Some(question) = question {
-            self.ask(leader, question, self.setting().echo(action));
+            let text = if is_plain_config(action) {
+                action.to_string()
+            } else {
+                self.setting().echo(action)
+            };
+            self.ask(leader, question, text);
         }
         Ok(())
     }
