@@ -5,6 +5,7 @@ use std::io;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::summary::Summary;
+use super::verdict::Status;
 use terminal::Console;
 
 /// Prints the report as XML.
@@ -42,6 +43,12 @@ fn suite(summary: &Summary) -> TestSuite {
         let mut case = TestCase::new(format!("{}. {}", at + 1, phase.whole_title()), status);
         case.set_system_out(lines.join("\n"));
         suite.add_test_case(case);
+    }
+    if summary.status == Status::Incomplete {
+        // No step has failed, but a CI server must not count the suite as passed.
+        let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
+        status.set_message(summary.headline.text.as_str());
+        suite.add_test_case(TestCase::new("all runs", status));
     }
     suite
 }

@@ -232,7 +232,7 @@ impl PhaseSummary {
             lines.push(line(Tone::Bad, "this step loses metadata: see above"));
         }
         lines.extend(ways_back(&runs.first.phases[at]));
-        let failure = problems().find(|one| one.kind.status() >= Status::Incomplete);
+        let failure = problems().find(|one| one.kind.status() >= Status::Unhealthy);
         let implied = timings.endings.iter().find_map(|ending| {
             let audit = &ending.example.phases[at].audit;
             let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
