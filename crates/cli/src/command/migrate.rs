@@ -9,6 +9,7 @@ use scenario::action::Declaration;
 use scenario::{VERSION, versioned};
 
 use super::run::report::RunReport;
+use super::run::report::RunStatus;
 use super::run::{page, report};
 use files::new_folder::replace_file;
 use files::scenarios;
@@ -56,15 +57,17 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
 fn migrate(mut run: RunReport, reseed: bool, console: &mut Console) -> Result<Exit, CommandError> {
     let name = visible(&run.source.name).into_owned();
     if run.scenario.version() == Some(VERSION) {
-        let state = if run.held() {
+        let state = if run.status() == RunStatus::Passed {
             ""
         } else {
             ", and fails: see `kraftsim run`"
         };
         writeln!(console.out, "{name}: has version {VERSION} already{state}")?;
-        return Ok(Exit::failed_if(u64::from(!run.held())));
+        return Ok(Exit::failed_if(u64::from(
+            run.status() != RunStatus::Passed,
+        )));
     }
-    let mut done = if run.held() {
+    let mut done = if run.status() == RunStatus::Passed {
         "passes unchanged"
     } else {
         "all expectations hold; the transcript is renewed"
@@ -89,7 +92,7 @@ fn migrate(mut run: RunReport, reseed: bool, console: &mut Console) -> Result<Ex
         );
         run = lucky;
     }
-    let text = if run.held() {
+    let text = if run.status() == RunStatus::Passed {
         run.source.text.clone()
     } else {
         run.blessed()

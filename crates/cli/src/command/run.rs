@@ -20,7 +20,7 @@ use scenario::{Scenario, parse};
 use search::{cause_of_violation, known_causes};
 use world::{Detail, Wire};
 
-use self::report::RunReport;
+use self::report::{RunReport, RunStatus};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
@@ -164,7 +164,7 @@ pub(crate) fn run_sources(
     }
     kept?;
     saved?;
-    let failed = reports.iter().filter(|report| report.failed()).count();
+    let failed = RunStatus::Failed.count(&reports);
     Ok(Exit::failed_if(failed as u64)
         .max(Exit::interrupted_if(is_interrupted))
         .max(Exit::bad_input_if(unreadable as u64)))

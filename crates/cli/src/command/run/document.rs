@@ -6,7 +6,7 @@ use scenario::{Place, Problem};
 use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value, json};
 
-use super::report::RunReport;
+use super::report::{RunReport, RunStatus};
 use files::json;
 use files::json::Each;
 
@@ -21,7 +21,7 @@ pub(crate) struct Document<'a> {
 impl Serialize for Document<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Document { reports, trace, .. } = *self;
-        let held = reports.iter().filter(|report| report.held()).count();
+        let held = RunStatus::Passed.count(reports);
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("version", &files::format_version::CURRENT)?;
         map.serialize_entry(
@@ -29,10 +29,7 @@ impl Serialize for Document<'_> {
             &Each(reports, |report| Traced { report, trace }),
         )?;
         map.serialize_entry("held", &held)?;
-        map.serialize_entry(
-            "failed",
-            &reports.iter().filter(|report| report.failed()).count(),
-        )?;
+        map.serialize_entry("failed", &RunStatus::Failed.count(reports))?;
         map.serialize_entry("unreadable", &self.unreadable)?;
         let hash = format!("{:016x}", super::report::hash(reports));
         map.serialize_entry("hash", &hash)?;
@@ -70,7 +67,11 @@ fn scenario(report: &RunReport) -> Value {
         "file": report.source.name,
         "scenario": format!("{:016x}", report.scenario.digest()),
         "title": outcome.title,
-        "verdict": if report.held() { "held" } else if report.failed() { "failed" } else { "interrupted" },
+        "verdict": match report.status() {
+            RunStatus::Passed => "held",
+            RunStatus::Failed => "failed",
+            RunStatus::Interrupted => "interrupted",
+        },
         "only_output_differs": report.only_output_differs(),
         "schedules": report.schedules.as_ref().map(|others| json!({
             "ran": others.ran,

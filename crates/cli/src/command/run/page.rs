@@ -9,7 +9,7 @@ use engine::playback::Mismatch;
 use records::NodeId;
 use scenario::{Place, Problem};
 
-use super::report::{RunReport, cause_words};
+use super::report::{RunReport, RunStatus, cause_words};
 use engine::describe::shell;
 use files::problems::rendered;
 use files::scenarios::ScenarioText;
@@ -67,14 +67,11 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
         console.paint(Tone::Strong, heading.trim_end())
     )?;
     for (report, source) in reports.iter().zip(&sources) {
-        let (tone, word) = if report.held() {
-            (Tone::Good, "held")
-        } else if report.is_undecided() {
-            (Tone::Warning, "stopped")
-        } else if report.only_output_differs() {
-            (Tone::Bad, "OUTPUT")
-        } else {
-            (Tone::Bad, "FAILED")
+        let (tone, word) = match report.status() {
+            RunStatus::Passed => (Tone::Good, "held"),
+            RunStatus::Interrupted => (Tone::Warning, "interrupted"),
+            RunStatus::Failed if report.only_output_differs() => (Tone::Bad, "OUTPUT"),
+            RunStatus::Failed => (Tone::Bad, "FAILED"),
         };
         let verdict = console.paint(tone, &format!("{word:<7}"));
         let title = visible(report.outcome.title.as_deref().unwrap_or(""));
@@ -108,9 +105,9 @@ fn summary(
     reports: &[RunReport],
     unreadable: usize,
 ) -> Result<(), CommandError> {
-    let held = reports.iter().filter(|report| report.held()).count();
-    let failed = reports.iter().filter(|report| report.failed()).count();
-    let undecided = match reports.len() - held - failed {
+    let held = RunStatus::Passed.count(reports);
+    let failed = RunStatus::Failed.count(reports);
+    let undecided = match RunStatus::Interrupted.count(reports) {
         0 => String::new(),
         count => format!(", {count} interrupted"),
     };

@@ -39,6 +39,20 @@ pub(crate) struct Schedules {
     pub(crate) failed: Vec<(u64, String)>,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RunStatus {
+    Passed,
+    Failed,
+    /// Nothing has failed, but some schedules did not run.
+    Interrupted,
+}
+
+impl RunStatus {
+    pub(crate) fn count(self, reports: &[RunReport]) -> usize {
+        reports.iter().filter(|one| one.status() == self).count()
+    }
+}
+
 impl RunReport {
     /// The text of the scenario with the printed output.
     pub(crate) fn blessed(&self) -> String {
@@ -61,19 +75,13 @@ impl RunReport {
         self.cause.iter().map(line).collect()
     }
 
-    pub(crate) fn held(&self) -> bool {
-        self.outcome.verdict() == Verdict::Held && self.held_under_schedules()
-    }
-
-    /// Whether nothing has failed, but some schedules did not run.
-    pub(crate) fn is_undecided(&self) -> bool {
-        self.outcome.verdict() == Verdict::Held
-            && (self.schedules.as_ref())
-                .is_some_and(|others| others.is_interrupted && others.failed.is_empty())
-    }
-
-    pub(crate) fn failed(&self) -> bool {
-        !self.held() && !self.is_undecided()
+    pub(crate) fn status(&self) -> RunStatus {
+        match &self.schedules {
+            _ if self.outcome.verdict() != Verdict::Held => RunStatus::Failed,
+            Some(others) if !others.failed.is_empty() => RunStatus::Failed,
+            Some(others) if others.is_interrupted => RunStatus::Interrupted,
+            _ => RunStatus::Passed,
+        }
     }
 
     fn held_under_schedules(&self) -> bool {
