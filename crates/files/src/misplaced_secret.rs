@@ -1,14 +1,42 @@
 //! Passwords that a typing error has moved into a name, or into the value of another property.
 
+use std::sync::LazyLock;
+
 use releases::{known_keys, may_be_secret};
 use terminal::Diagnosis;
 
+static SECRET_KEYS: LazyLock<Vec<&str>> =
+    LazyLock::new(|| known_keys().filter(|key| may_be_secret(key)).collect());
+
+/// A variable as a key, and a key in lower case.
+fn as_key(name: &str) -> String {
+    name.to_ascii_lowercase().replace('_', ".")
+}
+
 /// The end of the first key of a secret in a text, as a property or as a variable.
 fn end_of_secret_key(text: &str) -> Option<usize> {
-    let text = text.to_ascii_lowercase().replace('_', ".");
-    let keys = known_keys().filter(|key| may_be_secret(key));
+    let text = as_key(text);
+    let keys = SECRET_KEYS.iter();
     keys.filter_map(|key| Some(text.find(key)? + key.len()))
         .min()
+}
+
+/// Whether a text ends in the key of a secret with at most two typing errors.
+fn ends_in_misspelt_key(text: &str) -> bool {
+    let text = as_key(text.trim_end());
+    SECRET_KEYS.iter().any(|key| {
+        let end = &text[text.floor_char_boundary(text.len().saturating_sub(key.len()))..];
+        // A missing or a surplus letter shifts the start of `end`, which counts as one more error.
+        strsim::osa_distance(end, key) <= 3
+    })
+}
+
+/// Whether the value of a variable may be a secret. A variable that is no property can be put into one that is.
+pub(crate) fn may_hold_secret(variable: &str) -> bool {
+    let name = variable
+        .strip_prefix("KAFKA_CFG_")
+        .or(variable.strip_prefix("KAFKA_"));
+    name.is_none_or(|name| may_be_secret(&as_key(name)))
 }
 
 /// The name of a property or a variable, without the value that follows a secret's key if the separator is missing.
@@ -34,7 +62,13 @@ pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
         &['=', ':']
     };
     let rest = end_of_secret_key(value).map(|end| value[end..].trim_start());
-    rest.is_some_and(|rest| rest.starts_with(separators)) && !may_be_secret(key)
+    let has_line = rest.is_some_and(|rest| rest.starts_with(separators))
+        || value
+            .split_terminator('=')
+            .rev()
+            .skip(1)
+            .any(ends_in_misspelt_key);
+    has_line && !may_be_secret(key)
 }
 
 /// Refuses joined lines, because paths, addresses and errors would repeat the value.

@@ -225,6 +225,14 @@ impl Parser {
                     })?)
                 }
             };
+        // The errors of all other options repeat their value.
+        let is_credential = |value: &str| value.to_ascii_lowercase().contains("password=");
+        if option.long != "--add-scram" && value.as_deref().is_some_and(is_credential) {
+            return Err(format!(
+                "argument {}: its value is a credential, which belongs behind --add-scram",
+                option.long
+            ));
+        }
         if option.value != Value::All {
             self.taken.retain(|(other, _)| other.long != option.long);
         }

@@ -5,12 +5,13 @@ use std::path::Path;
 use disk::path;
 
 use super::env_file::{self, Reader};
-use super::interpolation::{Interpolation, may_hold_secret, name_in_secret};
+use super::interpolation::{Interpolation, name_in_secret};
 use super::mounts::Mount;
 use super::service::Service;
 use super::variables::{Environment, Lookup};
 use super::yaml::{self, Node, Value};
 use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
+use crate::misplaced_secret::may_hold_secret;
 use crate::text_file;
 use terminal::Diagnosis;
 

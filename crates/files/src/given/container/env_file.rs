@@ -4,8 +4,9 @@
 
 use std::collections::BTreeSet;
 
-use super::interpolation::{Interpolation, may_hold_secret, name_in_secret};
+use super::interpolation::{Interpolation, name_in_secret};
 use super::variables::{Environment, Lookup};
+use crate::misplaced_secret::may_hold_secret;
 use terminal::Diagnosis;
 
 const BLANKS: [char; 2] = [' ', '\t'];

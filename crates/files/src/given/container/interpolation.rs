@@ -94,14 +94,6 @@ impl Interpolation<'_> {
     }
 }
 
-/// Whether the value of a variable may be a secret. A variable that is no property can be put into one that is.
-pub(super) fn may_hold_secret(variable: &str) -> bool {
-    let name = variable
-        .strip_prefix("KAFKA_CFG_")
-        .or(variable.strip_prefix("KAFKA_"));
-    name.is_none_or(|name| releases::may_be_secret(&name.to_lowercase().replace('_', ".")))
-}
-
 /// What may be printed of a name without a value in `text`, which may be a secret. Unless the whole text is one `${NAME}`, the
 /// name can be a part of a password that contains `$`.
 pub(super) fn name_in_secret(name: String, text: &str, place: &str) -> String {

@@ -249,6 +249,14 @@ fn mistyped_lines() {
         format!("KAFKA_{}={value}\n", key.to_uppercase().replace('.', "_"))
     };
     let variables: String = properties.lines().map(variable).collect();
+    let entry = |line| {
+        format!(
+            "      {}\"\n",
+            variable(line).trim_end().replacen('=', ": \"", 1)
+        )
+    };
+    let service = "services:\n  c1:\n    image: apache/kafka\n    environment:\n".to_owned()
+        + &properties.lines().map(entry).collect::<String>();
     for (file, start, line) in [
         ("a.properties", &properties, "ssl.key.passwordZQXJ"),
         ("a.properties", &properties, "ssl.key.password-ZQXJ"),
@@ -268,6 +276,17 @@ fn mistyped_lines() {
             &properties,
             "log.dirs=d ssl.key.password=ZQXJ",
         ),
+        (
+            "a.properties",
+            &properties,
+            "log.dirs=d ssl.key.pasword=ZQXJ",
+        ),
+        (
+            "a.properties",
+            &properties,
+            "num.io.threads=8ssl.kye.password=ZQXJ",
+        ),
+        ("a.yml", &service, "      KAFKA_SSL_KEY_PASSWORD:ZQXJ: WVKY"),
         ("a.properties", &properties, "ssl.key.password=\nZQXJ.a"),
         ("a.env", &variables, "KAFKA_SSL_KEY_PASSWORD=\nZQXJ=="),
         ("a.env", &variables, "KAFKA_SSL_KEY_PASSWORDZQXJ=a"),
@@ -284,10 +303,28 @@ fn mistyped_lines() {
             &format!("{rehearse} --json -c"),
             "info -c",
             "inspect",
-        ] {
+        ]
+        .into_iter()
+        // The other commands do not read Compose files.
+        .filter(|command| file != "a.yml" || command.starts_with(rehearse))
+        {
             let output = work.run(&format!("{command} {file}"));
             let all = [output.stdout, output.stderr].concat();
             assert_eq!(found(&all, 3), None, "{command}: {line}");
         }
+    }
+}
+
+#[test]
+fn a_credential_behind_another_option() {
+    let work = Work::new();
+    work.write("server.properties", CONTROLLER);
+    for option in ["-f", "-r", "-I", "-t", "-c"] {
+        let output = work.run(&format!(
+            "format -c server.properties -t {} {option} SCRAM-SHA-256=[name=a,password=ZQXJ]",
+            super::CLUSTER_ID
+        ));
+        assert!(!output.status.success(), "{option}");
+        assert_eq!(found(&[output.stdout, output.stderr].concat(), 3), None);
     }
 }
