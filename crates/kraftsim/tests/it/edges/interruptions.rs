@@ -58,7 +58,8 @@ fn an_upgrade_can_be_stopped() {
 #[cfg(target_os = "linux")]
 mod signals {
     use std::fs;
-    use std::process::{Command, Stdio};
+    use std::os::unix::process::ExitStatusExt as _;
+    use std::process::{Command, ExitStatus, Stdio};
 
     use serde_json::Value;
 
@@ -76,24 +77,16 @@ mod signals {
         )
     }
 
-    /// Sends SIGTERM in the middle of a command, and returns its JSON, if it prints any.
-    fn interrupted(work: &Work, arguments: &str) -> Value {
-        // The result of a shard is its file.
-        let json = if arguments.contains("--shard") {
-            ""
-        } else {
-            " --json"
-        };
+    /// Sends SIGTERM in the middle of a command, once it handles the signal if `is_handled`.
+    fn terminated(work: &Work, arguments: &str, is_handled: bool) -> ExitStatus {
         // The limit of CPU time ends a process that spins.
-        let mut command = work.after(
-            "ulimit -t 30; exec >stdout",
-            &format!("{arguments} --jobs 1{json}"),
-        );
+        let mut command = work.after("ulimit -t 30; exec >stdout", arguments);
         let mut child = command.stdin(Stdio::null()).spawn().unwrap();
         let (pid, mut began) = (child.id().to_string(), None);
         loop {
             assert_eq!(child.try_wait().unwrap(), None, "{arguments}");
-            if let (true, ticks) = state(&pid)
+            if let (handles, ticks) = state(&pid)
+                && (handles || !is_handled)
                 && ticks >= *began.get_or_insert(ticks) + 10
             {
                 break;
@@ -101,7 +94,19 @@ mod signals {
             std::thread::sleep(std::time::Duration::from_millis(10));
         }
         assert!(Command::new("kill").arg(&pid).status().unwrap().success());
-        let (status, printed) = (child.wait().unwrap(), work.read("stdout"));
+        child.wait().unwrap()
+    }
+
+    /// Interrupts a command, and returns its JSON, if it prints any.
+    fn interrupted(work: &Work, arguments: &str) -> Value {
+        // The result of a shard is its file.
+        let json = if arguments.contains("--shard") {
+            ""
+        } else {
+            " --json"
+        };
+        let status = terminated(work, &format!("{arguments} --jobs 1{json}"), true);
+        let printed = work.read("stdout");
         assert_eq!(status.code(), Some(130), "{arguments}: {printed}");
         if printed.is_empty() || json.is_empty() {
             return Value::Null;
@@ -125,6 +130,33 @@ mod signals {
             let summary = interrupted(&Work::new(), &(explore + new_only));
             assert_eq!(summary["interrupted"], true, "{profile}: {summary}");
         }
+    }
+
+    #[test]
+    fn tables_and_benchmarks_end() {
+        let work = Work::new();
+        interrupted(
+            &work,
+            "explore --table --profile quorum --seeds 1..1000000 --new-only",
+        );
+        // These have no partial result, so the signal ends them at once.
+        for command in ["matrix --jobs 1", "bench idle3 --runs 1000000"] {
+            assert_eq!(terminated(&work, command, false).signal(), Some(15));
+            assert_eq!(work.read("stdout"), "");
+        }
+    }
+
+    #[test]
+    fn an_interrupted_rehearsal_neither_passes_nor_fails_a_step() {
+        let work = Work::new();
+        work.format("", "");
+        let rehearse = "rehearse -c server.properties --on 4.4.0 --seeds 10000 --jobs 1";
+        let status = terminated(&work, &format!("{rehearse} --junit"), true);
+        let report = work.read("stdout");
+        assert_eq!(status.code(), Some(130));
+        // A busy machine may not finish the first run, and then there is no report.
+        let has_error = report.contains("failures=\"0\" errors=\"1\"");
+        assert!(has_error || report.is_empty(), "{report}");
     }
 
     #[test]
