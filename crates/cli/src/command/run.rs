@@ -150,7 +150,10 @@ pub(crate) fn run_sources(
     {
         Access::OwnerOnly.warn(dir, console);
     }
-    let saved = save_page(args, &options, &reports, unreadable, console);
+    let exit = Exit::failed_if(RunStatus::Failed.count(&reports) as u64)
+        .max(Exit::interrupted_if(is_interrupted))
+        .max(Exit::bad_input_if(unreadable as u64));
+    let saved = save_page(args, &options, &reports, exit, console);
     match args.output.form() {
         OutputForm::Json => {
             let document = document::Document {
@@ -164,10 +167,7 @@ pub(crate) fn run_sources(
     }
     kept?;
     saved?;
-    let failed = RunStatus::Failed.count(&reports);
-    Ok(Exit::failed_if(failed as u64)
-        .max(Exit::interrupted_if(is_interrupted))
-        .max(Exit::bad_input_if(unreadable as u64)))
+    Ok(exit)
 }
 
 /// Writes the page of `--report`.
@@ -175,14 +175,14 @@ fn save_page(
     args: &RunArgs,
     options: &Options,
     reports: &[RunReport],
-    unreadable: usize,
+    exit: Exit,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let Some(file) = &args.report else {
         return Ok(());
     };
     // A page without the unreadable scenario would look complete, and block the next attempt.
-    if unreadable > 0 {
+    if exit == Exit::BadInput {
         writeln!(
             console.err,
             "--report is not written, because a scenario cannot be read"
@@ -194,7 +194,16 @@ fn save_page(
         || options.wire.is_some()
         || options.quirks != engine::run::Quirks::default();
     let typed = is_changed.then(|| console.typed.clone());
+    let failures = reports.iter().flat_map(|report| {
+        let failed = report
+            .schedules
+            .iter()
+            .flat_map(|others| others.failed.first());
+        failed.map(|(seed, _)| format!("{} fails with --schedule {seed}", report.source.name))
+    });
+    let verdict = args.seeds.and(viewed::verdict(exit, failures.collect()));
     let page = viewed::PageOptions {
+        verdict: verdict.as_ref(),
         typed: typed.as_deref(),
         secrets: json::Secrets::shown_if(args.show_secrets),
         ..viewed::PageOptions::PLAIN

@@ -124,6 +124,11 @@ pub(crate) fn run_with(
     }
     let mut rows: Vec<(SweepEnding, Ended<'_>)> = rows.into_iter().collect();
     rows.sort_by_key(|(ending, row)| (*ending != SweepEnding::Held, std::cmp::Reverse(row.count)));
+    let is_interrupted = rows.iter().map(|(_, row)| row.count).sum::<usize>() < points.len();
+    let failed = rows
+        .iter()
+        .filter(|(ending, _)| *ending != SweepEnding::Held);
+    let exit = Exit::failed_if(failed.count() as u64).max(Exit::interrupted_if(is_interrupted));
     // If something cannot be written, the results are printed first.
     let written = args
         .write
@@ -131,7 +136,9 @@ pub(crate) fn run_with(
         .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(&source, &sweep, &rows)?;
+        let verdict = viewed::verdict(exit, Vec::new());
         let page = viewed::PageOptions {
+            verdict: verdict.as_ref(),
             typed: Some(&console.typed),
             secrets,
             ..viewed::PageOptions::PLAIN
@@ -139,7 +146,6 @@ pub(crate) fn run_with(
         page.save(file, &reports)
             .map(|access| access.warn(file, console))
     });
-    let is_interrupted = rows.iter().map(|(_, row)| row.count).sum::<usize>() < points.len();
     match args.output.form() {
         OutputForm::Json => {
             let mut document = document(&source, &sweep, &rows);
@@ -149,12 +155,7 @@ pub(crate) fn run_with(
         OutputForm::Text => print(console, &source, &sweep, &rows, points.len())?,
     }
     written.and(saved)?;
-    let held = rows.iter().all(|(ending, _)| *ending == SweepEnding::Held);
-    Ok(match held {
-        false => Exit::Failed,
-        true if is_interrupted => Exit::Interrupted,
-        true => Exit::Held,
-    })
+    Ok(exit)
 }
 
 /// The run with a fault at each point, in their order; nothing for those that Ctrl-C ended.

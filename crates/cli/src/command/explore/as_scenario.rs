@@ -11,7 +11,7 @@ use super::arguments::ExploreArgs;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, keep, viewed};
 use files::scenarios::{ScenarioText, write_new};
-use terminal::{CommandError, Console, Diagnosis};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Runs a seed once more, as a scenario, and writes and keeps what was asked for.
 pub(super) fn report(
@@ -36,12 +36,19 @@ pub(super) fn report(
 pub(super) fn save_page(
     path: &Path,
     runs: &[RunReport],
+    exit: Exit,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     if runs.is_empty() {
         writeln!(console.err, "no seed ran, so --report writes no page")?;
     } else {
-        viewed::save(path, runs, &[], Some(&console.typed))?;
+        let verdict = viewed::verdict(exit, Vec::new());
+        let page = viewed::PageOptions {
+            verdict: verdict.as_ref(),
+            typed: Some(&console.typed),
+            ..viewed::PageOptions::PLAIN
+        };
+        page.save(path, runs)?;
     }
     Ok(())
 }

@@ -35,12 +35,13 @@ pub(super) fn conclude(
     )?;
     let kept = kept?;
     noted?;
+    let exit = Exit::failed_if(summary.failed + earlier.len() as u64)
+        .max(Exit::interrupted_if(ended == Ended::Interrupted));
     if let Some(path) = args.report_of_several() {
         let runs = failures::runs_to_show(args, campaign, summary, kept, runner)?;
-        as_scenario::save_page(path, &runs, console)?;
+        as_scenario::save_page(path, &runs, exit, console)?;
     }
-    let exit = Exit::failed_if(summary.failed + earlier.len() as u64);
-    Ok(exit.max(Exit::interrupted_if(ended == Ended::Interrupted)))
+    Ok(exit)
 }
 
 fn print(

@@ -3,12 +3,12 @@
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-use viewer::{Embedding, Grid, Recording, Report, Verdict};
+use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
 
 use super::report::RunReport;
 use files::json::Secrets;
 use files::new_folder::{Access, not_completed};
-use terminal::Diagnosis;
+use terminal::{Diagnosis, Exit};
 
 /// The name of the page in a folder of scenarios.
 pub(crate) const PAGE_NAME: &str = "report.html";
@@ -28,6 +28,16 @@ pub(crate) fn save(
     }
     .save(path, reports)
     .map(drop)
+}
+
+/// The top of a page that shows only some runs of a command. All of these can have passed although the command did not.
+pub(crate) fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
+    let verdict = match exit {
+        Exit::Held => return None,
+        Exit::Interrupted => Verdict::new(Status::Warning, "interrupted before the last run"),
+        _ => Verdict::new(Status::Failed, "some runs failed"),
+    };
+    Some(verdict.details(details))
 }
 
 /// What a page has besides its runs.

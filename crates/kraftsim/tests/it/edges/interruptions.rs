@@ -160,6 +160,33 @@ mod signals {
     }
 
     #[test]
+    fn a_page_has_the_result_of_its_command() {
+        let work = Work::new();
+        let start = "controllers 1 2 3\nformat all\nstart all\nrun until active within 10s\n";
+        work.write("a.scenario", start);
+        work.write("luck.scenario", &format!("{start}expect leader 1\n"));
+        work.succeeds("run a.scenario --bless");
+        work.run("run luck.scenario --bless");
+        let has_result = |page: &str, class: &str| {
+            work.read(page)
+                .contains(&format!("<section id=\"result\" class=\"{class}\""))
+        };
+        work.run("run luck.scenario --seeds 9 --report luck.html");
+        assert!(has_result("luck.html", "failed"));
+        for (command, page) in [
+            ("run a.scenario --seeds 1000000", "run.html"),
+            ("sweep a.scenario", "sweep.html"),
+            (
+                "explore --profile tiny --kafka 4.4.0 --seeds 1..1000000 --new-only",
+                "explore.html",
+            ),
+        ] {
+            interrupted(&work, &format!("{command} --report {page}"));
+            assert!(has_result(page, "warning"), "{command}");
+        }
+    }
+
+    #[test]
     fn progress_files_are_continued() {
         let work = Work::new();
         let explore = "explore --profile tiny --kafka 4.4.0 --seeds 1..1000000 --new-only";
