@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use determinism::java::{ConcurrentTable, hash_string};
 
-use raft_log::{Corrupt, quoted};
+use raft_log::Corrupt;
 
 /// A properties file with all its bytes. Without changes, it is written exactly as it was read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -265,7 +265,8 @@ fn unescape(file: &str, characters: &[Character]) -> Result<String, Corrupt> {
                     .flatten();
                 let Some(unit) = unit else {
                     let expected = "four hex digits after \\u";
-                    let found = quoted(&digits);
+                    // They may be a part of a password.
+                    let found = "other characters";
                     return Err(Corrupt::invalid(file, position as u64 + 1, expected, found));
                 };
                 at += 4;
@@ -379,7 +380,10 @@ mod tests {
     #[test]
     fn a_bad_escape_is_placed() {
         let error = Properties::parse("p", &Bytes::from_static(b"x=1\na=\\u12")).unwrap_err();
-        assert_eq!((error.position, error.found.as_str()), (8, "`12`"));
+        assert_eq!(
+            (error.position, error.found.as_str()),
+            (8, "other characters")
+        );
     }
 
     #[test]

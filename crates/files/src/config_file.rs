@@ -31,7 +31,6 @@ pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
     Properties::parse(&shown, &bytes).map_err(|corrupt| {
         Diagnosis::new("the configuration is no Java properties file")
             .at(shown.clone())
-            // The wrong bytes may be a part of a password.
             .expected(format!("{} at byte {}", corrupt.expected, corrupt.position))
     })
 }

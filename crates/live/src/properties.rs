@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use config::{ServerConfig, whole_number};
 use releases::topic_configs::TopicConfig;
-use releases::{Definitions, is_known_key, may_be_secret};
+use releases::{Definitions, is_known_key, may_be_secret, may_name};
 
 use crate::limits::{MAX_IDLE, MAX_REQUEST_BYTES};
 use crate::network::PLUG_INS;
@@ -114,7 +114,6 @@ pub struct IgnoredProperties {
 impl IgnoredProperties {
     /// Every property that the node is not known to honour.
     pub fn of(config: &ServerConfig) -> Self {
-        let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
         let is_secret = |key: &String| is_known_key(key) && may_be_secret(key);
         let has_secret = config.lines.keys().any(is_secret);
         let mut ignored = Self::default();
@@ -124,9 +123,7 @@ impl IgnoredProperties {
             .filter(|(key, _)| !is_honoured(config, key))
         {
             let has_value = !value.trim_matches('=').is_empty();
-            if is_known_key(key)
-                || (!has_secret && has_value && key.contains('.') && key.chars().all(is_plain))
-            {
+            if may_name(key, has_secret || !has_value) {
                 ignored.names.push(key.clone());
             } else {
                 ignored.unnamed += 1;

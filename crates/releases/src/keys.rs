@@ -75,6 +75,14 @@ pub fn may_be_secret(key: &str) -> bool {
     !is_public
 }
 
+/// Whether a key of a properties file may be printed. If a line of a password lacks its backslash, the next line is read as a key, so
+/// an unknown key is shown only if it looks like one, and if the file has no secret.
+#[doc(hidden)]
+pub fn may_name(key: &str, is_beside_secret: bool) -> bool {
+    let is_in_name = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
+    is_known_key(key) || (!is_beside_secret && key.contains('.') && key.chars().all(is_in_name))
+}
+
 /// The first release that no longer defines `key`, if an earlier one did and `release` does not.
 pub fn removed_in(key: &str, release: Release) -> Option<Release> {
     let older = Release::ALL.into_iter().filter(|older| *older <= release);

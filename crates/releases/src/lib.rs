@@ -57,7 +57,7 @@ pub use client::ClientForms;
 pub use config::ConfigRules;
 pub use controller::ControllerRules;
 pub use definitions::Definitions;
-pub use keys::{is_known_key, known_keys, may_be_secret, of_listener};
+pub use keys::{is_known_key, known_keys, may_be_secret, may_name, of_listener};
 pub use listener::ListenerRules;
 pub use loader::LoaderRules;
 pub use mutant::{Mutant, Mutants};

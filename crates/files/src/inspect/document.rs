@@ -5,7 +5,7 @@ use config::properties::Properties;
 use raft_log::Corrupt;
 use raft_log::Damage;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
-use releases::is_known_key;
+use releases::may_name;
 use scenario::is_secret;
 use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value, json};
@@ -191,11 +191,7 @@ fn properties(found: &Properties, secrets: Secrets) -> Value {
         if secrets == Secrets::Shown || !(is_secret(key, value) || has_joined_line(key, value)) {
             return (key.to_owned(), json!(value));
         }
-        // If a line of a PEM key or a JAAS entry lacks its backslash, the next line is read as a property.
-        let is_in_name = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
-        let key = if is_known_key(key)
-            || !has_secret && key.contains('.') && key.chars().all(is_in_name)
-        {
+        let key = if may_name(key, has_secret) {
             key.to_owned()
         } else {
             unnamed += 1;

@@ -62,13 +62,7 @@ fn fill(report: &mut FileReport, content: &Bytes) {
         FileKind::MetaProperties => {
             MetaProperties::parse(&path, content).map(Content::MetaProperties)
         }
-        FileKind::Properties => Properties::parse(&path, content)
-            .map(Content::Properties)
-            .map_err(|mut damage| {
-                // The wrong bytes may be a part of a password.
-                "other characters".clone_into(&mut damage.found);
-                damage
-            }),
+        FileKind::Properties => Properties::parse(&path, content).map(Content::Properties),
         FileKind::Text => text(&path, content),
     };
     match read {
