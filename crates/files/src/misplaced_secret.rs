@@ -53,29 +53,41 @@ pub(crate) fn shown_name(name: &str) -> String {
     format!("{key}{mask}")
 }
 
-/// Whether the value of a property that is no secret contains the line of one.
-pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
+/// Whether a text ends in a name such as `DB_PASSWORD` that follows a blank.
+fn ends_in_secret_name(text: &str) -> bool {
+    let name = text
+        .rsplit_once(char::is_whitespace)
+        .map(|(_, name)| as_key(name));
+    name.is_some_and(|name| name.contains("password") || name.contains("secret"))
+}
+
+/// Whether a value contains the line of a secret.
+pub(crate) fn has_secret_line(value: &str) -> bool {
     // In the reference to a config provider, a colon follows a path.
     let separators: &[char] = if value.contains("${") {
         &['=']
     } else {
-        &['=', ':']
+        &['=', ':', ' ', '\t']
     };
-    let rest = end_of_secret_key(value).map(|end| value[end..].trim_start());
-    let has_line = rest.is_some_and(|rest| rest.starts_with(separators))
-        || value
-            .split_terminator('=')
-            .rev()
-            .skip(1)
-            .any(ends_in_misspelt_key);
-    has_line && !may_be_secret(key)
+    let rest = end_of_secret_key(value).map(|end| value[end..].trim_end());
+    let mut before_signs = value.split_terminator('=').rev().skip(1);
+    rest.is_some_and(|rest| rest.starts_with(separators) || rest.trim_start().starts_with('='))
+        || before_signs.any(|text| ends_in_misspelt_key(text) || ends_in_secret_name(text))
+}
+
+/// Whether the value of a property that is no secret contains the line of one.
+pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
+    has_secret_line(value) && !may_be_secret(key)
 }
 
 /// Refuses joined lines, because paths, addresses and errors would repeat the value.
 pub(crate) fn check_joined_lines<'a>(
     mut lines: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Diagnosis> {
-    match lines.find(|(key, value)| has_joined_line(key, value)) {
+    let joined = lines.find(|(key, value)| {
+        has_joined_line(key, value) || (key.ends_with("CLUSTER_ID") && has_secret_line(value))
+    });
+    match joined {
         None => Ok(()),
         Some((key, _)) => Err(Diagnosis::new(format!(
             "the value of {key} contains the line of a secret"

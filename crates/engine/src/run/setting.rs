@@ -356,7 +356,8 @@ impl Setting {
         let lines = self.properties_of(node);
         let server = self.parsed(release, lines).map_err(|error| {
             let error = error.to_string();
-            let what = format!("node {node} cannot be configured: {error}");
+            let shown = scenario::secrets::output_without_secrets(&error);
+            let what = format!("node {node} cannot be configured: {shown}");
             Problem::new(self.blamed(node, &error), what)
         })?;
         if !server.has_role(ProcessRole::Controller) && !self.brokers.contains(&node) {

@@ -48,7 +48,11 @@ pub(super) fn accepted(
     source: &mut NodeSource,
     releases: &[Rules],
 ) -> Result<ServerConfig, Diagnosis> {
-    check_joined_lines(source.lines.iter()).map_err(|error| error.at(source.file.clone()))?;
+    let variables = source.service().into_iter();
+    let variables = variables.flat_map(|service| &service.environment.variables);
+    let variables = variables.map(|(name, variable)| (name.as_str(), variable.value.as_str()));
+    check_joined_lines(source.lines.iter().chain(variables))
+        .map_err(|error| error.at(source.file.clone()))?;
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
     let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
     let is_unknown = |key: &str| {

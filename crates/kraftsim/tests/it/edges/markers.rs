@@ -293,6 +293,21 @@ fn mistyped_lines() {
         (
             "a.env",
             &variables,
+            "CLUSTER_ID=\"a KAFKA_SSL_KEY_PASSWORD=ZQXJ\"",
+        ),
+        (
+            "a.env",
+            &variables,
+            "KAFKA_NUM_IO_THREADS=\"8 DB_PASSWORD=ZQXJ\"",
+        ),
+        (
+            "a.properties",
+            &properties,
+            "log.dirs=d ssl.key.password ZQXJ",
+        ),
+        (
+            "a.env",
+            &variables,
             "KAFKA_NUM_IO_THREADS=\"8 KAFKA_SSL_KEY_PASSWORD=ZQXJ\"",
         ),
     ] {
@@ -327,4 +342,17 @@ fn a_credential_behind_another_option() {
         assert!(!output.status.success(), "{option}");
         assert_eq!(found(&[output.stdout, output.stderr].concat(), 3), None);
     }
+}
+
+#[test]
+fn a_joined_line_in_a_scenario() {
+    let work = Work::new();
+    let set = "set num.io.threads \"8 ssl.key.password=ZQXJ\"";
+    work.write(
+        "a.scenario",
+        &format!("controllers 1\n{set}\nformat 1\nstart 1\n"),
+    );
+    let output = work.run("run a.scenario");
+    assert_eq!(output.status.code(), Some(2));
+    assert_eq!(found(&[output.stdout, output.stderr].concat(), 3), None);
 }
