@@ -198,7 +198,7 @@ fn save_page(
         let failed = report
             .schedules
             .iter()
-            .flat_map(|others| others.failed.first());
+            .filter_map(|others| others.failed.first());
         failed.map(|(seed, _)| format!("{} fails with --schedule {seed}", report.source.name))
     });
     let verdict = args.seeds.and(viewed::verdict(exit, failures.collect()));
