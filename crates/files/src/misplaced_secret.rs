@@ -62,7 +62,7 @@ fn ends_in_secret_name(text: &str) -> bool {
 }
 
 /// Whether a value contains the line of a secret.
-pub(crate) fn has_secret_line(value: &str) -> bool {
+fn has_secret_line(value: &str) -> bool {
     // In the reference to a config provider, a colon follows a path.
     let separators: &[char] = if value.contains("${") {
         &['=']
@@ -71,23 +71,23 @@ pub(crate) fn has_secret_line(value: &str) -> bool {
     };
     let rest = end_of_secret_key(value).map(|end| value[end..].trim_end());
     let mut before_signs = value.split_terminator('=').rev().skip(1);
-    rest.is_some_and(|rest| rest.starts_with(separators) || rest.trim_start().starts_with('='))
-        || before_signs.any(|text| ends_in_misspelt_key(text) || ends_in_secret_name(text))
+    rest.is_some_and(|rest| {
+        rest.starts_with(separators) || rest.trim_start().starts_with(separators)
+    }) || before_signs.any(|text| ends_in_misspelt_key(text) || ends_in_secret_name(text))
 }
 
 /// Whether the value of a property that is no secret contains the line of one.
 pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
-    has_secret_line(value) && !may_be_secret(key)
+    !may_be_secret(key) && has_secret_line(value)
 }
 
 /// Refuses joined lines, because paths, addresses and errors would repeat the value.
 pub(crate) fn check_joined_lines<'a>(
     mut lines: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Diagnosis> {
-    let joined = lines.find(|(key, value)| {
-        has_joined_line(key, value) || (key.ends_with("CLUSTER_ID") && has_secret_line(value))
-    });
-    match joined {
+    // An image's cluster id is no property, but errors repeat it too.
+    let is_printed = |key: &str| !may_be_secret(key) || key.ends_with("CLUSTER_ID");
+    match lines.find(|(key, value)| is_printed(key) && has_secret_line(value)) {
         None => Ok(()),
         Some((key, _)) => Err(Diagnosis::new(format!(
             "the value of {key} contains the line of a secret"

@@ -8,8 +8,7 @@ use engine::playback::Options;
 use scenario::action::Declaration;
 use scenario::{VERSION, versioned};
 
-use super::run::report::RunReport;
-use super::run::report::RunStatus;
+use super::run::report::{RunReport, RunStatus};
 use super::run::{page, report};
 use files::new_folder::replace_file;
 use files::scenarios;

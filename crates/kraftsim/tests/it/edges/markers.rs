@@ -286,6 +286,11 @@ fn mistyped_lines() {
             &properties,
             "num.io.threads=8ssl.kye.password=ZQXJ",
         ),
+        (
+            "a.properties",
+            &properties,
+            "num.io.threads=8 ssl.key.password\\n:ZQXJ",
+        ),
         ("a.yml", &service, "      KAFKA_SSL_KEY_PASSWORD:ZQXJ: WVKY"),
         ("a.properties", &properties, "ssl.key.password=\nZQXJ.a"),
         ("a.env", &variables, "KAFKA_SSL_KEY_PASSWORD=\nZQXJ=="),
