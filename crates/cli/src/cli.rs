@@ -21,7 +21,8 @@ use terminal::{CommandError, Console, Exit};
 )]
 #[command(
     after_help = "Exit status: 0 success; 1 a violation, a failed expectation, damage or a refused format; 2 bad usage or \
-                        input, or input that could not be read completely; 130 interrupted."
+                        input, or input that could not be read completely; 130 interrupted. A command without a partial result is \
+                        ended by the signal itself."
 )]
 pub struct Cli {
     /// What to do.
