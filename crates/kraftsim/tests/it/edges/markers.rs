@@ -321,7 +321,7 @@ fn mistyped_lines() {
         for command in [
             &format!("{rehearse} -v -c"),
             &format!("{rehearse} --json -c"),
-            "info -c",
+            "info --kafka 4.4.0 -c",
             "inspect",
         ]
         .into_iter()
