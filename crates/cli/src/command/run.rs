@@ -201,12 +201,10 @@ fn save_page(
             .filter_map(|others| others.failed.first());
         failed.map(|(seed, _)| format!("{} fails with --schedule {seed}", report.source.name))
     });
-    let verdict = args.seeds.and(viewed::verdict(exit, failures.collect()));
     let page = viewed::PageOptions {
-        verdict: verdict.as_ref(),
         typed: typed.as_deref(),
         secrets: json::Secrets::shown_if(args.show_secrets),
-        ..viewed::PageOptions::PLAIN
+        ..viewed::PageOptions::new(exit, failures.collect())
     };
     page.save(file, reports)?.warn(file, console);
     Ok(())

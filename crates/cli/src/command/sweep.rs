@@ -28,7 +28,7 @@ Each run has one fault: a process crashes just before a disk operation and start
 Runs that end in the same way share a row: the number of these runs, and how they end. `held` means that every expectation and \
 every invariant held. Below each other row stand the first run that ends so, and the commands that repeat it: add them to the \
 scenario before its first `start`, or let --write do it. The rarest ending comes last.\n\n\
-Exit status: 0 every run held; 1 some did not; 2 the scenario cannot be read, or bad usage; 130 interrupted.";
+Exit status: 0 every run held, the one without a fault too; 1 some did not; 2 the scenario cannot be read, or bad usage; 130 interrupted.";
 
 /// The kinds of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -125,9 +125,9 @@ pub(crate) fn run_with(
     let mut rows: Vec<(SweepEnding, Ended<'_>)> = rows.into_iter().collect();
     rows.sort_by_key(|(ending, row)| (*ending != SweepEnding::Held, std::cmp::Reverse(row.count)));
     let is_interrupted = rows.iter().map(|(_, row)| row.count).sum::<usize>() < points.len();
-    let failed = rows
-        .iter()
-        .filter(|(ending, _)| *ending != SweepEnding::Held);
+    let endings = rows.iter().map(|(ending, _)| ending);
+    let failed = endings.chain([&sweep.without.ending]);
+    let failed = failed.filter(|ending| **ending != SweepEnding::Held);
     let exit = Exit::failed_if(failed.count() as u64).max(Exit::interrupted_if(is_interrupted));
     // If something cannot be written, the results are printed first.
     let written = args
@@ -136,12 +136,11 @@ pub(crate) fn run_with(
         .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(&source, &sweep, &rows)?;
-        let verdict = viewed::verdict(exit, Vec::new());
+        let details = failure_without_fault(&sweep).into_iter().collect();
         let page = viewed::PageOptions {
-            verdict: verdict.as_ref(),
             typed: Some(&console.typed),
             secrets,
-            ..viewed::PageOptions::PLAIN
+            ..viewed::PageOptions::new(exit, details)
         };
         page.save(file, &reports)
             .map(|access| access.warn(file, console))
@@ -150,6 +149,7 @@ pub(crate) fn run_with(
         OutputForm::Json => {
             let mut document = document(&source, &sweep, &rows);
             document["interrupted"] = is_interrupted.into();
+            document["passed"] = (exit == Exit::Held).into();
             files::json::print(console, &document)?;
         }
         OutputForm::Text => print(console, &source, &sweep, &rows, points.len())?,
@@ -169,6 +169,11 @@ fn run_each(sweep: &Sweep<'_>, points: &[&SweepPoint], jobs: &Jobs) -> Vec<Optio
     }
     progress.finish_and_clear();
     runs
+}
+
+fn failure_without_fault(sweep: &Sweep<'_>) -> Option<String> {
+    (sweep.without.ending != SweepEnding::Held)
+        .then(|| format!("without a fault: {}", visible(&sweep.without.text)))
 }
 
 fn refused(console: &mut Console, said: &LocatedProblem) -> Result<Exit, CommandError> {
@@ -193,8 +198,7 @@ fn print(
     };
     let heading = format!("{}: {runs} with one fault each", visible(&source.name));
     writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
-    if sweep.without.ending != SweepEnding::Held {
-        let line = format!("without a fault: {}", visible(&sweep.without.text));
+    if let Some(line) = failure_without_fault(sweep) {
         writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
     }
     for (ending, row) in rows {

@@ -8,23 +8,37 @@ use engine::playback::Options;
 use scenario::action::Declaration;
 
 use super::arguments::ExploreArgs;
-use crate::command::run::report::RunReport;
+use crate::command::run::report::{RunReport, RunStatus};
 use crate::command::run::{self, keep, viewed};
 use files::scenarios::{ScenarioText, write_new};
 use terminal::{CommandError, Console, Diagnosis, Exit};
+
+const UNSTATED_FAILURE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
 
 /// Runs a seed once more, as a scenario, and writes and keeps what was asked for.
 pub(super) fn report(
     args: &ExploreArgs,
     outcome: &Replay,
+    exit: Exit,
     typed: &[String],
 ) -> Result<RunReport, Diagnosis> {
     let report = run_as_scenario(args, outcome)?;
+    // The checks of an upgrade lie outside of its scenario, which can pass although the seed failed.
+    let is_hidden = exit == Exit::Failed && report.status() != RunStatus::Failed;
     if let Some(path) = &args.write {
-        write_new(path, &report.blessed(), "--write")?;
+        let mut text = report.blessed();
+        if is_hidden {
+            text.push_str(UNSTATED_FAILURE);
+        }
+        write_new(path, &text, "--write")?;
     }
     if let Some(path) = &args.report {
-        viewed::save(path, std::slice::from_ref(&report), &[], Some(typed))?;
+        let details = outcome.description.lines().filter(|_| is_hidden);
+        let page = viewed::PageOptions {
+            typed: Some(typed),
+            ..viewed::PageOptions::new(exit, details.map(str::to_owned).collect())
+        };
+        page.save(path, std::slice::from_ref(&report))?;
     }
     if let Some(dir) = &args.keep {
         keep::keep(std::slice::from_ref(&report), dir)?;
@@ -42,11 +56,9 @@ pub(super) fn save_page(
     if runs.is_empty() {
         writeln!(console.err, "no seed ran, so --report writes no page")?;
     } else {
-        let verdict = viewed::verdict(exit, Vec::new());
         let page = viewed::PageOptions {
-            verdict: verdict.as_ref(),
             typed: Some(&console.typed),
-            ..viewed::PageOptions::PLAIN
+            ..viewed::PageOptions::new(exit, Vec::new())
         };
         page.save(path, runs)?;
     }

@@ -13,7 +13,7 @@ use super::arguments::ExploreArgs;
 use super::as_scenario;
 use super::page::MAX_PRINTED;
 use crate::command::run::report::{RunReport, cause_words};
-use crate::command::run::viewed::{PAGE_NAME, page};
+use crate::command::run::viewed::{PAGE_NAME, PageOptions};
 use crate::command::shrink::{Shrinking, report_of};
 use campaign::{Campaign, DistinctFailure, Runner, Summary};
 use engine::describe::shell;
@@ -268,7 +268,8 @@ fn write_files(
         folder.file("original.scenario", original.blessed().as_bytes())?;
         folder.file(SHRUNK_NAME, versioned(&shrunk.blessed()).as_bytes())?;
         folder.file("events.txt", events(shrunk).as_bytes())?;
-        folder.file(PAGE_NAME, &page(std::slice::from_ref(shrunk)))?;
+        let page = PageOptions::new(terminal::Exit::Failed, Vec::new());
+        folder.file(PAGE_NAME, &page.render(std::slice::from_ref(shrunk)))?;
         folder.file(SUMMARY_NAME, format!("{summary:#}\n").as_bytes())
     })
 }

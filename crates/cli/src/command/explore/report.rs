@@ -35,13 +35,17 @@ pub(super) fn conclude(
     )?;
     let kept = kept?;
     noted?;
-    let exit = Exit::failed_if(summary.failed + earlier.len() as u64)
-        .max(Exit::interrupted_if(ended == Ended::Interrupted));
+    let exit = exit(summary, ended, earlier);
     if let Some(path) = args.report_of_several() {
         let runs = failures::runs_to_show(args, campaign, summary, kept, runner)?;
         as_scenario::save_page(path, &runs, exit, console)?;
     }
     Ok(exit)
+}
+
+fn exit(summary: &Summary, ended: Ended, earlier: &[Seeds]) -> Exit {
+    Exit::failed_if(summary.failed + earlier.len() as u64)
+        .max(Exit::interrupted_if(ended == Ended::Interrupted))
 }
 
 fn print(
@@ -58,9 +62,10 @@ fn print(
         .last_seed()
         .filter(|_| is_shown)
         .map(|seed| campaign.replay(seed));
+    let exit = exit(summary, ended, earlier);
     let report = one.as_ref().filter(|_| args.shows_one_seed());
     let report = report
-        .map(|replay| as_scenario::report(args, replay, &console.typed))
+        .map(|replay| as_scenario::report(args, replay, exit, &console.typed))
         .transpose()?;
     let traced = report.as_ref().filter(|_| args.trace.is_on());
     let is_upgrade = args.profile == SeedKind::UpgradePath;
@@ -71,8 +76,7 @@ fn print(
             document::document(args, summary, ended)
         };
         document["failed_earlier"] = json!(earlier);
-        document["passed"] =
-            (summary.failed == 0 && earlier.is_empty() && ended != Ended::Interrupted).into();
+        document["passed"] = (exit == Exit::Held).into();
         document["distinct"] = failures.iter().map(KeptFailure::document).collect();
         document["coverage"] = coverage::document(summary, ledger.to_reach());
         if let Some(report) = traced {

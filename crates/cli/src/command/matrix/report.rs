@@ -65,7 +65,12 @@ pub(super) fn save(path: &Path, matrix: &Matrix, typed: &[String]) -> Result<(),
             .collect(),
     });
     let grids: Vec<Grid> = grids.collect();
-    viewed::save(path, &reports?, &grids, Some(typed))
+    let page = viewed::PageOptions {
+        grids: &grids,
+        typed: Some(typed),
+        ..viewed::PageOptions::new(terminal::Exit::Held, Vec::new())
+    };
+    page.save(path, &reports?).map(drop)
 }
 
 fn newest() -> Vec<Release> {

@@ -38,7 +38,7 @@ pub(super) struct Page<'a> {
 impl Page<'_> {
     fn options<'a>(&'a self, verdict: &'a viewer::Verdict) -> PageOptions<'a> {
         PageOptions {
-            verdict: Some(verdict),
+            verdict: Some(verdict.clone()),
             grids: &[],
             typed: Some(self.typed),
             secrets: self.secrets,

@@ -57,8 +57,12 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
         &mut sources.iter().map(|one| one.chars().count()),
         "bootstrap source",
     );
+    let verdict_width = match RunStatus::Interrupted.count(reports) {
+        0 => "verdict".len(),
+        _ => "interrupted".len(),
+    };
     let heading = format!(
-        "{:<name_width$}  {:<7}  {:<source_width$}  {}",
+        "{:<name_width$}  {:<verdict_width$}  {:<source_width$}  {}",
         "scenario", "verdict", "bootstrap source", "what it shows"
     );
     writeln!(
@@ -73,7 +77,7 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
             RunStatus::Failed if report.only_output_differs() => (Tone::Bad, "OUTPUT"),
             RunStatus::Failed => (Tone::Bad, "FAILED"),
         };
-        let verdict = console.paint(tone, &format!("{word:<7}"));
+        let verdict = console.paint(tone, &format!("{word:<verdict_width$}"));
         let title = visible(report.outcome.title.as_deref().unwrap_or(""));
         let name = visible(&report.source.name);
         let line = format!("{name:<name_width$}  {verdict}  {source:<source_width$}  {title}");

@@ -13,25 +13,8 @@ use terminal::{Diagnosis, Exit};
 /// The name of the page in a folder of scenarios.
 pub(crate) const PAGE_NAME: &str = "report.html";
 
-/// Makes a file with a page that shows these runs, and tables that lead to them. `typed` is the command line that made the runs; `None` if
-/// their scenario files say everything.
-pub(crate) fn save(
-    path: &Path,
-    reports: &[RunReport],
-    grids: &[Grid],
-    typed: Option<&[String]>,
-) -> Result<(), Diagnosis> {
-    PageOptions {
-        grids,
-        typed,
-        ..PageOptions::PLAIN
-    }
-    .save(path, reports)
-    .map(drop)
-}
-
 /// The top of a page that shows only some runs of a command. All of these can have passed although the command did not.
-pub(crate) fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
+fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
     let verdict = match exit {
         Exit::Held => return None,
         Exit::Interrupted => Verdict::new(Status::Warning, "interrupted before the last run"),
@@ -42,19 +25,23 @@ pub(crate) fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
 
 /// What a page has besides its runs.
 pub(crate) struct PageOptions<'a> {
-    pub(crate) verdict: Option<&'a Verdict>,
+    pub(crate) verdict: Option<Verdict>,
     pub(crate) grids: &'a [Grid],
+    /// The command line that made the runs; `None` if their scenario files say everything.
     pub(crate) typed: Option<&'a [String]>,
     pub(crate) secrets: Secrets,
 }
 
 impl PageOptions<'_> {
-    pub(crate) const PLAIN: PageOptions<'static> = PageOptions {
-        verdict: None,
-        grids: &[],
-        typed: None,
-        secrets: Secrets::Redacted,
-    };
+    /// Every page begins with the result of its command, so that none looks better than the exit status.
+    pub(crate) fn new(exit: Exit, details: Vec<String>) -> Self {
+        PageOptions {
+            verdict: verdict(exit, details),
+            grids: &[],
+            typed: None,
+            secrets: Secrets::Redacted,
+        }
+    }
 
     /// Makes the file of `--report`, and returns who may read it.
     pub(crate) fn save(&self, path: &Path, reports: &[RunReport]) -> Result<Access, Diagnosis> {
@@ -104,11 +91,6 @@ fn repeated(typed: &[String]) -> String {
     shlex::try_join(words).expect("an argument has no NUL byte")
 }
 
-/// A page that shows these runs.
-pub(crate) fn page(reports: &[RunReport]) -> Vec<u8> {
-    PageOptions::PLAIN.render(reports)
-}
-
 fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>) -> io::Result<()> {
     let texts = reports.iter().map(|report| match options.secrets {
         Secrets::Shown => report.source.text.clone(),
@@ -126,7 +108,7 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>)
     let recordings: Vec<Recording<'_>> = recordings.collect();
     let made_by = options.typed.map(repeated);
     let mut report = Report::default();
-    report.verdict = options.verdict;
+    report.verdict = options.verdict.as_ref();
     report.grids = options.grids;
     report.made_by = made_by.as_deref();
     if options.secrets == Secrets::Shown {

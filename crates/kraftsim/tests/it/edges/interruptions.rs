@@ -151,12 +151,14 @@ mod signals {
         let work = Work::new();
         work.format("", "");
         let rehearse = "rehearse -c server.properties --on 4.4.0 --seeds 10000 --jobs 1";
-        let status = terminated(&work, &format!("{rehearse} --junit"), true);
-        let report = work.read("stdout");
-        assert_eq!(status.code(), Some(130));
-        // A busy machine may not finish the first run, and then there is no report.
-        let has_error = report.contains("failures=\"0\" errors=\"1\"");
-        assert!(has_error || report.is_empty(), "{report}");
+        // There is no report if the signal comes before the end of the first run.
+        let reports = (0..20).map(|_| {
+            let status = terminated(&work, &format!("{rehearse} --junit"), true);
+            assert_eq!(status.code(), Some(130));
+            work.read("stdout")
+        });
+        let report = { reports }.find(|report| !report.is_empty()).unwrap();
+        assert!(report.contains("failures=\"0\" errors=\"1\""), "{report}");
     }
 
     #[test]
@@ -173,6 +175,20 @@ mod signals {
         };
         work.run("run luck.scenario --seeds 9 --report luck.html");
         assert!(has_result("luck.html", "failed"));
+        let alive = "controllers 1\nformat 1\nstart 1\nrun 30ms\nexpect no running 1\n";
+        work.write("alive.scenario", alive);
+        // No run on these pages fails.
+        for (command, page) in [
+            ("sweep alive.scenario --only crashes", "alive.html"),
+            (
+                "explore --profile upgrade --seeds 1 --with MUTANT-EPOCHS-NOT-NOTED --no-failures",
+                "upgrade.html",
+            ),
+        ] {
+            let output = work.run(&format!("{command} --report {page}"));
+            assert_eq!(output.status.code(), Some(1), "{command}");
+            assert!(has_result(page, "failed"), "{command}");
+        }
         for (command, page) in [
             ("run a.scenario --seeds 1000000", "run.html"),
             ("sweep a.scenario", "sweep.html"),
