@@ -46,6 +46,11 @@ pub enum Cause {
         listener: String,
         claim: &'static str,
     },
+    /// Tiered storage is enabled on a broker that has no plug-in for it.
+    #[error(
+        "remote.log.storage.system.enable is true, but remote.log.storage.manager.class.name is not set"
+    )]
+    RemoteStorageWithoutPlugin,
     /// A static voter has the wildcard address.
     #[error(
         "controller.quorum.voters contains the host 0.0.0.0, which Kafka refuses as not routable"
@@ -128,6 +133,7 @@ impl Cause {
             Cause::MalformedSuperUser => ("malformed-super-user", Exits),
             Cause::UnterminatedJaasConfig { .. } => ("unterminated-jaas-config", Exits),
             Cause::OAuthClaimNotVerified { .. } => ("oauth-claim-not-verified", Exits),
+            Cause::RemoteStorageWithoutPlugin => ("remote-storage-without-plugin", Exits),
             Cause::VoterSetsDiffer { .. } => ("voter-sets-differ", RequestsFail),
             Cause::UnroutableVoter => ("unroutable-voter", Exits),
             Cause::VotersShareAnAddress { .. } => ("voters-share-an-address", RequestsFail),

@@ -7,6 +7,14 @@ use super::lines::{is_unresolved, items, line};
 use super::security::{AUTHORIZER, Channel};
 use crate::{ProcessRole, ServerConfig};
 
+pub(super) const REMOTE_STORAGE_MANAGER: &str = "remote.log.storage.manager.class.name";
+
+pub(super) fn has_remote_storage(config: &ServerConfig) -> bool {
+    let enabled = line(config, "remote.log.storage.system.enable");
+    config.has_role(ProcessRole::Broker)
+        && enabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
+}
+
 /// Each loaded class with the key that names it.
 pub(super) fn loaded(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)> {
     let lines = config.lines.iter().filter(|(key, value)| {
@@ -46,9 +54,8 @@ fn names_classes(config: &ServerConfig, key: &str) -> bool {
         | "group.streams.assignors"
         | "group.share.persister.class.name"
         | "group.share.dlq.manager.class.name" => is_broker,
-        "remote.log.storage.manager.class.name" | "remote.log.metadata.manager.class.name" => {
-            let enabled = line(config, "remote.log.storage.system.enable");
-            is_broker && enabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
+        REMOTE_STORAGE_MANAGER | "remote.log.metadata.manager.class.name" => {
+            has_remote_storage(config)
         }
         _ => false,
     }

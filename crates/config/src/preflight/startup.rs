@@ -27,6 +27,12 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
             causes.push(Cause::AuthorizerNeedsZooKeeper);
         }
     }
+    // `createRemoteStorageManager` in `4.3:storage/…/remote/storage/RemoteLogManager.java` loads the class without a check.
+    if classes::has_remote_storage(config)
+        && line(config, classes::REMOTE_STORAGE_MANAGER).is_none()
+    {
+        causes.push(Cause::RemoteStorageWithoutPlugin);
+    }
     // `4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`.
     if config
         .quorum_voters
