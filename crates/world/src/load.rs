@@ -45,8 +45,8 @@ pub type WantIn<'a> = dyn FnMut(&str, &Candidate) -> Want + 'a;
 /// Copies what a controller reads of the directories of a configuration; `read` is given their paths, and how to know what is
 /// wanted of them.
 ///
-/// Of every other folder, such as a topic's partition, only the name and the `partition.metadata` are kept. Index files
-/// stay out, because a start rebuilds them. `read` may return more directories than it was asked for.
+/// Of every other folder, such as a topic's partition, only the name, `partition.metadata` and the leader epochs are kept.
+/// Index files stay out, because a start rebuilds them. `read` may return more directories than it was asked for.
 pub fn load(
     config: ServerConfig,
     read: impl FnOnce(&[String], &mut WantIn) -> Vec<FoundDirectory>,
@@ -164,7 +164,7 @@ fn other_folder<'a>(found: &Candidate<'a>) -> Option<&'a str> {
 fn want_of_other_folder(found: &Candidate) -> Want {
     match (found.path.split_once('/'), found.kind) {
         (None, _) => Want::Whole,
-        (Some((_, "partition.metadata")), EntryKind::File { size })
+        (Some((_, "partition.metadata" | "leader-epoch-checkpoint")), EntryKind::File { size })
             if size <= MAX_BYTES_OF_OTHERS =>
         {
             Want::File

@@ -23,6 +23,8 @@ pub enum BrokerFault {
         value: String,
         why: String,
     },
+    #[error("{path} is damaged, so the broker cannot load this log directory")]
+    TopicId { path: String },
     /// No log directory is left, or the process was killed at a disk operation.
     #[error("all log directories have failed: {0}")]
     Disk(DiskError),
@@ -32,9 +34,9 @@ impl From<&BrokerFault> for ExitReason {
     fn from(fault: &BrokerFault) -> Self {
         match fault {
             BrokerFault::NotRegistered { .. } => ExitReason::BrokerRegistration,
-            BrokerFault::UnknownFolder { .. } | BrokerFault::DuplicatePartition { .. } => {
-                ExitReason::PartitionFolders
-            }
+            BrokerFault::UnknownFolder { .. }
+            | BrokerFault::DuplicatePartition { .. }
+            | BrokerFault::TopicId { .. } => ExitReason::PartitionFolders,
             BrokerFault::TopicConfig { .. } => ExitReason::TopicConfig,
             BrokerFault::Disk(_) => ExitReason::DiskError,
         }

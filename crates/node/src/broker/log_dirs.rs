@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use disk::{Disk, DiskError, EntryKind, path};
+use disk::{Disk, DiskError, EntryKind, Operation, path};
 use image::MetadataImage;
 use raft_log::file::{read_if_exists, remove_if_exists};
 use raft_log::partition_metadata::{self, PartitionMetadata};
+use raft_log::{Corrupt, Damage};
 use records::{NodeId, Uuid};
 
 use super::fault::BrokerFault;
@@ -135,7 +136,13 @@ impl LogDirs {
     ) -> Result<(), BrokerFault> {
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
-        let id = bytes.and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
+        let id = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
+            // Kafka writes the file atomically. Only here can a crash damage it, and such a folder has no other file.
+            Some(Err(damage)) if disk.list(&folder).map_err(BrokerFault::Disk)?.len() > 1 => {
+                return Err(unreadable_topic_id(file, &damage));
+            }
+            parsed => parsed.and_then(Result::ok),
+        };
         let Some(partition) = id
             .map(|id| (id.topic_id, number))
             .filter(|one| self.has_replica(image, *one))
@@ -281,6 +288,19 @@ impl LogDirs {
         }
         result
     }
+}
+
+/// A malformed line is an I/O error, and a missing line an unchecked exception
+/// (`3.9:storage/…/checkpoint/PartitionMetadataReadBuffer.java`; `loadLogs` in `3.9:core/…/log/LogManager.scala`).
+fn unreadable_topic_id(path: String, damage: &Corrupt) -> BrokerFault {
+    if damage.damage == Damage::Torn {
+        return BrokerFault::TopicId { path };
+    }
+    BrokerFault::Disk(DiskError::Failed {
+        operation: Operation::Read,
+        path,
+        reason: format!("expected {}", damage.expected),
+    })
 }
 
 fn write(disk: &mut dyn Disk, file: &str, content: &Bytes) -> Result<(), DiskError> {
