@@ -149,6 +149,36 @@ pub fn open(
     )))
 }
 
+/// Streams the wanted members of an archive that was read before, with their sizes. It ends quietly at any damage.
+pub(crate) fn stream_members(
+    path: &Path,
+    is_wanted: impl Fn(&str) -> bool,
+    mut read: impl FnMut(&str, u64, &mut dyn Read),
+) -> Option<()> {
+    let Regular { mut file, metadata } = regular::open(path).ok()?;
+    let mut head = Vec::new();
+    (&mut file).take(HEAD_BYTES).read_to_end(&mut head).ok()?;
+    file.rewind().ok()?;
+    let input = match packing(&head)? {
+        Packing::Plain => Input::File(&file, metadata.len()),
+        packing => stream(packing, &file),
+    };
+    // The first reading has applied the limits.
+    let allowance = unpacked::Allowance::new(u64::MAX);
+    let mut archive = tar::Archive::new(unpacked::Unpacked::new(input, &allowance));
+    for entry in archive.entries_with_seek().ok()? {
+        let mut entry = entry.ok()?;
+        if let (name, header::Kind::File { size, sparse: None }) =
+            header::described(&mut entry).ok()?
+            && let Ok(name) = path::below(&name)
+            && is_wanted(&name)
+        {
+            read(&name, size, &mut entry);
+        }
+    }
+    Some(())
+}
+
 /// Reads the requested members of an archive with `size` compressed bytes.
 pub fn read(
     packing: Packing,

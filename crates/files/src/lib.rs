@@ -20,6 +20,7 @@ pub mod problems;
 pub mod recorded;
 mod replace;
 pub mod scenarios;
+mod segment_end;
 pub mod system_draws;
 pub mod text_file;
 mod topic_data;

@@ -216,6 +216,16 @@ impl HostCopy {
             .found_each(&logs.collect::<Vec<_>>())
     }
 
+    /// The archive and the path of a directory in it, or no archive and its path on this machine.
+    pub(super) fn location(&self, placed: &Placed) -> (Option<&Path>, String) {
+        match &self.kind {
+            CopyKind::Directory => (None, path::join(&self.path, &placed.below)),
+            CopyKind::Archive { file, within, .. } => {
+                (Some(file), path::join(within, &placed.below))
+            }
+        }
+    }
+
     fn standing(&self, below: &str, links: &mut Vec<NotRead>) -> Standing {
         match &self.kind {
             CopyKind::Directory => on_disk(&self.path, below, links),

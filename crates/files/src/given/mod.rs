@@ -15,6 +15,7 @@ mod lines;
 mod metadata_logs;
 mod node_source;
 mod not_checked;
+mod segments;
 mod setting;
 mod sharing;
 pub mod standing;

@@ -1,5 +1,8 @@
 //! A node with its configuration and its data.
 
+use std::collections::BTreeMap;
+use std::ops::Range;
+
 use config::ServerConfig;
 use disk::tree::Budget;
 use records::NodeId;
@@ -12,6 +15,7 @@ use super::directories::Directories;
 use super::entry_point::{self, EntryPointExit};
 use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
+use super::segments::SeenSegments;
 use super::setting::Setting;
 use super::standing::{StandingFile, files};
 use super::{formats, validation};
@@ -21,6 +25,8 @@ use terminal::Diagnosis;
 pub struct Subject {
     pub config_path: String,
     pub loaded: LoadedNode,
+    /// The offsets in the segments of each partition folder, by its path, as far as they are given.
+    pub segments: BTreeMap<String, Range<i64>>,
     pub found: Vec<StandingFile>,
     /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
     pub other_directories: Vec<String>,
@@ -42,7 +48,13 @@ impl Subject {
         clock_ms: i64,
     ) -> Self {
         let dirs = config.all_directories();
-        let mut loaded = load(config, |_, want| directories.read(budget, want));
+        let mut seen = SeenSegments::default();
+        let mut loaded = load(config, |_, want| {
+            directories.read(budget, &mut |dir, found| {
+                seen.add(dir, found);
+                want(dir, found)
+            })
+        });
         let found = files(
             &mut loaded.disk.clone(),
             loaded.config.server(),
@@ -64,6 +76,7 @@ impl Subject {
         Subject {
             config_path: source.file.clone(),
             loaded,
+            segments: seen.offsets(directories),
             found,
             other_directories: directories.paths().split_off(dirs.len()),
             not_checked: unmounted.chain(source.not_checked.clone()).collect(),

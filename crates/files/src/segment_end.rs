@@ -1,0 +1,121 @@
+//! The end offset of a topic's segment. Only batch headers are read, so checksums are not compared.
+
+use std::fs::File;
+use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::path::Path;
+
+use disk::regular::{self, Regular};
+use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
+
+/// The header up to the last offset delta (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
+const HEADER_BYTES: usize = 27;
+const MAGIC_AT: usize = 16;
+const INDEX_ENTRY_BYTES: u64 = 8;
+
+/// The offset after the last complete batch of `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
+/// log ends before the first invalid header. `None` for the message formats before version 2.
+fn walk<R: Read>(
+    input: &mut R,
+    mut left: u64,
+    mut end: i64,
+    skip: impl Fn(&mut R, u64) -> io::Result<()>,
+) -> Option<i64> {
+    let mut header = [0; HEADER_BYTES];
+    while left >= BATCH_OVERHEAD as u64 {
+        input.read_exact(&mut header).ok()?;
+        let base = i64::from_be_bytes(header[..8].try_into().ok()?);
+        let [length, delta] =
+            [8, 23].map(|at| i32::from_be_bytes([0, 1, 2, 3].map(|byte| header[at + byte])));
+        let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
+        if header[MAGIC_AT] < 2 && length > 0 && base >= end && size <= left {
+            return None;
+        }
+        if header[MAGIC_AT] != 2
+            || base < end
+            || delta < 0
+            || !(BATCH_OVERHEAD as u64..=left).contains(&size)
+        {
+            break;
+        }
+        skip(input, size - HEADER_BYTES as u64).ok()?;
+        (left, end) = (left - size, base.checked_add(i64::from(delta) + 1)?);
+    }
+    Some(end)
+}
+
+pub(crate) fn of_stream(mut input: &mut dyn Read, size: u64, base: i64) -> Option<i64> {
+    walk(&mut input, size, base, |input, bytes| {
+        io::copy(&mut input.take(bytes), &mut io::sink()).map(drop)
+    })
+}
+
+/// Begins at the last entry of the offset index, so that a full segment costs a few reads.
+pub(crate) fn of_file(path: &Path, base: i64) -> Option<i64> {
+    let Regular { file, metadata } = regular::open(path).ok()?;
+    let mut input = BufReader::new(file);
+    let mut from = |position: u64| {
+        input.seek(SeekFrom::Start(position)).ok()?;
+        let skip = |input: &mut BufReader<File>, bytes| input.seek_relative(bytes as i64);
+        walk(
+            &mut input,
+            metadata.len().checked_sub(position)?,
+            base,
+            skip,
+        )
+    };
+    // After a crash, the index can point behind the end of the segment.
+    let indexed = last_entry(&path.with_extension("index"));
+    let indexed = indexed.and_then(|(delta, position)| {
+        from(position.into()).filter(|end| end - base > delta.into())
+    });
+    indexed.or_else(|| from(0))
+}
+
+/// The relative offset and the position. The index of an active segment is padded with zeros.
+fn last_entry(index: &Path) -> Option<(u32, u32)> {
+    let Regular { mut file, metadata } = regular::open(index).ok()?;
+    let (mut low, mut high, mut last) = (0, metadata.len() / INDEX_ENTRY_BYTES, None);
+    while low < high {
+        let (middle, mut entry) = (low.midpoint(high), [0; 8]);
+        file.seek(SeekFrom::Start(middle * INDEX_ENTRY_BYTES))
+            .ok()?;
+        file.read_exact(&mut entry).ok()?;
+        match u64::from_be_bytes(entry) {
+            0 => high = middle,
+            entry => (low, last) = (middle + 1, Some(((entry >> 32) as u32, entry as u32))),
+        }
+    }
+    last
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A batch of 100 bytes with five records.
+    fn batch(base: i64) -> Vec<u8> {
+        let mut bytes = [&base.to_be_bytes()[..], &88_i32.to_be_bytes(), &[0; 88]].concat();
+        (bytes[MAGIC_AT], bytes[26]) = (2, 4);
+        bytes
+    }
+
+    #[test]
+    fn every_cut_ends_after_the_last_complete_batch_whatever_the_index_says() {
+        let folder = tempfile::tempdir().unwrap();
+        let (segment, whole) = (
+            folder.path().join("0.log"),
+            [batch(20), batch(25), batch(30)].concat(),
+        );
+        let indexes: [&[u32]; 4] = [&[], &[9, 100, 0, 0, 0, 0], &[9, 100, 14, 200], &[9, 57]];
+        for index in indexes {
+            let entries: Vec<u8> = index.iter().flat_map(|part| part.to_be_bytes()).collect();
+            std::fs::write(segment.with_extension("index"), entries).unwrap();
+            for size in 0..=whole.len() {
+                std::fs::write(&segment, &whole[..size]).unwrap();
+                let expected = Some(20 + 5 * (size as i64 / 100));
+                assert_eq!(of_file(&segment, 20), expected, "{size} {index:?}");
+                assert_eq!(of_stream(&mut &whole[..size], size as u64, 20), expected);
+            }
+        }
+    }
+}
