@@ -12,6 +12,7 @@ use releases::Release;
 use super::broker_outcome::BrokerWatch;
 use super::facts::needs;
 use super::loss::LogsHeld;
+use super::messages::Replication;
 use super::plan::{
     Beat, CrashPoint, Edit, Exchange, PhaseFault, Plan, RollOrder, StartOrder, Step,
 };
@@ -48,6 +49,7 @@ pub(super) struct Journey<'a> {
     /// The nodes that this phase took down although the quorum needed them.
     pub(super) no_quorum_without: BTreeSet<NodeId>,
     pub(super) brokers: BrokerWatch,
+    pub(super) replication: Replication,
 }
 
 impl<'a> Journey<'a> {
@@ -88,6 +90,7 @@ impl<'a> Journey<'a> {
             quiet_since: Time::ZERO,
             no_quorum_without: BTreeSet::new(),
             brokers: BrokerWatch::default(),
+            replication: Replication::default(),
         };
         journey.plan_crash();
         journey
@@ -110,6 +113,14 @@ impl<'a> Journey<'a> {
 
     pub(super) fn run(&self) -> &Run {
         &self.cluster.run
+    }
+
+    /// Lets time pass until something holds, and the followers of partitions fetch meanwhile.
+    pub(super) fn run_until(&mut self, within: Time, mut until: impl FnMut(&Run) -> bool) -> bool {
+        self.cluster.run_until(within, |run| {
+            self.replication.observe(run);
+            until(run)
+        })
     }
 
     // ── Steps ───────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -152,7 +163,7 @@ impl<'a> Journey<'a> {
     pub(super) fn until_led(&mut self) {
         self.start(&self.cluster.ids(), &self.plan.order);
         let led = |run: &Run| !run.observer().activations().is_empty();
-        self.cluster.run_until(self.plan.phase_limit, led);
+        self.run_until(self.plan.phase_limit, led);
     }
 
     /// Does a step, up to the moment from which on the cluster is left alone.
@@ -236,7 +247,7 @@ impl<'a> Journey<'a> {
         }
         // Also where all start at once: before its start, a cluster looks as if every process had ended.
         let last = given.into_values().max().unwrap_or(after);
-        self.cluster.run_for(last);
+        self.run_until(last, |_| false);
     }
 
     /// Stops nodes cleanly, and keeps them down.
@@ -253,7 +264,7 @@ impl<'a> Journey<'a> {
         self.cluster
             .act(ProcessAction::Stop(Nodes::some(running.clone()), None));
         let all_down = |run: &Run| running.iter().all(|id| !run.is_up(*id));
-        self.cluster.run_until(STOP_LIMIT, all_down);
+        self.run_until(STOP_LIMIT, all_down);
         self.brokers.note_outage(&self.cluster.run, &running);
     }
 
@@ -272,6 +283,7 @@ impl<'a> Journey<'a> {
         for declaration in preamble::changed(id, &before, &config.server().lines) {
             self.cluster.note(declaration);
         }
+        self.replication.configure(config.server());
         let rules = self.cluster.machine(id).rules().clone();
         self.cluster.run.world_mut().add(config.clone(), rules);
     }
@@ -331,13 +343,14 @@ impl<'a> Journey<'a> {
         self.note_outage(&[id]);
         self.cluster.hold_down(id);
         let led = |run: &Run| !run.is_up(id) && run.active().is_some();
-        self.cluster.run_until(self.plan.phase_limit, led);
+        self.run_until(self.plan.phase_limit, led);
         self.brokers.note_outage(&self.cluster.run, &[id]);
         self.start(&[id], &StartOrder::default());
     }
 
     fn reformat(&mut self, id: NodeId) {
         self.stop(&[id]);
+        self.replication.wipe(id);
         let machine = self.cluster.machine(id);
         let names_voters = !machine.config().server().quorum_voters.is_empty();
         let voters = (!names_voters).then_some(FormatVoters::NoInitialControllers);
@@ -389,7 +402,7 @@ impl<'a> Journey<'a> {
         let plan = self.plan;
         let mut is_quiet = false;
         // Only an active controller knows which other brokers there are.
-        self.cluster.run_until(limit, |run| {
+        self.run_until(limit, |run| {
             is_quiet = quiet.is_reached(run);
             is_quiet || !brokers_to_start(run, plan).is_empty()
         });
@@ -400,10 +413,10 @@ impl<'a> Journey<'a> {
             }
             self.cluster.run_for(Time::ZERO);
             quiet = Quiet::default();
-            is_quiet = self.cluster.run_until(limit, |run| quiet.is_reached(run));
+            is_quiet = self.run_until(limit, |run| quiet.is_reached(run));
         }
         if let Some(more) = time_to_register(self.run()).filter(|_| !is_quiet) {
-            is_quiet = self.cluster.run_until(more, |run| quiet.is_reached(run));
+            is_quiet = self.run_until(more, |run| quiet.is_reached(run));
         }
         self.quiet_since = quiet.since();
         is_quiet

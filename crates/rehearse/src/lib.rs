@@ -1,7 +1,7 @@
 //! Starts, restarts and upgrades on copies of real controller directories.
 //!
 //! Reading order: [`load`] (from a disk into memory), [`Plan`] and its [`Step`]s (what is to be tried), [`rehearse`] (trying it
-//! under one seed), [`Rehearsal`] (what happened), [`Inventory`] (what was given), [`Loss`] and [`Audit`] (what is gone), [`QuorumFacts`] (what the leader knows).
+//! under one seed), [`Rehearsal`] (what happened), [`Inventory`] (what was given), [`Loss`], [`Audit`] and [`Messages`] (what is gone), [`QuorumFacts`] (what the leader knows).
 
 mod apart;
 mod broker_outcome;
@@ -13,12 +13,14 @@ mod facts;
 mod inventory;
 mod journey;
 mod loss;
+mod messages;
 mod outcome;
 mod plan;
 mod preamble;
 mod quiet;
 mod rollback;
 mod run;
+mod serial;
 mod timings;
 mod tools;
 mod trial;
@@ -33,6 +35,7 @@ pub use inventory::{
     Audit, DamageKind, Entity, FileDamage, Inventory, Skew, catch_up, entity_list,
 };
 pub use loss::{Loss, LossCause};
+pub use messages::{MessageLoss, MessageState, Messages, Segments};
 pub use outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
 };

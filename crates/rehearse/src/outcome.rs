@@ -12,6 +12,7 @@ use super::diagnose::Finding;
 use super::facts::QuorumFacts;
 use super::inventory::Audit;
 use super::loss::Loss;
+use super::messages::MessageState;
 use super::plan::CrashPoint;
 use super::tools::ToolOutput;
 use engine::observer::ResponseCode;
@@ -138,15 +139,19 @@ pub struct Rollback {
 }
 
 impl Rehearsal {
-    /// Whether any phase lost records or entities.
+    /// Whether any phase lost records, entities or committed messages.
     pub fn has_losses(&self) -> bool {
         self.phases.iter().any(PhaseOutcome::has_losses)
     }
 }
 
 impl PhaseOutcome {
-    /// Whether records or entities were lost in it.
+    /// Whether records, entities or committed messages were lost in it.
     pub fn has_losses(&self) -> bool {
+        self.loses_metadata() || self.audit.messages.state() == MessageState::Lost
+    }
+
+    pub(crate) fn loses_metadata(&self) -> bool {
         !self.losses.is_empty() || !self.audit.missing.is_empty()
     }
 

@@ -84,6 +84,11 @@ fn barred_by(journey: &Journey<'_>, release: Release, mut auditor: Auditor<'_>) 
     if !missing.is_empty() {
         return Some(format!("it loses {}", entity_list(&missing)));
     }
-    let is_lost = !losses(&before, run, Some(active)).is_empty();
+    let is_lost = !losses(&before, run, Some(active)).is_empty()
+        || !trial
+            .replication
+            .compare(&trial.cluster.run)
+            .losses
+            .is_empty();
     is_lost.then(|| "records are lost".to_owned())
 }

@@ -10,6 +10,7 @@ use super::facts::{QuorumFacts, replaced};
 use super::inventory::{Audit, Auditor, Inventory};
 use super::journey::Journey;
 use super::loss::{LogsHeld, losses};
+use super::messages::{Placement, Replication};
 use super::outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,
 };
@@ -39,6 +40,7 @@ pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
 
 fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
     let mut auditor = Auditor::new(given, plan);
+    journey.replication = Replication::new(given.partitions.clone(), Placement::of(plan));
     let mut went = Went::default();
     let log_end = |journey: &Journey<'_>| {
         let logs = journey.logs();
@@ -115,6 +117,7 @@ fn phase(
         brokers,
         no_quorum_without: std::mem::take(&mut journey.no_quorum_without),
         old_brokers,
+        messages: journey.replication.compare(&journey.cluster.run),
         ..auditor.compare(journey.run(), &mut outcome.losses)
     };
     went.through(journey.run());

@@ -4,6 +4,7 @@ use records::NodeId;
 
 use crate::inventory::Entity;
 use crate::loss::Loss;
+use crate::messages::Messages;
 use crate::outcome::PhaseOutcome;
 use crate::timings::Timings;
 
@@ -22,6 +23,8 @@ pub struct Trial {
     pub losses: Vec<Loss>,
     /// Entities that are lost in some run.
     pub missing: BTreeSet<Entity>,
+    /// What any run loses or leaves unchecked of the topics.
+    pub messages: Messages,
 }
 
 impl Trial {
@@ -37,7 +40,12 @@ impl Trial {
             facts.is_some_and(|facts| facts.metadata_version.is_none())
         });
         let last = timings.active.last().into_iter().flatten();
+        let mut messages = Messages::default();
+        runs()
+            .flatten()
+            .for_each(|phase| messages.add(&phase.audit.messages));
         Trial {
+            messages,
             runs: timings.count(),
             led_by: last
                 .filter_map(|(node, count)| Some(((*node)?, *count)))
@@ -73,6 +81,6 @@ impl Trial {
     }
 
     pub fn has_losses(&self) -> bool {
-        !self.losses.is_empty() || !self.missing.is_empty()
+        !self.losses.is_empty() || !self.missing.is_empty() || !self.messages.losses.is_empty()
     }
 }

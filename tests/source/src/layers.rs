@@ -86,7 +86,9 @@ const EDGE: &[(&str, &[&str])] = &[
     ("ratatui", &["tui"]),
     (
         "serde",
-        &["raft-log", "viewer", "files", "campaign", "cli", "live"],
+        &[
+            "raft-log", "rehearse", "viewer", "files", "campaign", "cli", "live",
+        ],
     ),
     (
         "serde_json",

@@ -11,6 +11,7 @@ use super::history::History;
 use super::{Entity, Inventory, Source};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::loss::{Loss, LossCause, matters};
+use crate::messages::Messages;
 use crate::plan::{Plan, Step};
 use engine::run::Run;
 use invariants::logs::{ReplicaLog, identity};
@@ -29,6 +30,8 @@ pub struct Audit {
     /// Brokers whose registrations would make the controller refuse the step. The rehearsal rolls them first.
     pub old_brokers: BTreeSet<OldBroker>,
     pub brokers: BrokerOutcome,
+    /// What the leaders of partitions lack, unless an earlier phase lost it.
+    pub messages: Messages,
 }
 
 /// The comparisons of one run.
@@ -100,6 +103,11 @@ impl<'a> Auditor<'a> {
                 .machine(id)
                 .filter(|_| !self.wiped.contains(&id));
             !folder.is_kept(image, machine, run.world())
+                && !folder.is_copy(&self.inventory.folders, |other| {
+                    let id = self.plan.renumbered(other.node);
+                    !self.wiped.contains(&id)
+                        && other.is_kept(image, run.world().machine(id), run.world())
+                })
         });
         let missing = entities.chain(folders.map(super::Folder::entity));
         Audit {

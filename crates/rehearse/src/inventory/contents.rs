@@ -5,12 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use determinism::Digest;
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
+use image::parts::topics::merge;
 use raft_log::batch::Batch;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use records::metadata::{DelegationTokenRecord, MetadataRecord, UserScramCredentialRecord};
+use records::metadata::{
+    DelegationTokenRecord, MetadataRecord, PartitionRecord, UserScramCredentialRecord,
+};
 use records::{NodeId, Uuid};
 
 use super::entity::Entity;
+use crate::messages::Metadata;
 use invariants::records;
 
 /// The state in which a cluster must have an entity.
@@ -35,6 +39,9 @@ pub(super) struct Contents {
     last_partitions: BTreeMap<Uuid, (i64, i32)>,
     tokens: BTreeMap<String, Entity>,
     pub(super) deleted_topics: BTreeSet<Uuid>,
+    /// `None` if no broker is given, because a large cluster has millions of changes.
+    pub(super) partitions: Option<BTreeMap<(Uuid, i32), PartitionRecord>>,
+    directories: BTreeMap<NodeId, Vec<Uuid>>,
     /// The records of an open transaction. The next active controller aborts it.
     transaction: Option<Vec<MetadataRecord>>,
 }
@@ -57,6 +64,29 @@ impl Contents {
     pub(super) fn commit(&mut self, offset: i64) {
         for record in self.transaction.take().unwrap_or_default() {
             self.apply(offset, record);
+        }
+    }
+
+    pub(super) fn partition_count(&self) -> usize {
+        let live = self
+            .last_partitions
+            .iter()
+            .filter(|(id, _)| self.topic_names.contains_key(id));
+        live.map(|(_, (_, last))| *last as usize + 1).sum()
+    }
+
+    /// Adds the partitions and brokers that `metadata` does not have yet, except those of `deleted` topics.
+    pub(super) fn add_to(&mut self, metadata: &mut Metadata, deleted: &BTreeSet<Uuid>) {
+        for ((id, number), record) in self.partitions.take().into_iter().flatten() {
+            if let Some(name) = self.topic_names.get(&id).filter(|_| !deleted.contains(&id)) {
+                metadata
+                    .partitions
+                    .entry((name.clone(), number))
+                    .or_insert(record);
+            }
+        }
+        for (broker, directories) in std::mem::take(&mut self.directories) {
+            metadata.directories.entry(broker).or_insert(directories);
         }
     }
 
@@ -98,6 +128,17 @@ impl Contents {
             MetadataRecord::Partition(r) => {
                 let last = self.last_partitions.entry(r.topic_id).or_default();
                 *last = (offset, last.1.max(r.partition_id));
+                self.partitions
+                    .as_mut()?
+                    .insert((r.topic_id, r.partition_id), r);
+                return None;
+            }
+            MetadataRecord::PartitionChange(r) => {
+                let known = self
+                    .partitions
+                    .as_mut()?
+                    .get_mut(&(r.topic_id, r.partition_id))?;
+                *known = merge(known, &r);
                 return None;
             }
             MetadataRecord::RemoveTopic(r) => (self.remove_topic(r.topic_id)?, Deleted),
@@ -133,7 +174,10 @@ impl Contents {
             MetadataRecord::FeatureLevel(r) if r.name != KRAFT_VERSION => {
                 (Entity::Feature(r.name), Exactly(r.feature_level.into()))
             }
-            MetadataRecord::RegisterBroker(r) => (Entity::Broker(NodeId(r.broker_id)), Present),
+            MetadataRecord::RegisterBroker(r) => {
+                self.directories.insert(NodeId(r.broker_id), r.log_dirs);
+                (Entity::Broker(NodeId(r.broker_id)), Present)
+            }
             MetadataRecord::UnregisterBroker(r) => (Entity::Broker(NodeId(r.broker_id)), Deleted),
             MetadataRecord::ProducerIds(r) => (Entity::ProducerIds, AtLeast(r.next_producer_id)),
             _ => return None,

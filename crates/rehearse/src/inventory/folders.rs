@@ -134,6 +134,19 @@ impl Folder {
         }
     }
 
+    pub(super) fn key(&self) -> (Option<Uuid>, i32) {
+        (self.topic_id, self.partition)
+    }
+
+    /// Whether a folder of the same partition is kept, as on a cloned disk. The logs of the two are compared as messages.
+    pub(super) fn is_copy(&self, sorted: &[Folder], is_kept: impl Fn(&Folder) -> bool) -> bool {
+        let from = sorted.partition_point(|other| other.key() < self.key());
+        let mut same = sorted[from..]
+            .iter()
+            .take_while(|other| other.key() == self.key());
+        self.topic_id.is_some() && same.any(is_kept)
+    }
+
     pub(super) fn entity(&self) -> Entity {
         Entity::PartitionFolder {
             name: format!("{}-{}", self.topic, self.partition),

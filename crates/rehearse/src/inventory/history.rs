@@ -99,7 +99,7 @@ impl History {
     }
 
     /// The metadata at the end of the history, as far as it can be read.
-    pub(super) fn contents(&self, sources: &[Source]) -> Contents {
+    pub(super) fn contents(&self, sources: &[Source], with_partitions: bool) -> Contents {
         enum Part<'a> {
             Checkpoint(&'a Snapshot),
             Hole,
@@ -124,6 +124,7 @@ impl History {
         parts.extend(batches.map(|(offset, batch)| (self.base.max(*offset), Part::Batch(batch))));
         parts.sort_by_key(|(offset, _)| *offset);
         let mut contents = Contents::default();
+        contents.partitions = with_partitions.then(BTreeMap::new);
         for (offset, part) in parts {
             match part {
                 Part::Checkpoint(snapshot) => contents.replay(offset - 1, &snapshot.batches),

@@ -17,22 +17,24 @@ mod live;
 mod salvage;
 mod source;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use config::meta_properties;
+use config::{ProcessRole, meta_properties};
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use records::NodeId;
+use records::{NodeId, Uuid};
 
 pub use self::audit::Audit;
 pub(super) use self::audit::Auditor;
-use self::contents::Expected;
+use self::contents::{Contents, Expected};
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
 pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::source::{Source, original_segment};
-use super::plan::Plan;
+use super::messages::{Metadata, Partitions, Segments};
+use super::plan::{Plan, PlannedNode};
 use world::is_metadata_log;
 
 /// What the nodes of a plan hold before the first start. It is read once, and serves all seeds and recovery procedures.
@@ -45,49 +47,88 @@ pub struct Inventory {
     folders: Vec<Folder>,
     strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
+    pub(crate) partitions: Arc<Partitions>,
+    /// The directory ids with which each broker has registered.
+    pub(crate) registered_directories: BTreeMap<NodeId, Vec<Uuid>>,
+}
+
+/// The directories of a node, each with the names of its metadata logs, also those that the configuration lacks.
+fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
+    use disk::path::{clean, file_name, parent};
+    let usual = |dir: &str| (clean(dir), METADATA_LOG_DIR_NAME.to_owned());
+    let mut logs: BTreeSet<_> = node
+        .config
+        .server()
+        .all_directories()
+        .iter()
+        .map(|dir| usual(dir))
+        .collect();
+    for file in node.disk.files_in("") {
+        let folder = parent(file.name);
+        if is_metadata_log(file_name(folder)) {
+            logs.insert((parent(folder).to_owned(), file_name(folder).to_owned()));
+        } else if file_name(file.name) == meta_properties::FILE_NAME {
+            logs.insert(usual(folder));
+        }
+    }
+    logs
 }
 
 impl Inventory {
-    /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes.
+    /// Reads every metadata log, bootstrap file and partition folder on the disks of the plan's nodes. Those disks have no segments
+    /// of topics, so messages count as unchecked unless they are lost.
     pub fn of(plan: &Plan) -> Self {
-        let mut sources = Vec::new();
+        Self::with_segments(plan, &Segments::new())
+    }
+
+    /// The same, with the log ends of the partition folders.
+    pub fn with_segments(plan: &Plan, segments: &Segments) -> Self {
+        let (mut sources, mut directories) = (Vec::new(), Vec::new());
         let (mut folders, mut strays, mut unread) = (Vec::new(), BTreeSet::new(), Vec::new());
         for node in &plan.nodes {
-            let mut dirs = node.config.server().all_directories();
-            for dir in &mut dirs {
-                *dir = disk::path::clean(dir);
-            }
-            let mut logs: BTreeSet<(&str, &str)> = dirs
-                .iter()
-                .map(|dir| (dir.as_str(), METADATA_LOG_DIR_NAME))
-                .collect();
-            let parents = node
-                .disk
-                .files_in("")
-                .map(|file| disk::path::parent(file.name));
-            let parents =
-                parents.map(|folder| (disk::path::parent(folder), disk::path::file_name(folder)));
-            logs.extend(parents.filter(|(_, name)| is_metadata_log(name)));
-            let formatted = node
-                .disk
-                .files_in("")
-                .filter(|file| disk::path::file_name(file.name) == meta_properties::FILE_NAME);
-            logs.extend(
-                formatted.map(|file| (disk::path::parent(file.name), METADATA_LOG_DIR_NAME)),
-            );
+            let logs = logs_of(node);
             sources.extend(
                 logs.iter()
                     .filter_map(|(dir, name)| Source::read(node, dir, name)),
             );
-            let mut dirs: Vec<String> = logs.iter().map(|(dir, _)| (*dir).to_owned()).collect();
+            let mut dirs: Vec<String> = logs.into_iter().map(|(dir, _)| dir).collect();
             dirs.dedup();
             folders.extend(folders::of(node, &dirs));
             strays.extend(folders::strays(node, &dirs));
             unread.extend(folders::unread_logs(node, &sources));
+            directories.push((node, dirs));
         }
+        let has_broker = plan
+            .nodes
+            .iter()
+            .any(|node| node.config.server().has_role(ProcessRole::Broker));
         let histories = History::all(&sources);
-        let contents: Vec<_> = histories.iter().map(|one| one.contents(&sources)).collect();
+        let mut contents: Vec<_> = histories
+            .iter()
+            .map(|one| one.contents(&sources, has_broker))
+            .collect();
         folders.retain(|folder| !contents.iter().any(|held| folder.is_deleted_in(held)));
+        folders.sort_by_key(Folder::key);
+        let deleted = contents
+            .iter()
+            .flat_map(|held| held.deleted_topics.clone())
+            .collect();
+        let mut metadata = Metadata::default();
+        contents
+            .iter_mut()
+            .for_each(|held| held.add_to(&mut metadata, &deleted));
+        let registered_directories = metadata.directories.clone();
+        let partitions = if has_broker {
+            Partitions::read(metadata, &directories, segments)
+        } else {
+            Partitions::without_brokers(
+                contents
+                    .iter()
+                    .map(Contents::partition_count)
+                    .max()
+                    .unwrap_or(0),
+            )
+        };
         let mut expected = bootstrap::expected(&sources, &histories, &contents);
         for (history, contents) in histories.iter().zip(contents) {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));
@@ -103,7 +144,14 @@ impl Inventory {
             histories,
             expected,
             folders,
+            partitions: Arc::new(partitions),
+            registered_directories,
         }
+    }
+
+    /// For copies of running brokers: replicas that are prefixes of the longest one catch up with it.
+    pub fn catch_up_replicas(&mut self) {
+        Arc::make_mut(&mut self.partitions).catch_up();
     }
 
     /// The segments, checkpoints and bootstrap files that cannot be read whole.

@@ -1,0 +1,125 @@
+//! Keeps a replica that lacks records from becoming leader. The metadata can still list it as in sync, and the others would then
+//! truncate their logs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use records::NodeId;
+
+use super::partitions::{Origin, Partition, Partitions, Placement};
+
+/// Brokers that start together, and the partitions that get a leader among all started ones before the next brokers start.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Stage {
+    pub(crate) brokers: Vec<NodeId>,
+    pub(crate) elect: Vec<(String, i32)>,
+}
+
+/// A partition in which a replica that lacks records can be elected without an unclean election.
+struct AtRisk<'a> {
+    partition: &'a Partition,
+    /// The replicas that lack records of the best one, and whether those are known to be committed.
+    behind: BTreeMap<NodeId, bool>,
+}
+
+impl AtRisk<'_> {
+    fn is_eligible(&self, broker: NodeId) -> bool {
+        let record = &self.partition.record;
+        let others = [&record.eligible_leader_replicas, &record.last_known_elr];
+        let mut eligible = record
+            .isr
+            .iter()
+            .chain(others.into_iter().flatten().flatten());
+        eligible.any(|id| *id == broker.0)
+    }
+
+    /// An unclean election chooses the first replica that is unfenced.
+    fn elects_well(&self, started: impl Fn(NodeId) -> bool) -> bool {
+        let elected = self.partition.replicas().find(|id| started(*id));
+        elected.is_some_and(|id| !self.behind.contains_key(&id))
+    }
+
+    /// Whether this broker would take the partition, or keep a better replica from being elected.
+    fn is_harmed_by(&self, broker: NodeId) -> bool {
+        let is_candidate = |id| id == broker || !self.behind.contains_key(&id);
+        self.behind.contains_key(&broker)
+            && (self.is_eligible(broker) || !self.elects_well(is_candidate))
+    }
+}
+
+impl Partitions {
+    fn at_risk<'a>(&'a self, placement: &Placement) -> Vec<AtRisk<'a>> {
+        let of = |partition: &'a Partition| {
+            let origins = partition
+                .replicas()
+                .map(|id| (id, self.origin(partition, id, placement)));
+            let logs = origins
+                .filter(|(_, origin)| *origin != Origin::Unknown)
+                .map(|(id, origin)| (id, partition.log(origin)));
+            let (_, best) = logs.clone().max_by_key(|(_, log)| log.position())?;
+            let behind = logs.filter_map(|(id, log)| {
+                let lack = best.lacking_in(log);
+                let first = lack.offsets.iter().find(|offsets| best.holds(offsets));
+                let is_committed = lack.is_everything || first?.start < best.high_watermark;
+                Some((id, is_committed))
+            });
+            let risk = AtRisk {
+                partition,
+                behind: behind.collect(),
+            };
+            risk.behind
+                .keys()
+                .any(|id| risk.is_eligible(*id))
+                .then_some(risk)
+        };
+        self.all.iter().filter_map(of).collect()
+    }
+
+    /// For each broker, the partitions in whose ISR it is although it lacks committed records of another replica.
+    pub(crate) fn wrongly_in_sync(&self, placement: &Placement) -> BTreeMap<NodeId, Vec<String>> {
+        let mut names: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
+        for AtRisk { partition, behind } in self.at_risk(placement) {
+            for (id, is_committed) in behind {
+                if is_committed && partition.record.isr.contains(&id.0) {
+                    names.entry(id).or_default().push(partition.name());
+                }
+            }
+        }
+        names
+    }
+
+    /// An order in which the brokers can start; empty if any order will do. If every order harms some partition, it is the best
+    /// that a greedy choice finds, and the simulation shows what it loses.
+    pub(crate) fn stages(&self, placement: &Placement) -> Vec<Stage> {
+        let (mut open, mut stages) = (self.at_risk(placement), Vec::new());
+        let mut waiting: BTreeSet<NodeId> = placement.brokers.keys().copied().collect();
+        let mut started = BTreeSet::new();
+        if open.is_empty() {
+            return stages;
+        }
+        loop {
+            let harm = |id: &NodeId| open.iter().filter(|risk| risk.is_harmed_by(*id)).count();
+            let mut brokers: Vec<NodeId> =
+                waiting.iter().copied().filter(|id| harm(id) == 0).collect();
+            if brokers.is_empty() {
+                brokers.extend(waiting.iter().copied().min_by_key(harm));
+                if brokers.is_empty() {
+                    return stages;
+                }
+                open.retain(|risk| !risk.is_harmed_by(brokers[0]));
+            }
+            waiting.retain(|id| !brokers.contains(id));
+            started.extend(brokers.iter().copied());
+            let elect = open.extract_if(.., |risk| risk.elects_well(|id| started.contains(&id)));
+            let elect = elect.map(|risk| {
+                (
+                    risk.partition.topic.clone(),
+                    risk.partition.record.partition_id,
+                )
+            });
+            stages.push(Stage {
+                brokers,
+                elect: elect.collect(),
+            });
+        }
+    }
+}

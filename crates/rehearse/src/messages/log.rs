@@ -1,0 +1,211 @@
+//! The summary of a replica's log, and the records that a follower gives up.
+
+use std::ops::Range;
+
+use raft_log::leader_epochs::EpochEntry;
+
+/// What the small files of a replica, and the batch headers of its last segment, say.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Log {
+    /// `None` if `leader-epoch-checkpoint` is not given, or contradicts the other files.
+    epochs: Option<Vec<EpochEntry>>,
+    /// Retention has deleted the records below this offset.
+    start: i64,
+    /// The offsets in its segments; `None` if those are not given.
+    segments: Option<Range<i64>>,
+    /// The checkpointed one, which is a lower bound of the real one.
+    pub(super) high_watermark: i64,
+}
+
+/// The records of a replica that a leader lacks.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Lack {
+    pub(super) offsets: Vec<Range<i64>>,
+    /// The leader is empty, and the replica has an unknown number of records.
+    pub(super) is_everything: bool,
+}
+
+pub(super) static EMPTY: Log = Log {
+    epochs: Some(Vec::new()),
+    start: 0,
+    segments: Some(0..0),
+    high_watermark: 0,
+};
+
+pub(super) static UNKNOWN: Log = Log {
+    epochs: None,
+    start: 0,
+    segments: None,
+    high_watermark: 0,
+};
+
+impl Log {
+    /// `start` and `high_watermark` are the entries of the directory's checkpoint files, or 0.
+    pub(super) fn new(
+        epochs: Option<Vec<EpochEntry>>,
+        segments: Option<Range<i64>>,
+        start: i64,
+        high_watermark: i64,
+    ) -> Self {
+        let has_records =
+            high_watermark > start || segments.as_ref().is_some_and(|held| !held.is_empty());
+        let epochs = epochs.filter(|epochs| !epochs.is_empty() || !has_records);
+        // Retention moves the first epoch along. Segments that are missing behind its start were deleted by something else.
+        let first_epoch = epochs.as_ref().and_then(|epochs| epochs.first());
+        let retained = first_epoch.map(|entry| entry.start_offset);
+        let retained = retained.or(segments.as_ref().map(|held| held.start));
+        Log {
+            start: start.max(retained.unwrap_or(0)),
+            epochs,
+            segments,
+            high_watermark,
+        }
+    }
+
+    /// Whether everything that it holds is known.
+    pub(super) fn is_known(&self) -> bool {
+        self.segments
+            .as_ref()
+            .is_some_and(|held| self.epochs.is_some() || held.is_empty())
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.end() == Some(0)
+    }
+
+    /// Whether a follower with this log would change nothing.
+    pub(super) fn is_like(&self, other: &Log) -> bool {
+        (&self.segments, &self.epochs) == (&other.segments, &other.epochs)
+    }
+
+    /// Whether its segments have one of these offsets, as far as is known.
+    pub(super) fn holds(&self, offsets: &Range<i64>) -> bool {
+        let held = self.segments.as_ref();
+        held.is_none_or(|held| held.start.max(offsets.start) < held.end.min(offsets.end))
+    }
+
+    /// Logs compare by their last epoch with records, and then by their length.
+    pub(super) fn position(&self) -> (bool, Option<i32>, i64) {
+        let end = self.end().unwrap_or(self.reach());
+        let mut epochs = self.epochs.iter().flatten();
+        let last = epochs.rfind(|entry| entry.start_offset < end);
+        (!self.is_empty(), last.map(|entry| entry.epoch), end)
+    }
+
+    fn end(&self) -> Option<i64> {
+        let without_epochs = self.epochs.as_ref().is_some_and(Vec::is_empty);
+        let end = self.segments.as_ref().map(|held| held.end);
+        end.or(without_epochs.then_some(self.start))
+    }
+
+    /// The offset that it is known to have reached, even if its segments are gone.
+    fn reach(&self) -> i64 {
+        let last_epoch = self.epochs.iter().flatten().last();
+        let known = [self.end(), last_epoch.map(|entry| entry.start_offset)];
+        known
+            .into_iter()
+            .flatten()
+            .fold(self.high_watermark, i64::max)
+    }
+
+    /// The offset to which this replica truncates when it follows `leader`: the end of the last epoch that both have
+    /// (`4.4:core/…/server/AbstractFetcherThread.scala`, `getOffsetTruncationState`).
+    fn truncation_offset(&self, leader: &Log) -> i64 {
+        let leader_end = leader.end().unwrap_or(i64::MAX);
+        let (Some(own), Some(theirs)) = (&self.epochs, &leader.epochs) else {
+            return leader_end;
+        };
+        let end_of = |epochs: &[EpochEntry], at: usize, end: i64| {
+            epochs.get(at + 1).map_or(end, |next| next.start_offset)
+        };
+        let common = own.iter().enumerate().rev().find_map(|(at, entry)| {
+            let same = theirs.iter().position(|other| other.epoch == entry.epoch)?;
+            let end = end_of(own, at, self.reach()).min(end_of(theirs, same, leader_end));
+            // An epoch without records says nothing about the records before it.
+            (end.min(leader_end) > entry.start_offset).then_some(end)
+        });
+        common.unwrap_or(self.start).min(leader_end)
+    }
+
+    /// What this replica has, or has had, and `leader` lacks. What retention has deleted on either is not missed.
+    pub(super) fn lacking_in(&self, leader: &Log) -> Lack {
+        let (start, reach) = (self.start.max(leader.start), self.reach());
+        let cut = self.truncation_offset(leader).max(start);
+        let first = leader.segments.as_ref().map_or(0, |held| held.start);
+        let mut offsets = vec![start..first.min(cut).min(reach), cut..reach];
+        offsets.retain(|range| !range.is_empty());
+        Lack {
+            is_everything: offsets.is_empty() && leader.is_empty() && self.end().is_none(),
+            offsets,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use determinism::Rng;
+
+    use super::*;
+
+    /// A log as the epoch of each record.
+    fn summary(records: &[i32], start: usize) -> Log {
+        let begins = |at: &usize| *at == start || records[*at] != records[*at - 1];
+        let entry = |at: usize| EpochEntry {
+            epoch: records[at],
+            start_offset: at as i64,
+        };
+        let epochs = (start..records.len()).filter(begins).map(entry).collect();
+        let start = start as i64;
+        Log::new(Some(epochs), Some(start..records.len() as i64), start, 0)
+    }
+
+    /// Three replicas, of which a random one leads each epoch and appends, and others copy a part of its log.
+    fn replicas(rng: &mut Rng) -> [Vec<i32>; 3] {
+        let mut logs: [Vec<i32>; 3] = Default::default();
+        for epoch in 0..rng.below(7) as i32 {
+            let leader = rng.below(3) as usize;
+            logs[leader].extend((0..rng.below(4)).map(|_| epoch));
+            let (follower, whole) = (rng.below(3) as usize, logs[leader].clone());
+            if follower != leader {
+                logs[follower] = whole[..rng.below(whole.len() as u64 + 1) as usize].to_vec();
+            }
+        }
+        logs
+    }
+
+    #[test]
+    fn the_epoch_rule_finds_the_records_that_a_comparison_of_all_records_finds() {
+        let mut lossy = 0;
+        for seed in 0..3_000 {
+            let mut rng = Rng::from_seed(seed);
+            let [own, theirs, _] = replicas(&mut rng);
+            let [own_start, their_start] =
+                [&own, &theirs].map(|log| rng.below(log.len() as u64 / 2 + 1) as usize);
+            let offsets = own_start.max(their_start)..own.len();
+            let expected = offsets.filter(|at| theirs.get(*at) != Some(&own[*at]));
+            let expected: BTreeSet<i64> = expected.map(|at| at as i64).collect();
+            let lack = summary(&own, own_start).lacking_in(&summary(&theirs, their_start));
+            let found: BTreeSet<i64> = lack.offsets.into_iter().flatten().collect();
+            assert_eq!(found, expected, "seed {seed}: {own:?} {theirs:?}");
+            lossy += usize::from(!found.is_empty());
+        }
+        assert!((500..2_500).contains(&lossy), "{lossy}");
+    }
+
+    #[test]
+    fn deleted_segments_are_missed_and_unknown_ends_are_not_guessed() {
+        let whole = summary(&[0; 10], 0);
+        let with =
+            |segments, high_watermark| Log::new(whole.epochs.clone(), segments, 0, high_watermark);
+        let lacking =
+            |own: &Log, leader: &Log| own.lacking_in(leader).offsets.into_iter().flatten().count();
+        assert_eq!(lacking(&whole, &with(Some(4..10), 10)), 4);
+        assert_eq!(lacking(&with(Some(0..0), 10), &with(Some(0..0), 10)), 10);
+        assert_eq!(lacking(&with(None, 7), &EMPTY), 7);
+        assert_eq!(with(None, 9).lacking_in(&with(None, 7)), Lack::default());
+        assert!(!with(None, 9).is_known() && whole.is_known());
+        assert!(UNKNOWN.lacking_in(&EMPTY).is_everything);
+    }
+}

@@ -1,0 +1,93 @@
+//! What becomes of the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
+//!
+//! Reading order: `log` (the summary, and Kafka's epoch rule), `partitions` (the given replicas), `replication` (followers take
+//! their leader's log), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most).
+
+mod elections;
+mod log;
+mod partitions;
+mod replication;
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use engine::describe::nodes;
+use records::NodeId;
+
+pub(crate) use self::elections::Stage;
+pub use self::partitions::Segments;
+pub(crate) use self::partitions::{Metadata, Partitions, Placement};
+pub(crate) use self::replication::Replication;
+
+/// The comparison of each partition's leader with the given replicas.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Messages {
+    pub losses: BTreeSet<MessageLoss>,
+    /// The number of partitions without a leader, or with a replica whose log end or epochs are not given.
+    pub unchecked: usize,
+}
+
+/// [`Messages`] in one word, from the best to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum MessageState {
+    Kept,
+    Unchecked,
+    PossiblyLost,
+    Lost,
+}
+
+/// Records of a partition that its leader lacks.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[non_exhaustive]
+pub struct MessageLoss {
+    /// `orders-0`
+    pub partition: String,
+    /// The nodes whose directories hold them. Empty if they were gone before the start.
+    #[serde(serialize_with = "crate::serial::ids")]
+    pub held_by: Vec<NodeId>,
+    /// `None` if the given files do not tell the offsets.
+    pub first_offset: Option<i64>,
+    pub last_offset: Option<i64>,
+    /// Whether they are below a checkpointed high watermark, and so were committed. Others may have been committed since.
+    pub certain: bool,
+}
+
+impl Messages {
+    pub fn state(&self) -> MessageState {
+        match self.losses.iter().map(|loss| loss.certain).max() {
+            Some(true) => MessageState::Lost,
+            Some(false) => MessageState::PossiblyLost,
+            None if self.unchecked > 0 => MessageState::Unchecked,
+            None => MessageState::Kept,
+        }
+    }
+
+    /// Adds the result of another run or phase.
+    pub(crate) fn add(&mut self, other: &Messages) {
+        self.losses.extend(other.losses.iter().cloned());
+        self.unchecked = self.unchecked.max(other.unchecked);
+    }
+
+    /// The number of partitions that lose records which a given directory still holds.
+    pub(crate) fn destroyed(&self) -> usize {
+        let held = self.losses.iter().filter(|loss| !loss.held_by.is_empty());
+        let names: BTreeSet<&str> = held.map(|loss| loss.partition.as_str()).collect();
+        names.len()
+    }
+}
+
+impl fmt::Display for MessageLoss {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.partition)?;
+        if let (Some(first), Some(last)) = (self.first_offset, self.last_offset) {
+            write!(f, " offsets {first} to {last}")?;
+        }
+        match self.held_by.as_slice() {
+            [] => f.write_str(" (on no given replica)"),
+            ids => write!(f, " (now on {})", nodes(ids)),
+        }
+    }
+}
