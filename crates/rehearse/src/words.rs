@@ -83,3 +83,10 @@ pub fn sequence(ids: &[NodeId]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     ids.join(", ")
 }
+
+/// `orders-0, orders-1, …`
+pub(crate) fn first_of(names: &[String]) -> String {
+    const MAX_NAMED: usize = 6;
+    let more = if names.len() > MAX_NAMED { ", …" } else { "" };
+    names[..names.len().min(MAX_NAMED)].join(", ") + more
+}

@@ -12,8 +12,7 @@ use super::cause::Cause;
 use super::directories::{log_elsewhere, resync, set};
 use super::facts::{Place, Position};
 use super::finding::{Finding, RecoveryProcedure};
-use super::leaderless::joining;
-use super::logs::{copied, differing};
+use super::logs::{copied, differing, restored};
 use super::quorum::Quorum;
 use super::remedies::{move_away, newest_release};
 use crate::inventory::{DamageKind, Inventory, Source, original_segment};
@@ -98,18 +97,17 @@ fn strangers(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> Optio
         .filter(|log| log.end > 0)
         .max_by_key(|log| log.position())?;
     let others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
-    let each = others
-        .iter()
-        .filter_map(|id| joining(quorum.world.machine(*id)?, Some(cluster)));
-    let way = each
-        .reduce(|all, one| all.and(&one))?
-        .and(&copied(best.node, &others));
+    let way = restored(quorum, best.node, &others);
     let sentence = format!(
         "node {} has the metadata of cluster {cluster}, which is not the cluster of {}",
         best.node,
         nodes(&others)
     );
-    Some(Finding::new(Cause::OtherClusterId, sentence).ways([way]))
+    Some(
+        Finding::new(Cause::OtherClusterId, sentence)
+            .about(Some(best.node), "source")
+            .ways([way]),
+    )
 }
 
 fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
@@ -190,6 +188,7 @@ fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Findin
             )
         });
         Finding::new(Cause::DamagedFile, damage.to_string())
+            .about(Some(log.node), "")
             .seen_at(Some(whole(damage.file.clone())))
             .ways(renamed)
             .ways(aside)
@@ -207,13 +206,5 @@ pub fn causes_of_loss(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
             Finding::new(Cause::EmptyLog, sentence).ways(release.and_then(newest_release)),
         ];
     }
-    let has_no_broker = |node: &&PlannedNode| {
-        !node.config.server().has_role(ProcessRole::Broker)
-            && !inventory.partition_dirs(node.config.node_id()).is_empty()
-    };
-    let fact = "has partition folders, but process.roles does not contain broker";
-    let unread = plan.nodes.iter().filter(has_no_broker);
-    let unread =
-        unread.map(|node| Finding::of(Cause::PartitionsElsewhere, node.config.node_id(), fact));
-    unread.chain(differing(inventory)).collect()
+    differing(plan, inventory)
 }

@@ -20,6 +20,11 @@ pub enum Cause {
     EmptyLog,
     PartitionsElsewhere,
     BrokerExits,
+    DuplicateDirectoryId,
+    OtherVoters,
+    ReplicaBehind,
+    PartitionWithoutTopicId,
+    KnownBug,
 }
 
 impl Cause {
@@ -49,93 +54,117 @@ impl Cause {
             EmptyLog,
             Cause::PartitionsElsewhere,
             Cause::BrokerExits,
+            Cause::DuplicateDirectoryId,
+            Cause::OtherVoters,
+            Cause::ReplicaBehind,
+            Cause::PartitionWithoutTopicId,
+            Cause::KnownBug,
         ])
     }
 
     /// Its name in `--json` and on the page of causes.
     pub fn name(self) -> &'static str {
-        self.told().0
+        TEXTS[self as usize].0
     }
 
     /// What is wrong, in general.
     pub fn meaning(self) -> &'static str {
-        self.told().1
-    }
-
-    fn told(self) -> (&'static str, &'static str) {
-        match self {
-            Cause::NoVoterKnown => (
-                "no-voter-known",
-                "neither the log nor the configuration names a voter",
-            ),
-            Cause::TooFewVoters => (
-                "too-few-voters",
-                "fewer than half of the voters are there, or exactly half",
-            ),
-            Cause::OtherDirectoryId => (
-                "other-directory-id",
-                "the voters record names another directory id than meta.properties",
-            ),
-            Cause::OtherAddress => (
-                "other-address",
-                "a voter is looked for where it does not listen",
-            ),
-            Cause::OtherClusterId => (
-                "other-cluster-id",
-                "the directories are of different clusters",
-            ),
-            Cause::DamagedFile => (
-                "damaged-file",
-                "a file is missing, cut, damaged, or does not belong there",
-            ),
-            Cause::UnsupportedMetadataVersion => (
-                "unsupported-metadata-version",
-                "the release does not support the metadata.version that it finds",
-            ),
-            Cause::NoMetadataVersion => (
-                "no-metadata-version",
-                "the log holds metadata, and no metadata.version (KAFKA-20839)",
-            ),
-            Cause::StartedTooEarly => (
-                "started-too-early",
-                "an empty node hears of a leader before it knows the voters",
-            ),
-            Cause::LogsApart => (
-                "logs-apart",
-                "some logs hold records that others lack, and an election may lose them",
-            ),
-            Cause::Configuration => (
-                "configuration",
-                "the configuration prevents a start or an election, or allows two leaders",
-            ),
-            Cause::LogElsewhere => (
-                "log-elsewhere",
-                "the metadata log is not in metadata.log.dir",
-            ),
-            Cause::OtherNodeId => (
-                "other-node-id",
-                "node.id differs from the id in meta.properties",
-            ),
-            Cause::NotFormatted => (
-                "not-formatted",
-                "one of several directories has no meta.properties",
-            ),
-            Cause::EmptyLog => (
-                "empty-log",
-                "the cluster begins with the bootstrap records that its first leader reads",
-            ),
-            Cause::PartitionsElsewhere => (
-                "partitions-elsewhere",
-                "no broker reads a directory with partition folders",
-            ),
-            Cause::BrokerExits => (
-                "broker-exits",
-                "a broker rejects its log directories or a topic config, or cannot register",
-            ),
-            Cause::OwnWords => (
-                "own-words",
-                "only what the process said at its end is known",
-            ),
-        }
+        TEXTS[self as usize].1
     }
 }
+
+/// In the order of the type.
+const TEXTS: [(&str, &str); 23] = [
+    (
+        "no-voter-known",
+        "neither the log nor the configuration names a voter",
+    ),
+    (
+        "too-few-voters",
+        "fewer than half of the voters are there, or exactly half",
+    ),
+    (
+        "other-directory-id",
+        "the voters record names another directory id than meta.properties",
+    ),
+    (
+        "other-address",
+        "a voter is looked for where it does not listen",
+    ),
+    (
+        "other-cluster-id",
+        "the directories are of different clusters",
+    ),
+    (
+        "damaged-file",
+        "a file is missing, cut, damaged, or does not belong there",
+    ),
+    (
+        "unsupported-metadata-version",
+        "the release does not support the metadata.version that it finds",
+    ),
+    (
+        "no-metadata-version",
+        "the log holds metadata, and no metadata.version (KAFKA-20839)",
+    ),
+    (
+        "started-too-early",
+        "an empty node hears of a leader before it knows the voters",
+    ),
+    (
+        "logs-apart",
+        "some logs hold records that others lack, and an election may lose them",
+    ),
+    (
+        "own-words",
+        "only what the process said at its end is known",
+    ),
+    (
+        "configuration",
+        "the configuration prevents a start or an election, or allows two leaders",
+    ),
+    (
+        "log-elsewhere",
+        "the metadata log is not in metadata.log.dir",
+    ),
+    (
+        "other-node-id",
+        "node.id differs from the id in meta.properties",
+    ),
+    (
+        "not-formatted",
+        "one of several directories has no meta.properties",
+    ),
+    (
+        "empty-log",
+        "the cluster begins with the bootstrap records that its first leader reads",
+    ),
+    (
+        "partitions-elsewhere",
+        "no broker reads a directory with partition folders",
+    ),
+    (
+        "broker-exits",
+        "a broker rejects its log directories or a topic config, or cannot register",
+    ),
+    (
+        "duplicate-directory-id",
+        "two brokers have the same directory.id, as after cloning a disk",
+    ),
+    (
+        "other-voters",
+        "the stored voters differ from the configured ones, or from the roles",
+    ),
+    (
+        "replica-behind",
+        "a replica that lacks records can become the leader of its partition",
+    ),
+    (
+        "partition-without-topic-id",
+        "a partition folder has no readable partition.metadata",
+    ),
+    (
+        "known-bug",
+        "the configuration triggers a known bug of this release",
+    ),
+];

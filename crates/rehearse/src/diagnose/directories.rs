@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use config::ProcessRole;
 use config::meta_properties::FILE_NAME as META;
 use determinism::Rng;
-use disk::path;
+use disk::{Disk as _, EntryKind, path};
 use raft_log::legacy;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
 use records::feature::METADATA_VERSION;
@@ -219,15 +219,19 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
             .all(|file| !file.name.contains('/'))
     };
     if new.iter().any(is_empty) {
-        let condition = format!(
-            "{named} of node {id} is meant to be empty, and is not a wrong path or a volume that failed to mount"
-        );
+        let condition = meant_to_be_empty(id, &named);
         ways = ways
             .into_iter()
             .map(|way| way.only_if(&condition))
             .collect();
     }
     ways
+}
+
+pub(super) fn meant_to_be_empty(id: NodeId, dir: &str) -> String {
+    format!(
+        "{dir} of node {id} is meant to be empty, and is not a wrong path or a volume that failed to mount"
+    )
 }
 
 /// Before the others have a leader, a node with a short log could help to elect one that lacks committed records.
@@ -255,24 +259,31 @@ pub(super) fn resync(machine: &Machine) -> RecoveryProcedure {
 }
 
 /// A new, empty metadata log for the whole cluster. With only a part of the controllers, that would make a second cluster.
+///
+/// A dynamic quorum begins with one voter, because `--initial-controllers` would need directory ids that nobody has generated yet.
 pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
-    let ids = quorum.ids();
-    let mut edits = Vec::new();
+    let ids = quorum.controllers();
+    let (mut edits, mut steps) = (Vec::new(), Vec::new());
     for machine in quorum.world.machines() {
         let (id, server) = (machine.id(), machine.config().server());
-        let is_whole = quorum.facts[&id]
-            .voter_ids()
-            .iter()
-            .all(|voter| ids.contains(voter))
+        let voters = quorum.facts[&id].voter_ids();
+        let is_whole = voters.iter().all(|voter| ids.contains(voter))
             && server.quorum_bootstrap_servers.len() <= ids.len();
-        if !is_whole || other_node_id(machine).is_some() {
+        // A broker's log is a copy.
+        let has_copy = !ids.contains(&id) && quorum.facts[&id].holds_metadata;
+        if !is_whole || has_copy || other_node_id(machine).is_some() {
             return None;
         }
+        if !ids.contains(&id) {
+            continue;
+        }
         let mut format = format_of(quorum, machine);
-        format.voters = format.voters.map(|_| match ids.len() {
-            1 => FormatVoters::Standalone,
-            _ => FormatVoters::InitialControllers,
-        });
+        if format.voters.is_some() && id == ids[0] {
+            format.voters = Some(FormatVoters::Standalone);
+        } else if format.voters.is_some() {
+            edits.push(Edit::StartLast(id));
+            steps.push(Step::AddVoter(id));
+        }
         edits.extend(
             [LOG, legacy::FILE_NAME, META].map(|name| aside(id, machine.metadata_dir(), name)),
         );
@@ -283,5 +294,38 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
         nodes(&ids)
     );
     let condition = format!("no backup, broker or other directory has a copy of {LOG}");
-    Some(RecoveryProcedure::new(words, edits).only_if(condition))
+    Some(RecoveryProcedure {
+        steps,
+        ..RecoveryProcedure::new(words, edits).only_if(condition)
+    })
+}
+
+/// Moves the folders away that keep a broker from starting, such as `lost+found`.
+pub(super) fn without_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
+    let is_foreign = |name: &str| {
+        let renamed = ["-delete", "-future", "-stray"]
+            .iter()
+            .any(|suffix| name.ends_with(suffix));
+        let number = name
+            .rsplit_once('-')
+            .filter(|(topic, _)| !topic.is_empty())
+            .map(|(_, number)| number.parse::<i32>());
+        !renamed && !matches!(number, Some(Ok(_))) && name != "remote-log-index-cache"
+    };
+    let (id, mut disk, mut folders) = (machine.id(), machine.disk().clone(), Vec::new());
+    for dir in &machine.config().server().log_dirs {
+        let entries = disk.list(dir).unwrap_or_default().into_iter();
+        let foreign =
+            entries.filter(|entry| entry.kind == EntryKind::Directory && is_foreign(&entry.name));
+        folders.extend(foreign.map(|entry| path::join(dir, &entry.name)));
+    }
+    let words = format!(
+        "move {} of node {id} out of {LOG_DIRS}",
+        folders.join(" and ")
+    );
+    let edits: Vec<Edit> = folders
+        .into_iter()
+        .map(|file| Edit::Remove { node: id, file })
+        .collect();
+    (!edits.is_empty()).then(|| RecoveryProcedure::new(words, edits))
 }

@@ -9,8 +9,8 @@ use records::feature::METADATA_VERSION;
 
 use super::cause::Cause;
 use super::directories::{
-    new_directory_id, other_node_id, reformat, restore_node_ids, resync, start_last, unformatted,
-    without_dirs,
+    other_node_id, reformat, restore_node_ids, resync, start_last, unformatted, without_dirs,
+    without_foreign_folders,
 };
 use super::facts::{NodeFacts, Place};
 use super::finding::{Finding, RecoveryProcedure};
@@ -29,13 +29,13 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     let verb = if down.hangs() { "hangs" } else { "ends" };
     let because =
         |cause: Cause, why: &str| Finding::of(cause, id, &format!("{verb} on {release}: {why}"));
-    // No change of the metadata log helps here, and the reason says what to do.
+    // No change of the metadata log helps here.
     if let Some(
         ExitReason::BrokerRegistration | ExitReason::PartitionFolders | ExitReason::TopicConfig,
     ) = machine.exit_reason()
         && let Down::Ended(Ended::Fault { reason, .. }) = down
     {
-        return Some(because(Cause::BrokerExits, reason));
+        return Some(because(Cause::BrokerExits, reason).ways(without_foreign_folders(machine)));
     }
     if let Down::Refused(StartRefusal::Directories(refusal)) = down {
         let said = down.to_string();
@@ -47,7 +47,11 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
             DirectoryRefusal::OtherNode { dir, found, .. } => {
                 let why = format!(
                     "its configuration has node.id={id}, but {dir} belongs to node {found}{}",
-                    if quorum.facts.contains_key(found) {
+                    if quorum
+                        .world
+                        .machine(*found)
+                        .is_some_and(|other| other_node_id(other).is_some())
+                    {
                         "; if the disks were swapped, swap them back"
                     } else {
                         ""
@@ -186,22 +190,25 @@ fn ways_out(
 /// A new `meta.properties` for the metadata directory, with the ids that are still known.
 fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
     let (id, dir) = (machine.id(), machine.metadata_dir());
-    // Under another id, a broker's partitions become stray, and the controller refuses its registration.
+    // Under another id, a broker's partitions become stray. That does no harm only to a clone of a disk that is still there.
     let is_broker = machine.config().server().has_role(ProcessRole::Broker);
+    let owner = other_node_id(machine);
+    let is_clone = owner
+        .and_then(|id| quorum.world.machine(id))
+        .is_some_and(|owner| {
+            other_node_id(owner).is_none() && stored(owner, "cluster.id").is_some()
+        });
     // An empty directory is formatted: with its old ids, it would vote as if it still had its log.
     let is_empty = machine
         .disk()
         .files_in(dir)
         .all(|file| file.name.starts_with('.'));
-    if is_empty || (is_broker && other_node_id(machine).is_some()) {
+    if is_empty || (is_broker && owner.is_some() && !is_clone) {
         return None;
     }
     let own = stored_in(machine, dir, "directory.id").and_then(|text| text.parse().ok());
-    let own = own.filter(|own: &records::Uuid| !own.is_reserved());
-    let directory = quorum
-        .voter_directory(id)
-        .or(own)
-        .unwrap_or_else(|| new_directory_id(id));
+    let own = own.filter(|own: &records::Uuid| !own.is_reserved() && !is_clone);
+    let directory = quorum.voter_directory(id).or(own);
     let cluster = stored(machine, "cluster.id");
     Some(meta_properties(
         id,

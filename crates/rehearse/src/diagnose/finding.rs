@@ -15,6 +15,8 @@ use engine::describe;
 pub struct Finding {
     /// Whom the sentence begins with, where the same may be true of other nodes.
     pub(super) subject: Option<NodeId>,
+    /// Tells it from other findings with the same cause and evidence: a node, and the name of a kind.
+    about: (Option<NodeId>, &'static str),
     pub cause: Cause,
     /// The node, the fact and what follows from it.
     pub sentence: String,
@@ -25,10 +27,11 @@ pub struct Finding {
 }
 
 impl Finding {
-    pub(super) fn new(cause: Cause, sentence: impl Into<String>) -> Self {
+    pub(crate) fn new(cause: Cause, sentence: impl Into<String>) -> Self {
         Finding {
             cause,
             subject: None,
+            about: (None, ""),
             sentence: sentence.into(),
             evidence: None,
             ways_out: Vec::new(),
@@ -39,8 +42,19 @@ impl Finding {
     pub(super) fn of(cause: Cause, node: NodeId, fact: &str) -> Self {
         Finding {
             subject: Some(node),
+            about: (Some(node), ""),
             ..Finding::new(cause, format!("node {node} {fact}"))
         }
+    }
+
+    pub(super) fn about(mut self, node: Option<NodeId>, kind: &'static str) -> Self {
+        self.about = (node, kind);
+        self
+    }
+
+    /// Whether both have the same cause, node and place, whatever their words.
+    pub(crate) fn is_same(&self, other: &Finding) -> bool {
+        (self.cause, self.about, &self.evidence) == (other.cause, other.about, &other.evidence)
     }
 
     /// What is said of the subject.
@@ -54,7 +68,7 @@ impl Finding {
         self
     }
 
-    pub(super) fn ways(mut self, ways: impl IntoIterator<Item = RecoveryProcedure>) -> Self {
+    pub(crate) fn ways(mut self, ways: impl IntoIterator<Item = RecoveryProcedure>) -> Self {
         self.ways_out.extend(ways);
         self
     }
@@ -115,7 +129,7 @@ pub struct RecoveryProcedure {
 }
 
 impl RecoveryProcedure {
-    pub(super) fn new(words: impl Into<String>, edits: Vec<Edit>) -> Self {
+    pub(crate) fn new(words: impl Into<String>, edits: Vec<Edit>) -> Self {
         RecoveryProcedure {
             words: words.into(),
             edits,

@@ -2,23 +2,23 @@
 
 use std::collections::BTreeSet;
 
-use node::{Node, Reach};
+use node::Node;
 use raft::VoterNode;
 use records::feature::KRAFT_VERSION;
 use records::{NodeId, Uuid};
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
 
+use super::addresses::{known_by, list, unreachable};
 use super::cause::Cause;
-use super::created::moved;
-use super::directories::{VOTERS, reformat, replace_voter, resync, set, start_last};
+use super::directories::{VOTERS, reformat, replace_voter, resync, start_last};
 use super::finding::{Finding, RecoveryProcedure, restart_with};
 use super::logs::copied;
 use super::lost_voters::made_anew;
 use super::quorum::{Quorum, stored_in};
 use super::remedies::{meta_properties, published};
 use crate::facts::{is_led, key_of};
-use crate::plan::{Edit, Exchange, Step};
+use crate::plan::{Exchange, Step};
 use engine::describe::nodes;
 use scenario::action::Change;
 use world::{Machine, World};
@@ -51,14 +51,20 @@ pub(super) fn replaced(world: &World) -> Vec<Finding> {
 fn of_node(quorum: &Quorum<'_>, node: &Node) -> Vec<Finding> {
     let mut findings: Vec<Finding> = other_cluster(quorum, node).into_iter().collect();
     let voters = node.replica().voters();
+    // Without a leader, a broker only waits.
+    if node.controller().is_none() && !quorum.has_leader() {
+        return findings;
+    }
     if voters.is_empty() {
         findings.push(no_voter(quorum, node));
         return findings;
     }
-    for voter in voters.iter() {
-        findings.extend(not_where_it_is_sought(quorum, node, voter));
-        findings.extend(other_directory(quorum, voter));
-    }
+    findings.extend(unreachable(quorum, node));
+    findings.extend(
+        voters
+            .iter()
+            .filter_map(|voter| other_directory(quorum, voter)),
+    );
     let there = voters.iter().filter(|voter| quorum.is_there(voter)).count();
     let (all, needed) = (voters.len(), voters.len() / 2 + 1);
     if there < needed {
@@ -82,7 +88,9 @@ fn other_cluster(quorum: &Quorum<'_>, node: &Node) -> Option<Finding> {
     );
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherClusterId, sentence);
-    let finding = finding.seen_at(Some(facts.meta_properties()));
+    let finding = finding
+        .about(Some(id), "")
+        .seen_at(Some(facts.meta_properties()));
     let is_the_odd_one = quorum.cluster_id() != Some(own);
     let machine = quorum.world.machine(id)?;
     let join = joining(machine, quorum.cluster_id()).filter(|_| is_the_odd_one);
@@ -91,11 +99,11 @@ fn other_cluster(quorum: &Quorum<'_>, node: &Node) -> Option<Finding> {
 }
 
 /// The directories become those of this cluster.
-pub(super) fn joining(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
+fn joining(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
     let dirs = machine.config().server().all_directories();
     let each = dirs.iter().filter_map(|dir| {
         let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
-        Some(meta_properties(machine.id(), dir, cluster, directory))
+        Some(meta_properties(machine.id(), dir, cluster, Some(directory)))
     });
     each.reduce(|all, one| all.and(&one))
 }
@@ -117,52 +125,14 @@ fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
     let mut voters = quorum.facts[&id].led_voters.clone();
     // Retention removes the last leader change from a long epoch.
     if voters.is_empty()
-        && node.config().server().quorum_bootstrap_servers.len() == quorum.facts.len()
+        && node.config().server().quorum_bootstrap_servers.len() == quorum.controllers().len()
     {
-        voters = quorum.ids();
+        voters = quorum.controllers();
     }
-    let put_back = list(quorum, node, &voters);
+    let put_back = list(quorum, &known_by(node), &voters);
     let ways = put_back.map(|back| [back.clone(), raised(quorum, &back)]);
     let finding = Finding::of(Cause::NoVoterKnown, id, &fact).seen_at(Some(log));
     finding.ways(ways.into_iter().flatten())
-}
-
-/// `controller.quorum.voters` on these voters, with the addresses at which the given nodes are reached; `None` if one of the
-/// voters has no known address.
-fn list(quorum: &Quorum<'_>, node: &Node, voters: &[NodeId]) -> Option<RecoveryProcedure> {
-    let known = node.replica().voters();
-    let address = |id: &NodeId| {
-        let given = quorum.world.machine(*id).map(|machine| {
-            let mut endpoints = machine.config().endpoints().iter();
-            endpoints.next().map(|(_, at)| at.to_string())
-        });
-        let told = known.iter().find(|voter| voter.voter_key.id == *id);
-        let told = told.and_then(|voter| {
-            voter
-                .listeners
-                .address(&node.config().controller_listener())
-        });
-        let at = given.flatten().or_else(|| told.map(ToString::to_string))?;
-        Some(format!("{id}@{at}"))
-    };
-    let each: Option<Vec<String>> = voters.iter().map(address).collect();
-    let value = each.filter(|each| !each.is_empty())?.join(",");
-    // A controller that is not in its own list exits, and with its old list it could join a second quorum.
-    let (listed, others): (Vec<NodeId>, Vec<NodeId>) =
-        quorum.ids().into_iter().partition(|id| voters.contains(id));
-    let edits = listed
-        .iter()
-        .map(|id| set(*id, VOTERS, Some(value.clone())));
-    let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
-    let rest = others
-        .first()
-        .map(|_| format!(" only, and keep {} stopped", nodes(&others)));
-    let words = format!(
-        "set {VOTERS}={value} on {}{}",
-        nodes(&listed),
-        rest.unwrap_or_default()
-    );
-    Some(RecoveryProcedure::new(words, edits.collect()))
 }
 
 /// The list for as long as it takes to put the voters into the log.
@@ -200,72 +170,6 @@ fn raised(quorum: &Quorum<'_>, put_back: &RecoveryProcedure) -> RecoveryProcedur
     }))
 }
 
-fn not_where_it_is_sought(quorum: &Quorum<'_>, node: &Node, voter: &VoterNode) -> Option<Finding> {
-    let id = voter.voter_key.id;
-    let address = voter
-        .listeners
-        .address(&node.config().controller_listener())?;
-    let own = quorum.world.machine(id);
-    if own.is_some_and(|own| own.config().reached_at(address) != Reach::No) {
-        return None;
-    }
-    let instead = match (own, quorum.listening_at(address)) {
-        (_, Some(other)) => format!("where node {} listens", other.id()),
-        (Some(_), None) => "and no configuration given listens there".to_owned(),
-        // A voter that is not given may well be there.
-        (None, None) => return None,
-    };
-    let sentence = format!("voter {id} is looked for at {address}, {instead}");
-    let finding = Finding::new(Cause::OtherAddress, sentence);
-    if quorum.is_static(node.id()) {
-        return Some(finding.ways(list(quorum, node, &meant_voters(quorum, node))));
-    }
-    let record = quorum.facts[&node.id()].voters.as_ref();
-    let place = record.map(|(place, _)| place.clone());
-    Some(finding.seen_at(place).ways(listen_there(quorum, node)))
-}
-
-/// The voters that a list means: where it names a stranger, the node that listens there.
-fn meant_voters(quorum: &Quorum<'_>, node: &Node) -> Vec<NodeId> {
-    let listener = node.config().controller_listener();
-    let voters = node.replica().voters();
-    let meant = voters.iter().map(|voter| {
-        let id = voter.voter_key.id;
-        let address = voter.listeners.address(&listener);
-        let other = address.and_then(|address| quorum.listening_at(address));
-        let other = other.filter(|_| quorum.world.machine(id).is_none());
-        other.map_or(id, Machine::id)
-    });
-    let ids: BTreeSet<NodeId> = meant.collect();
-    ids.into_iter().collect()
-}
-
-/// Each voter that is looked for in vain moves its controller listener to where it is looked for.
-fn listen_there(quorum: &Quorum<'_>, node: &Node) -> Option<RecoveryProcedure> {
-    let (mut edits, mut words) = (Vec::new(), Vec::new());
-    for voter in node.replica().voters().iter() {
-        let address = voter
-            .listeners
-            .address(&node.config().controller_listener())?;
-        let Some(machine) = quorum.world.machine(voter.voter_key.id) else {
-            continue;
-        };
-        let id = machine.id();
-        if machine.config().reached_at(address) == Reach::No {
-            let (server, at) = (machine.config().server(), address.to_string());
-            words.push(format!("node {id} at {address}"));
-            for key in ["listeners", "advertised.listeners"] {
-                edits.extend(moved(server, key, &at).map(|value| set(id, key, Some(value))));
-            }
-        }
-    }
-    let words = words.join(", ");
-    let way = format!(
-        "let the controllers be reached where the voters record says, by listeners or by DNS: {words}"
-    );
-    Some(RecoveryProcedure::new(way, edits))
-}
-
 fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     let id = voter.voter_key.id;
     let found = quorum.live.iter().find(|one| one.id() == id)?;
@@ -280,12 +184,14 @@ fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     );
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherDirectoryId, sentence);
-    let finding = finding.seen_at(Some(facts.meta_properties()));
+    let finding = finding
+        .about(Some(id), "")
+        .seen_at(Some(facts.meta_properties()));
     let way = meta_properties(
         id,
         &facts.metadata_dir,
         facts.cluster_id.as_deref(),
-        voter.voter_key.directory_id?,
+        Some(voter.voter_key.directory_id?),
     );
     let way = if facts.log.1 == 0 && voter_count(quorum) > 1 {
         // Two empty logs could elect one of them.
@@ -340,7 +246,7 @@ fn too_few(
     let voters = node.replica().voters();
     let there = voters.iter().filter(|voter| quorum.is_there(voter));
     let there: Vec<NodeId> = there.map(|voter| voter.voter_key.id).collect();
-    let way = list(quorum, node, &there);
+    let way = list(quorum, &known_by(node), &there);
     let way = way.map(|way| {
         way.only_if(
             "the other voters never start with their present directories and configurations again",

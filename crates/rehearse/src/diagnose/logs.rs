@@ -5,11 +5,16 @@ use raft_log::quorum_state;
 use records::NodeId;
 
 use super::cause::Cause;
+use super::directories::{format_of, meant_to_be_empty, other_node_id};
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
+use super::quorum::{Quorum, stored_in, voter_directory};
+use super::remedies::meta_properties;
 use crate::inventory::{Inventory, Source};
+use crate::journey::Journey;
 use crate::plan::{Edit, Plan};
 use engine::describe::nodes;
+use scenario::action::Format;
 
 /// The end of the longest prefix that the logs of more than half of the voters have in common; 0 for none.
 pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
@@ -29,23 +34,30 @@ pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
 /// What some logs hold and others do not. One log can be copied to the nodes that lack a part of it:
 /// otherwise a shorter log may win an election.
 pub fn apart(plan: &Plan) -> Vec<Finding> {
-    differing(&Inventory::of(plan))
+    differing(plan, &Inventory::of(plan))
 }
 
-pub(super) fn differing(inventory: &Inventory) -> Vec<Finding> {
+pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    let journey = Journey::new(plan);
+    let quorum = Quorum::of(journey.run().world());
     let mut copies: Vec<(Vec<NodeId>, RecoveryProcedure)> = Vec::new();
-    for from in inventory
+    let mut sound: Vec<&Source> = inventory
         .configured()
         .filter(|log| !log.is_corrupt() && log.end > 0)
-    {
-        let lacks = |log: &&Source| log.end < from.end || log.conflict(from).is_some();
+        .collect();
+    sound.sort_by_key(|log| !log.is_of_controller);
+    for from in sound {
+        // A broker fetches what it lacks.
+        let lacks = |log: &&Source| {
+            (log.is_of_controller && log.end < from.end) || log.conflict(from).is_some()
+        };
         let to: Vec<NodeId> = inventory
             .configured()
             .filter(lacks)
             .map(|log| log.node)
             .collect();
         if !to.is_empty() && copies.iter().all(|(known, _)| *known != to) {
-            let way = copied(from.node, &to);
+            let way = restored(&quorum, from.node, &to);
             copies.push((to, way));
         }
     }
@@ -55,6 +67,46 @@ pub(super) fn differing(inventory: &Inventory) -> Vec<Finding> {
             Finding::new(Cause::LogsApart, sentence).ways(copies.drain(..).map(|(_, way)| way))
         })
         .collect()
+}
+
+/// The log of one node for others, which also get the cluster id and the directory ids under which that log knows them.
+pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
+    let (source, mut way) = (&quorum.facts[&from], copied(from, to));
+    let (mut before, mut after, mut conditions) = (Vec::new(), Vec::new(), Vec::new());
+    for machine in to.iter().filter_map(|id| quorum.world.machine(*id)) {
+        let id = machine.id();
+        for dir in machine.config().server().all_directories() {
+            let cluster = stored_in(machine, &dir, "cluster.id");
+            let own = stored_in(machine, &dir, "directory.id").and_then(|text| text.parse().ok());
+            let is_metadata = dir == machine.metadata_dir();
+            let directory = voter_directory([source], id)
+                .filter(|_| is_metadata)
+                .or(own);
+            if machine.disk().files_in(&dir).next().is_none() {
+                conditions.push(meant_to_be_empty(id, &dir));
+            }
+            if cluster.is_none() && !is_metadata {
+                let cluster_id = source.cluster_id.clone();
+                after.push(Edit::Format(Format {
+                    cluster_id,
+                    ..format_of(quorum, machine)
+                }));
+            } else if (&cluster, own) != (&source.cluster_id, directory)
+                && other_node_id(machine).is_none()
+            {
+                before.extend(
+                    meta_properties(id, &dir, source.cluster_id.as_deref(), directory).edits,
+                );
+            }
+        }
+    }
+    if !before.is_empty() {
+        way.words += ", and give them the ids that this log knows";
+    }
+    after.dedup();
+    way.edits = [before, way.edits, after].concat();
+    way.only_if = (!conditions.is_empty()).then(|| conditions.join(", and "));
+    way
 }
 
 /// The log of one node for others.

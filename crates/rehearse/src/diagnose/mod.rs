@@ -3,12 +3,16 @@
 //! Reading order: [`NodeFacts`] (what a node's files say), [`Cause`], [`Finding`] and [`RecoveryProcedure`] (what is wrong, what can be done), [`CreatedNode`] and `lost_voters` (a lost voter made anew),
 //! `quorum` (the facts of all nodes side by side), `ended` (processes that ended), `leaderless` (nodes that run and know no
 //! leader), `stuck` (a leader without metadata.version), `logs` (records that a majority lacks), [`before_start()`] (damage that a start hides),
+//! `cross_check` and `addresses` (facts that contradict each other, and the [`Assumption`]s of a run),
 //! `remedies` and `directories` (recovery procedures that several findings share), [`ProcedureKind`] (their order), [`Trial`] (what came of a way out).
 
+mod addresses;
+mod assumption;
 mod before_start;
 mod cause;
 mod configuration;
 mod created;
+mod cross_check;
 mod directories;
 mod ended;
 mod facts;
@@ -22,9 +26,11 @@ mod remedies;
 mod stuck;
 
 pub use crate::trial::Trial;
+pub use assumption::Assumption;
 pub use before_start::{before_start, causes_of_loss};
 pub use cause::Cause;
 pub use created::CreatedNode;
+pub(crate) use cross_check::CrossCheck;
 pub use directories::new_directory_id;
 pub use facts::{NodeFacts, Place, Position};
 pub use finding::{Finding, RecoveryProcedure, gathered};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use config::meta_properties;
+use config::{ProcessRole, meta_properties};
 use disk::path;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
@@ -21,6 +21,8 @@ const MAX_PERMUTED_NODES: usize = 9;
 pub enum ProcedureKind {
     ChangeConfig,
     StartLater,
+    /// Brokers whose replicas lack records start after other replicas were elected.
+    ElectLeaders,
     ChangeRelease,
     MoveDirectory,
     /// `kafka-storage format --ignore-formatted`
@@ -44,6 +46,7 @@ impl ProcedureKind {
         match self {
             Self::ChangeConfig => "change-config",
             Self::StartLater => "start-later",
+            Self::ElectLeaders => "elect-leaders",
             Self::ChangeRelease => "change-release",
             Self::MoveDirectory => "move-directory",
             Self::FormatMissing => "format-missing",
@@ -149,6 +152,7 @@ impl RecoveryProcedure {
             .configured()
             .nodes
             .iter()
+            .filter(|node| node.config.server().has_role(ProcessRole::Controller))
             .map(|node| node.config.node_id())
             .collect();
         let sets = (0..1_u32 << ids.len().min(MAX_PERMUTED_NODES))

@@ -1,10 +1,10 @@
 use std::collections::BTreeMap;
 
-use config::meta_properties;
 use config::properties::Properties;
+use config::{ProcessRole, meta_properties};
 use disk::path;
-use node::{Node, Reach};
-use raft::{Address, VoterNode};
+use node::Node;
+use raft::VoterNode;
 use raft_log::legacy::{self, LegacyFile};
 use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
@@ -40,6 +40,14 @@ impl<'a> Quorum<'a> {
         self.facts.keys().copied().collect()
     }
 
+    pub(super) fn controllers(&self) -> Vec<NodeId> {
+        let machines = self.world.machines();
+        machines
+            .filter(|machine| machine.has_role(ProcessRole::Controller))
+            .map(Machine::id)
+            .collect()
+    }
+
     /// What each node runs.
     pub(super) fn releases(&self) -> BTreeMap<NodeId, Release> {
         let machines = self.world.machines();
@@ -59,27 +67,20 @@ impl<'a> Quorum<'a> {
         facts.max_by_key(|facts| (facts.last_epoch, facts.log.1))
     }
 
-    /// The node that listens at this very address.
-    pub(super) fn listening_at(&self, address: &Address) -> Option<&'a Machine> {
-        let mut machines = self.world.machines();
-        machines.find(|machine| machine.config().reached_at(address) == Reach::Exact)
-    }
-
     /// Whether the node names its voters in its configuration.
     pub(super) fn is_static(&self, id: NodeId) -> bool {
         let machine = self.world.machine(id);
         machine.is_some_and(|machine| !machine.config().server().quorum_voters.is_empty())
     }
 
-    /// The cluster id that most nodes have.
+    /// The cluster id that most nodes with metadata have, or else most nodes.
     pub(super) fn cluster_id(&self) -> Option<&str> {
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
-        for id in self
-            .facts
-            .values()
-            .filter_map(|facts| facts.cluster_id.as_deref())
-        {
-            *counts.entry(id).or_default() += 1;
+        let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
+        for facts in self.facts.values() {
+            if let Some(id) = &facts.cluster_id {
+                let count = counts.entry(id).or_default();
+                *count = (count.0 + usize::from(facts.holds_metadata), count.1 + 1);
+            }
         }
         let most = counts.into_iter().max_by_key(|(_, count)| *count);
         most.map(|(id, _)| id)

@@ -28,12 +28,12 @@ pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> RecoveryProcedur
     )
 }
 
-/// The `meta.properties` of a directory as it should be.
+/// The `meta.properties` of a directory as it should be. Kafka generates a directory id if there is none.
 pub(super) fn meta_properties(
     node: NodeId,
     dir: &str,
     cluster: Option<&str>,
-    directory: Uuid,
+    directory: Option<Uuid>,
 ) -> RecoveryProcedure {
     let file = path::join(dir, meta_properties::FILE_NAME);
     let (cluster, whence) = match cluster {
@@ -43,10 +43,15 @@ pub(super) fn meta_properties(
             " (take the real cluster.id from a broker's meta.properties)",
         ),
     };
-    let content = MetaProperties::v1(cluster, node, directory).to_bytes("");
-    let words = format!(
-        "write {file} anew: version=1, node.id={node}, cluster.id={cluster}, directory.id={directory}{whence}"
+    let mut meta = MetaProperties::v1(cluster, node, Uuid::ZERO);
+    meta.directory_id = directory;
+    let content = meta.to_bytes("");
+    let directory = directory.map_or_else(
+        || "and a new directory.id".to_owned(),
+        |id| format!("directory.id={id}"),
     );
+    let words =
+        format!("rewrite {file} of node {node} with cluster.id={cluster}, {directory}{whence}");
     RecoveryProcedure::new(
         words,
         vec![Edit::Put {

@@ -187,7 +187,7 @@ impl Inventory {
     }
 
     /// The directories in which a node has partition folders.
-    pub(super) fn partition_dirs(&self, node: NodeId) -> BTreeSet<&str> {
+    pub(crate) fn partition_dirs(&self, node: NodeId) -> BTreeSet<&str> {
         let own = self.folders.iter().filter(|folder| folder.node == node);
         own.map(|folder| folder.dir.as_str()).collect()
     }

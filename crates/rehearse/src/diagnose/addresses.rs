@@ -1,0 +1,295 @@
+//! The addresses of the voters, against the listeners of the given nodes.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use config::{Listener, ProcessRole};
+use engine::describe::nodes;
+use node::{Node, NodeConfig, Reach};
+use raft::Address;
+use records::NodeId;
+
+use super::assumption::Assumption;
+use super::cause::Cause;
+use super::created::moved;
+use super::directories::{VOTERS, set};
+use super::facts::NodeFacts;
+use super::finding::{Finding, RecoveryProcedure};
+use super::quorum::Quorum;
+use crate::plan::Edit;
+use world::Machine;
+
+/// The voters as one node knows them.
+type Voters = [(NodeId, Address)];
+
+pub(super) fn known_by(node: &Node) -> Vec<(NodeId, Address)> {
+    let listener = node.config().controller_listener();
+    let voters = node.replica().voters().iter();
+    voters
+        .filter_map(|voter| {
+            Some((
+                voter.voter_key.id,
+                voter.listeners.address(&listener)?.clone(),
+            ))
+        })
+        .collect()
+}
+
+/// The voters that a start of this node reads.
+fn at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
+    let server = config.server();
+    let Some((_, voters)) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0) else {
+        let voters = server.quorum_voters.iter();
+        return voters
+            .map(|(id, at)| (*id, Address::new(at.host.as_str(), at.port)))
+            .collect();
+    };
+    let name = server.controller_listener_names.first();
+    let each = voters.iter().filter_map(|voter| {
+        let mut endpoints = voter.endpoints.iter();
+        let at =
+            endpoints.find(|at| name.is_some_and(|name| name.eq_ignore_ascii_case(&at.name)))?;
+        Some((
+            NodeId(voter.voter_id),
+            Address::new(at.host.as_str(), at.port),
+        ))
+    });
+    each.collect()
+}
+
+fn ip(host: &str) -> Option<IpAddr> {
+    if host == "localhost" {
+        "127.0.0.1"
+    } else {
+        host
+    }
+    .parse()
+    .ok()
+}
+
+/// Whether a controller listener is bound to an address, or advertised with it. An entry in the voters only claims it.
+fn has_address(config: &NodeConfig, address: &Address) -> bool {
+    let server = config.server();
+    let is_there = |listener: &Listener| {
+        let is_host = |host: &str| {
+            *host == *address.host || ip(host).is_some_and(|own| Some(own) == ip(&address.host))
+        };
+        server.controller_listener_names.contains(&listener.name)
+            && listener.port == i32::from(address.port)
+            && listener.host.as_deref().is_some_and(is_host)
+    };
+    server
+        .listeners
+        .iter()
+        .chain(server.advertised_listeners.iter().flatten())
+        .any(is_there)
+}
+
+/// How an address stands to the configuration of its voter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Fit {
+    Own,
+    /// Only a name service or a forwarding that is not given can lead there.
+    Assumed,
+    /// The voter is bound to another loopback address.
+    Wrong,
+}
+
+fn fit(config: &NodeConfig, address: &Address) -> Fit {
+    let mut listeners = config.server().controller_listeners();
+    let listener = listeners.find(|listener| listener.port == i32::from(address.port));
+    // The simulation itself shows what a wrong port does.
+    let Some(listener) = listener.filter(|_| !has_address(config, address)) else {
+        return Fit::Own;
+    };
+    let bound = listener
+        .host
+        .as_deref()
+        .filter(|_| !listener.binds_everywhere())
+        .and_then(ip);
+    match (bound, ip(&address.host)) {
+        (Some(own), Some(sought)) if own.is_loopback() && sought.is_loopback() => Fit::Wrong,
+        (Some(own), sought) if own.is_loopback() || sought.is_some() => Fit::Assumed,
+        (None, Some(sought)) if sought.is_loopback() && listener.binds_everywhere() => Fit::Own,
+        _ if config.reached_at(address) == Reach::Exact => Fit::Own,
+        _ => Fit::Assumed,
+    }
+}
+
+fn other_owner<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
+    let is_own = quorum
+        .world
+        .machine(*id)
+        .is_some_and(|own| has_address(own.config(), address));
+    let mut machines = quorum.world.machines();
+    machines.find(|machine| !is_own && has_address(machine.config(), address))
+}
+
+/// What the addresses show before a start. `later` gives a node's configuration if it is not that of its machine.
+pub(super) fn before_start<'a>(
+    quorum: &Quorum<'a>,
+    later: impl Fn(NodeId) -> Option<&'a NodeConfig>,
+) -> (Vec<Finding>, Option<Assumption>) {
+    let config = |id| later(id).or_else(|| Some(quorum.world.machine(id)?.config()));
+    let (mut faults, mut assumed, mut decides_leader) = (Vec::new(), BTreeSet::new(), false);
+    let longest = quorum.longest().map(|facts| facts.node);
+    // A node with older stored voters learns the present ones from the leader.
+    for facts in quorum
+        .facts
+        .values()
+        .filter(|facts| facts.kraft_version == 0 || Some(facts.node) == longest)
+    {
+        let voters = config(facts.node).map_or(Vec::new(), |config| at_start(facts, config));
+        let fit_of = |(id, address): &(NodeId, Address)| {
+            config(*id).map_or(Fit::Own, |config| fit(config, address))
+        };
+        let sure = voters
+            .iter()
+            .filter(|voter| fit_of(voter) == Fit::Own)
+            .count();
+        let decides = voters.len() > 1 && sure <= voters.len() / 2;
+        for voter in &voters {
+            // A leader of a dynamic quorum stores the new address of a voter.
+            let is_wrong = fit_of(voter) == Fit::Wrong && (decides || facts.kraft_version == 0);
+            if is_wrong || other_owner(quorum, voter).is_some() {
+                faults.push(finding(quorum, facts, &voters, voter));
+            } else if fit_of(voter) != Fit::Own && quorum.facts.len() > 1 {
+                assumed.insert((voter.0, voter.1.to_string()));
+                decides_leader |= decides;
+            }
+        }
+    }
+    let addresses: Vec<_> = assumed.into_iter().collect();
+    (
+        faults,
+        (!addresses.is_empty()).then_some(Assumption::VoterAddresses {
+            addresses,
+            decides_leader,
+        }),
+    )
+}
+
+/// The voters that a node without a leader looks for in vain. One that is not given may well be there.
+pub(super) fn unreachable(quorum: &Quorum<'_>, node: &Node) -> Vec<Finding> {
+    let voters = known_by(node);
+    let wrong = voters.iter().filter(|voter| is_misplaced(quorum, voter));
+    wrong
+        .map(|voter| finding(quorum, &quorum.facts[&node.id()], &voters, voter))
+        .collect()
+}
+
+fn is_misplaced(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
+    let own = quorum.world.machine(voter.0).map(Machine::config);
+    other_owner(quorum, voter).is_some()
+        || own.is_some_and(|own| {
+            own.reached_at(&voter.1) == Reach::No || fit(own, &voter.1) == Fit::Wrong
+        })
+}
+
+fn finding(
+    quorum: &Quorum<'_>,
+    knower: &NodeFacts,
+    voters: &Voters,
+    voter: &(NodeId, Address),
+) -> Finding {
+    let instead = other_owner(quorum, voter).map_or_else(
+        || "and no configuration given listens there".to_owned(),
+        |other| format!("where node {} listens", other.id()),
+    );
+    let sentence = format!("voter {} is looked for at {}, {instead}", voter.0, voter.1);
+    let finding = Finding::new(Cause::OtherAddress, sentence).about(Some(voter.0), "");
+    if quorum.is_static(knower.node) && knower.kraft_version == 0 {
+        // Where the list names a stranger, it means the node that listens there.
+        let meant = voters.iter().map(|voter| {
+            let other =
+                other_owner(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
+            other.map_or(voter.0, Machine::id)
+        });
+        let meant: BTreeSet<NodeId> = meant.collect();
+        return finding.ways(list(quorum, voters, &Vec::from_iter(meant)));
+    }
+    let place = knower.voters.as_ref().map(|(place, _)| place.clone());
+    finding.seen_at(place).ways([listen_there(quorum, voters)])
+}
+
+/// `controller.quorum.voters` with these voters, at the addresses of the given nodes; `None` if one of them has no known address.
+pub(super) fn list(
+    quorum: &Quorum<'_>,
+    known: &Voters,
+    voters: &[NodeId],
+) -> Option<RecoveryProcedure> {
+    let address = |id: &NodeId| {
+        let given = quorum
+            .world
+            .machine(*id)
+            .and_then(|machine| machine.config().endpoints().iter().next());
+        let told = known
+            .iter()
+            .find(|(voter, _)| voter == id)
+            .map(|(_, at)| at);
+        Some(format!("{id}@{}", given.map(|(_, at)| at).or(told)?))
+    };
+    let each: Option<Vec<String>> = voters.iter().map(address).collect();
+    let value = each.filter(|each| !each.is_empty())?.join(",");
+    // A controller that is not in its own list exits, and with its old list it could join a second quorum.
+    let is_listed = |machine: &&Machine| {
+        voters.contains(&machine.id()) || !machine.has_role(ProcessRole::Controller)
+    };
+    let (listed, others): (Vec<_>, Vec<_>) = quorum.world.machines().partition(is_listed);
+    let [listed, others] =
+        [listed, others].map(|all| all.into_iter().map(Machine::id).collect::<Vec<_>>());
+    let edits = listed
+        .iter()
+        .map(|id| set(*id, VOTERS, Some(value.clone())));
+    let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
+    let rest = others
+        .first()
+        .map(|_| format!(" only, and keep {} stopped", nodes(&others)));
+    let words = format!(
+        "set {VOTERS}={value} on {}{}",
+        nodes(&listed),
+        rest.unwrap_or_default()
+    );
+    Some(RecoveryProcedure::new(words, edits.collect()))
+}
+
+/// Each voter that is looked for in vain moves its controller listener to where it is looked for.
+fn listen_there(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
+    let (mut edits, mut words) = (Vec::new(), Vec::new());
+    for (id, address) in voters.iter().filter(|voter| is_misplaced(quorum, voter)) {
+        if let Some(machine) = quorum.world.machine(*id) {
+            words.push(format!("node {id} at {address}"));
+            for key in ["listeners", "advertised.listeners"] {
+                let value = moved(machine.config().server(), key, &address.to_string());
+                edits.extend(value.map(|value| set(*id, key, Some(value))));
+            }
+        }
+    }
+    let words = format!(
+        "let the controllers be reached where the voters record says, by listeners or by DNS: {}",
+        words.join(", ")
+    );
+    RecoveryProcedure::new(words, edits)
+}
+
+/// The controllers of a static quorum that advertise their machine's name, which only other machines may fail to resolve.
+pub(super) fn with_machine_names(quorum: &Quorum<'_>) -> Vec<NodeId> {
+    let is_affected = |machine: &&Machine| {
+        let (server, rule) = (
+            machine.config().server(),
+            machine.rules().config.unadvertised_controller,
+        );
+        let listeners = server.effective_advertised_controller_listeners(rule);
+        let own = server.quorum_voter(machine.id());
+        rule == releases::config::UnadvertisedController::AtMachineName
+            && quorum.facts.len() > 1
+            && own.is_some_and(|own| !ip(&own.host).is_some_and(|host| host.is_loopback()))
+            && listeners.first().is_some_and(Listener::binds_everywhere)
+    };
+    quorum
+        .world
+        .machines()
+        .filter(is_affected)
+        .map(Machine::id)
+        .collect()
+}

@@ -1,0 +1,102 @@
+//! What a run takes for granted about one input.
+
+use std::fmt;
+
+use engine::describe::nodes;
+use records::NodeId;
+use releases::Release;
+
+/// Something that the simulation needs to be true, and that the given files do not show. A verdict with one is at best a warning.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Assumption {
+    /// Each of these addresses reaches its voter, although the voter's configuration does not have it.
+    #[non_exhaustive]
+    VoterAddresses {
+        addresses: Vec<(NodeId, String)>,
+        /// Whether the other voters are no majority.
+        decides_leader: bool,
+    },
+    /// The other nodes can resolve the machine names that these controllers advertise (KAFKA-20380).
+    #[non_exhaustive]
+    MachineNames {
+        nodes: Vec<NodeId>,
+        release: Release,
+    },
+    /// A part of the deployment that is not simulated, such as a custom command, does not keep a node from working.
+    #[non_exhaustive]
+    Deployment { what: String },
+}
+
+impl Assumption {
+    /// The names of all kinds.
+    pub const NAMES: &[&str] = &["voter-addresses", "machine-names", "deployment"];
+
+    /// Its name in `--json` and for `--assume`.
+    pub fn name(&self) -> &'static str {
+        Self::NAMES[match self {
+            Assumption::VoterAddresses { .. } => 0,
+            Assumption::MachineNames { .. } => 1,
+            Assumption::Deployment { .. } => 2,
+        }]
+    }
+
+    /// Whether there is no leader if it is wrong.
+    pub fn decides_leader(&self) -> bool {
+        matches!(
+            self,
+            Assumption::VoterAddresses {
+                decides_leader: true,
+                ..
+            }
+        )
+    }
+
+    /// Whether it takes nothing for granted that `other` does not.
+    pub(crate) fn follows_from(&self, other: &Assumption) -> bool {
+        match (self, other) {
+            (
+                Assumption::VoterAddresses { addresses, .. },
+                Assumption::VoterAddresses {
+                    addresses: known, ..
+                },
+            ) => addresses.iter().all(|address| known.contains(address)),
+            _ => self.name() == other.name(),
+        }
+    }
+}
+
+impl fmt::Display for Assumption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Assumption::VoterAddresses {
+                addresses,
+                decides_leader,
+            } => {
+                let each: Vec<String> = addresses
+                    .iter()
+                    .map(|(id, at)| format!("voter {id} at {at}"))
+                    .collect();
+                let otherwise = if *decides_leader {
+                    " (there is no leader otherwise)"
+                } else {
+                    ""
+                };
+                write!(
+                    f,
+                    "the nodes reach {}, which their configurations do not have{otherwise}",
+                    each.join(", ")
+                )
+            }
+            Assumption::MachineNames {
+                nodes: ids,
+                release,
+            } => write!(
+                f,
+                "all nodes can resolve the machine names of {}, which {release} advertises instead of the voter addresses (KAFKA-20380)",
+                nodes(ids)
+            ),
+            Assumption::Deployment { what } => write!(f, "this keeps no node from working: {what}"),
+        }
+    }
+}

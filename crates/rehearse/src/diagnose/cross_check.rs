@@ -1,0 +1,223 @@
+//! Given facts that contradict each other. A run can miss their effect, because it depends on a timing or on the network.
+
+use std::collections::BTreeMap;
+
+use config::ProcessRole;
+use disk::path;
+use engine::describe::{counted, nodes};
+use raft_log::partition_metadata::{self, PartitionMetadata};
+use records::{NodeId, Uuid};
+
+use super::addresses;
+use super::assumption::Assumption;
+use super::cause::Cause;
+use super::directories::resync;
+use super::facts::{NodeFacts, Position};
+use super::finding::{Finding, RecoveryProcedure};
+use super::quorum::{Quorum, stored_in};
+use super::remedies::meta_properties;
+use crate::inventory::Inventory;
+use crate::journey::Journey;
+use crate::messages::Placement;
+use crate::plan::{Edit, Plan, Step};
+use crate::words::{first_of, sequence};
+
+/// A formatted voters record stands at most at this offset of the zero checkpoint, and of the log that its first leader writes.
+const LAST_FORMATTED_OFFSET: i64 = 2;
+
+/// What the files and configurations of a plan show after its edits, and before any start.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CrossCheck {
+    pub(crate) faults: Vec<Finding>,
+    /// These harm only if a run shows it.
+    pub(crate) warnings: Vec<Finding>,
+    pub(crate) assumptions: Vec<Assumption>,
+}
+
+impl CrossCheck {
+    /// The name service of a Compose project resolves the machine names of its `containers`.
+    pub(crate) fn of(plan: &Plan, inventory: &Inventory, containers: &[NodeId]) -> Self {
+        let mut journey = Journey::new(plan);
+        journey.prepare();
+        let quorum = Quorum::of(journey.run().world());
+        let (mut faults, assumed) = addresses::before_start(&quorum, |_| None);
+        let mut assumptions = Vec::from_iter(assumed);
+        // In a rolling restart, the leader learns each new address in time.
+        for step in &plan.steps {
+            if let Step::Restart(exchange, _) = step {
+                let (_, assumed) = addresses::before_start(&quorum, |id| exchange.configs.get(&id));
+                let new = assumed.filter(|new| !assumptions.contains(new));
+                assumptions.extend(new);
+            }
+        }
+        let mut named = addresses::with_machine_names(&quorum);
+        named.retain(|id| !containers.contains(id));
+        if let Some(release) = named.first().map(|id| quorum.releases()[id]) {
+            assumptions.push(Assumption::MachineNames {
+                nodes: named,
+                release,
+            });
+        }
+        faults.extend(duplicate_directories(&quorum, inventory));
+        faults.extend(
+            quorum
+                .facts
+                .values()
+                .filter_map(|facts| own_quorum(&quorum, facts)),
+        );
+        faults.extend(missing_roles(&quorum, inventory));
+        faults.extend(replicas_behind(plan, inventory));
+        let warnings = without_topic_id(inventory);
+        CrossCheck {
+            faults,
+            warnings,
+            assumptions,
+        }
+    }
+}
+
+/// The controller refuses a broker with a directory id that another one has registered.
+fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
+    let mut holders: BTreeMap<Uuid, Vec<(NodeId, &String)>> = BTreeMap::new();
+    for machine in quorum
+        .world
+        .machines()
+        .filter(|machine| machine.has_role(ProcessRole::Broker))
+    {
+        for dir in &machine.config().server().log_dirs {
+            if let Some(id) =
+                stored_in(machine, dir, "directory.id").and_then(|text| text.parse().ok())
+            {
+                holders.entry(id).or_default().push((machine.id(), dir));
+            }
+        }
+    }
+    let each = holders.into_iter().filter_map(|(id, mut holders)| {
+        holders.dedup_by_key(|(node, _)| *node);
+        let ids: Vec<NodeId> = holders.iter().map(|(node, _)| *node).collect();
+        let has_registered = |node| inventory.registered_directories.get(node).is_some_and(|dirs| dirs.contains(&id));
+        let owner = ids.iter().find(|node| has_registered(*node)).unwrap_or(&ids[0]);
+        let clones = holders.iter().filter(|(node, _)| node != owner).map(|(node, dir)| {
+            let facts = &quorum.facts[node];
+            let as_voter = quorum.voter_directory(*node).filter(|_| facts.metadata_dir == **dir);
+            meta_properties(*node, dir, facts.cluster_id.as_deref(), as_voter)
+        });
+        let way = clones.reduce(|all, one| all.and(&one))?;
+        let sentence = format!(
+            "{} have the same directory.id, {id}, as after cloning a disk: the controller registers only one of these brokers",
+            nodes(&ids)
+        );
+        Some(Finding::new(Cause::DuplicateDirectoryId, sentence).about(Some(*owner), "").ways([way]))
+    });
+    each.collect()
+}
+
+/// A node that was formatted with other voters than the others have.
+fn own_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
+    let (place, _) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0)?;
+    let (id, own) = (facts.node, facts.voter_ids());
+    let is_formatted =
+        matches!(place.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log.0 == 0;
+    let has_others =
+        |other: &&NodeFacts| !own.contains(&other.node) && other.voter_ids().contains(&other.node);
+    let others: Vec<&NodeFacts> = quorum.facts.values().filter(has_others).collect();
+    let theirs = others
+        .first()
+        .filter(|_| is_formatted && own.contains(&id))?
+        .voter_ids();
+    // A node that was added later has a longer log of the same quorum.
+    let is_continued = |other: &&NodeFacts| {
+        facts
+            .batches
+            .common_end(&other.batches)
+            .is_some_and(|end| end > 0 && end == facts.log.1)
+    };
+    if others.iter().any(is_continued) {
+        return None;
+    }
+    let flag = if own.len() == 1 {
+        "--standalone"
+    } else {
+        "--initial-controllers"
+    };
+    let bug = if quorum.is_static(id) {
+        " (KAFKA-19489)"
+    } else {
+        ""
+    };
+    let sentence = format!(
+        "node {id} was formatted with {flag}, so its voters are {{{}}}, but those of {} are {{{}}}: both quorums can elect a leader{bug}",
+        sequence(&own),
+        nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
+        sequence(&theirs)
+    );
+    let finding = Finding::new(Cause::OtherVoters, sentence).about(Some(id), "");
+    Some(
+        finding
+            .seen_at(Some(place.clone()))
+            .ways(quorum.world.machine(id).map(resync)),
+    )
+}
+
+fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
+    let (voters, brokers) = (
+        quorum.longest().map_or(Vec::new(), NodeFacts::voter_ids),
+        inventory.brokers(),
+    );
+    let each = quorum.world.machines().filter_map(|machine| {
+        let id = machine.id();
+        if voters.contains(&id) && !machine.has_role(ProcessRole::Controller) {
+            let fact = "is a voter, but process.roles does not contain controller: add that role and its listener again";
+            return Some(Finding::of(Cause::OtherVoters, id, fact));
+        }
+        let was_broker = brokers.contains(&id) && !inventory.partition_dirs(id).is_empty();
+        let fact = "has partition folders, but process.roles does not contain broker: add that role and its listeners again";
+        (was_broker && !machine.has_role(ProcessRole::Broker)).then(|| Finding::of(Cause::PartitionsElsewhere, id, fact))
+    });
+    each.collect()
+}
+
+/// Which of the in-sync replicas is elected after a shutdown depends on the order in which their sessions expire.
+fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    let behind = inventory
+        .partitions
+        .wrongly_in_sync(&Placement::of(plan))
+        .into_iter();
+    let each = behind.map(|(id, names)| {
+        let fact = format!(
+            "is in the ISR of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs",
+            counted(names.len() as u64, "partition"),
+            first_of(&names)
+        );
+        Finding::of(Cause::ReplicaBehind, id, &fact).ways([RecoveryProcedure::default()])
+    });
+    each.collect()
+}
+
+fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
+    let mut by_node: BTreeMap<NodeId, (Vec<String>, Vec<Edit>)> = BTreeMap::new();
+    for (node, folder, topic_id) in inventory.partitions.without_topic_id() {
+        let (names, edits) = by_node.entry(node).or_default();
+        names.push(path::file_name(&folder).to_owned());
+        let content = PartitionMetadata {
+            version: 0,
+            topic_id,
+        }
+        .to_bytes();
+        edits.push(Edit::Put {
+            node,
+            file: path::join(&folder, partition_metadata::FILE_NAME),
+            content,
+        });
+    }
+    let each = by_node.into_iter().map(|(node, (names, edits))| {
+        let names = first_of(&names);
+        let fact = format!(
+            "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
+        );
+        let way = RecoveryProcedure::new(format!("write partition.metadata of {names} on node {node}"), edits);
+        let way = way.only_if("these folders are not left from deleted topics of the same names");
+        Finding::of(Cause::PartitionWithoutTopicId, node, &fact).ways([way])
+    });
+    each.collect()
+}
