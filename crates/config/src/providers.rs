@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use disk::path;
+use regex_lite::Regex;
 
 use crate::ConfigError;
 use crate::properties::Properties;
@@ -87,6 +88,17 @@ struct Provider {
     unavailable: Unavailable,
     /// The provider can read only files below these paths; `None` means any file.
     allowed_paths: Option<Vec<String>>,
+    /// The provider can read only variables whose names match; `None` means any variable.
+    allowed_variables: Option<Regex>,
+}
+
+/// What a provider has for a reference.
+enum Provided {
+    Value(String),
+    /// Kafka keeps the reference as text too.
+    Nothing,
+    /// The value may exist where the node runs.
+    Unknown,
 }
 
 const PROVIDERS: &str = "config.providers";
@@ -101,7 +113,7 @@ pub fn resolve<'a>(
 }
 
 /// Like [`resolve`], for the configuration of another machine: references to plug-in providers and to missing files stay
-/// unchanged too. Also returns the keys whose values still refer to a provider.
+/// unchanged too. Also returns the keys whose values may be resolved on that machine.
 pub fn resolve_available<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,
@@ -122,12 +134,9 @@ fn resolve_with<'a>(
     let mut unresolved = Vec::new();
     let mut sources = Limited { sources, bytes: 0 };
     for (key, value) in &mut lines {
-        *value = resolved(value, &providers, &mut sources)?;
-        let mut references = value
-            .split("${")
-            .skip(1)
-            .filter_map(|rest| rest.split_once(':'));
-        if references.any(|(name, _)| providers.contains_key(name)) {
+        let is_known;
+        (*value, is_known) = resolved(value, &providers, &mut sources)?;
+        if !is_known {
             unresolved.push(key.clone());
         }
     }
@@ -168,23 +177,37 @@ fn providers(
             let problem = format!("{path} of config provider {name} is not an absolute path");
             return Err(ConfigError::Provider { problem });
         }
+        let pattern = lines.get(&format!("{PROVIDERS}.{name}.param.allowlist.pattern"));
+        let pattern = pattern.filter(|_| kind == Kind::Environment);
         let provider = Provider {
             kind,
             unavailable,
             allowed_paths,
+            allowed_variables: pattern.map(|one| allowlist(name, one)).transpose()?,
         };
         providers.insert(name.to_owned(), provider);
     }
     Ok(providers)
 }
 
-/// Replaces each `${PROVIDER:PATH:KEY}` or `${PROVIDER:KEY}` in a value.
+/// The pattern must match a whole name (4.4:clients/…/config/provider/EnvVarConfigProvider.java).
+fn allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
+    // The added group could balance the brackets of an invalid pattern.
+    let whole = Regex::new(pattern).and_then(|_| Regex::new(&format!("^(?:{pattern})$")));
+    whole.map_err(|error| ConfigError::Provider {
+        problem: format!(
+            "allowlist.pattern of {provider} is invalid, or has Java syntax that kraftsim cannot evaluate: {error}"
+        ),
+    })
+}
+
+/// Replaces each `${PROVIDER:PATH:KEY}` or `${PROVIDER:KEY}` in a value. Also returns whether Kafka gets the same text.
 fn resolved(
     value: &str,
     providers: &BTreeMap<String, Provider>,
     sources: &mut Limited,
-) -> Result<String, ConfigError> {
-    let mut result = String::new();
+) -> Result<(String, bool), ConfigError> {
+    let (mut result, mut is_known) = (String::new(), true);
     let mut rest = value;
     while let Some(start) = rest.find("${") {
         let (before, from) = rest.split_at(start);
@@ -202,41 +225,50 @@ fn resolved(
         let (path, key) = place.split_once(':').unwrap_or(("", place));
         let found = match providers.get(name) {
             Some(provider) => provider.get(path, key, sources)?,
-            None => None,
+            None => Provided::Nothing,
         };
-        result.push_str(found.as_deref().unwrap_or(whole));
+        is_known &= !matches!(found, Provided::Unknown);
+        result.push_str(match &found {
+            Provided::Value(value) => value,
+            Provided::Nothing | Provided::Unknown => whole,
+        });
     }
     result.push_str(rest);
-    Ok(result)
+    Ok((result, is_known))
 }
 
 impl Provider {
-    fn get(
-        &self,
-        path: &str,
-        key: &str,
-        sources: &mut Limited,
-    ) -> Result<Option<String>, ConfigError> {
+    fn get(&self, path: &str, key: &str, sources: &mut Limited) -> Result<Provided, ConfigError> {
         if self.kind == Kind::Environment {
             if path.is_empty() {
-                return sources.variable(key);
+                let allowed = self.allowed_variables.as_ref();
+                if allowed.is_some_and(|pattern| !pattern.is_match(key)) {
+                    return Ok(Provided::Nothing);
+                }
+                return Ok(sources
+                    .variable(key)?
+                    .map_or(Provided::Unknown, Provided::Value));
             }
             let problem = format!("a config provider of variables has no path: {path}");
             return Err(ConfigError::Provider { problem });
         }
-        if self.kind == Kind::Foreign || path.is_empty() || !self.allows(path) {
-            return Ok(None);
+        if self.kind == Kind::Foreign {
+            return Ok(Provided::Unknown);
+        }
+        if path.is_empty() || !self.allows(path) {
+            return Ok(Provided::Nothing);
         }
         if self.kind == Kind::Directory {
             let content = sources.file(&format!("{path}/{key}"))?;
-            return Ok(content.map(|content| String::from_utf8_lossy(&content).into_owned()));
+            let text = content.map(|content| String::from_utf8_lossy(&content).into_owned());
+            return Ok(text.map_or(Provided::Unknown, Provided::Value));
         }
         let unreadable = || ConfigError::Provider {
             problem: format!("a config provider cannot read {path}"),
         };
         let content = sources.file(path)?;
         if content.is_none() && self.unavailable == Unavailable::Unresolved {
-            return Ok(None);
+            return Ok(Provided::Unknown);
         }
         let content = content.and_then(|content| String::from_utf8(content).ok());
         // In properties, each letter is one byte. Other letters are written as escapes.
@@ -250,7 +282,8 @@ impl Provider {
             }
         }
         let properties = Properties::parse(path, &escaped.into()).map_err(|_| unreadable())?;
-        Ok(properties.get(key).map(str::to_owned))
+        let value = properties.get(key).map(str::to_owned);
+        Ok(value.map_or(Provided::Nothing, Provided::Value))
     }
 
     fn allows(&self, path: &str) -> bool {
@@ -324,6 +357,27 @@ mod tests {
         }
         assert!(value("${file:/nowhere:id}").is_err());
         assert!(value("${env:a:ID}").is_err());
+    }
+
+    #[test]
+    fn an_allowlist_must_match_the_whole_name() {
+        let of = |pattern: &str, reference: &str| {
+            let class = "org.apache.kafka.common.config.provider.EnvVarConfigProvider";
+            let lines = [
+                ("config.providers", "env"),
+                ("config.providers.env.class", class),
+                ("config.providers.env.param.allowlist.pattern", pattern),
+                ("x", reference),
+            ];
+            let (lines, unknown) = resolve_available(lines, &mut Fixed).ok()?;
+            Some((lines["x"].clone(), unknown.len()))
+        };
+        assert_eq!(of("A|I.", "${env:ID}"), Some(("9".into(), 0)));
+        assert_eq!(of("I|D", "${env:ID}"), Some(("${env:ID}".into(), 0)));
+        assert_eq!(of("I.", "${env:IP}"), Some(("${env:IP}".into(), 1)));
+        for pattern in ["*", "a)(b", "(?!A).*"] {
+            assert_eq!(of(pattern, ""), None, "{pattern}");
+        }
     }
 
     #[test]
