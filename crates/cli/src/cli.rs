@@ -77,7 +77,7 @@ pub enum CliCommand {
     VersionMapping(version_mapping::VersionMappingArgs),
     /// Show the dependencies of a feature level
     FeatureDependencies(feature_dependencies::FeatureDependenciesArgs),
-    /// Explain a release, a rule, a known bug or an invariant
+    /// Explain a release, a rule, a known bug, an invariant or an error of Kafka
     Explain(explain::ExplainArgs),
     /// Measure the speed of the simulator on this machine
     Bench(bench::BenchArgs),

@@ -4,8 +4,9 @@
 //! named as not read; so are members whose names lead out of the archive, and names that appear twice. If an archive has
 //! no end mark, it was cut short.
 //!
-//! Reading order: `unpacked` (the bytes), `header` and `sparse` (one member), `members` (one pass).
+//! Reading order: `gzip` and `unpacked` (the bytes), `header` and `sparse` (one member), `members` (one pass).
 
+mod gzip;
 mod header;
 mod members;
 mod sparse;
@@ -18,9 +19,9 @@ use std::path::{Path, PathBuf};
 use disk::path;
 use disk::regular::{self, Regular};
 use disk::tree::{Budget, Candidate, ReadFile, Reading, Want};
-use flate2::read::MultiGzDecoder;
 use lzma_rust2::XzReader;
 
+use self::gzip::Gzip;
 use self::members::{Pass, pass};
 use self::unpacked::Input;
 use crate::limits::{
@@ -32,6 +33,21 @@ const TAR_MAGIC_AT: usize = 257;
 const HEAD_BYTES: u64 = 512;
 /// Content beyond this size is read in a second pass, when all of it is known to fit into the budget.
 const FIRST_PASS_BYTES: u64 = 128 << 20;
+
+/// What else GNU tar and bsdtar can write, by its first bytes.
+const OTHER_FORMATS: [(&[u8], &str); 11] = [
+    (b"BZh", "bzip2"),
+    (b"\x28\xb5\x2f\xfd", "zstd"),
+    (b"\x04\x22\x4d\x18", "lz4"),
+    (b"LZIP", "lzip"),
+    (b"\x89LZO", "lzop"),
+    (b"\x5d\0\0", "lzma"),
+    (b"\x1f\x9d", "compress"),
+    (b"PK\x03\x04", "zip"),
+    (b"7z\xbc\xaf", "7-Zip"),
+    (b"070707", "cpio"),
+    (b"070701", "cpio"),
+];
 
 /// The compression of an archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +64,9 @@ pub fn packing(head: &[u8]) -> Option<Packing> {
         Some(Packing::Gzip)
     } else if head.starts_with(b"\xfd7zXZ\0") {
         Some(Packing::Xz)
-    } else if head.get(TAR_MAGIC_AT..TAR_MAGIC_AT + 5) == Some(b"ustar") {
+    } else if head.get(TAR_MAGIC_AT..TAR_MAGIC_AT + 5) == Some(b"ustar")
+        || header::checked(head).is_some()
+    {
         Some(Packing::Plain)
     } else {
         None
@@ -105,7 +123,15 @@ pub fn open(
     let mut head = Vec::new();
     (&mut file).take(HEAD_BYTES).read_to_end(&mut head)?;
     let Some(packing) = packing(&head) else {
-        return Ok(None);
+        return match OTHER_FORMATS
+            .iter()
+            .find(|(magic, _)| head.starts_with(magic))
+        {
+            Some((_, name)) => Err(io::Error::other(format!(
+                "it is packed with {name}, which kraftsim does not read; unpack it, or use tar with gzip or xz"
+            ))),
+            None => Ok(None),
+        };
     };
     let size = metadata.len();
     let input = || {
@@ -194,7 +220,7 @@ pub fn read(
 fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {
     Input::Stream(match packing {
         Packing::Plain => Box::new(packed),
-        Packing::Gzip => Box::new(MultiGzDecoder::new(packed)),
+        Packing::Gzip => Box::new(Gzip::new(BufReader::new(packed))),
         Packing::Xz => Box::new(XzReader::new_mem_limit(
             BufReader::new(packed),
             true,

@@ -12,11 +12,12 @@ use releases::Rules;
 
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::misplaced_secret::check_joined_lines;
-use crate::text_file;
+use crate::{server_log, text_file};
 use terminal::Diagnosis;
 
 /// The lines of a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
+    server_log::refuse(path)?;
     let shown = path.display().to_string();
     let bytes = regular::read(path, MAX_CONFIG_BYTES).map_err(|error| {
         Diagnosis::new(format!("cannot read the configuration: {error}")).at(shown.clone())

@@ -3,7 +3,7 @@
 //! Reading order: [`limits`]; [`given`] (the nodes of a command, from configurations, directories, archives and Compose
 //! files), with [`config_file`] and [`archive`]; [`scenarios`] and [`loader`] (scenario files, and the files that they load);
 //! [`inspect`] and [`json`] (the content of metadata files); [`new_folder`] (the only module that writes files with external
-//! names); [`format_version`] (the version of stored formats).
+//! names); [`format_version`] (the version of stored formats); [`symptom`] (Kafka's errors).
 
 pub mod archive;
 pub mod config_file;
@@ -21,6 +21,8 @@ pub mod recorded;
 mod replace;
 pub mod scenarios;
 mod segment_end;
+mod server_log;
+pub mod symptom;
 pub mod system_draws;
 pub mod text_file;
 mod topic_data;

@@ -1,5 +1,6 @@
-//! Explains releases, rules, quirks and invariants.
+//! Explains releases, rules, quirks, invariants and Kafka's errors.
 
+mod errors;
 mod page;
 
 use clap::Args;
@@ -15,8 +16,9 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 #[derive(Clone, Debug, Args)]
 pub struct ExplainArgs {
     /// A release (4.0.2), a rule (`controller.empty_log_test`, or `empty_log_test`), a quirk (KAFKA-20839), an invariant
-    /// (LOG-1), or `invariants` for all of them; everything there is by default
-    #[arg(value_name = "RELEASE|RULE|QUIRK|INVARIANT")]
+    /// (LOG-1), or `invariants` for all of them; an error code, an exception or a line of Kafka's log, a cause of diagnose, or
+    /// `errors` for all of them; everything there is by default
+    #[arg(value_name = "RELEASE|RULE|QUIRK|INVARIANT|ERROR")]
     pub subject: Option<String>,
     /// Print all of it as one Markdown page: docs/generated/releases.md
     #[arg(long, conflicts_with_all = ["subject", "json"])]
@@ -34,6 +36,7 @@ enum Subject {
     Quirk(&'static Quirk),
     Mutant(Mutant),
     Invariants(Vec<ExplainedInvariant>),
+    Errors(errors::Explained),
 }
 
 /// Id, description and source.
@@ -85,6 +88,9 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     if !rules.is_empty() {
         return Ok(Subject::Rule(rules));
     }
+    if let Some(errors) = errors::find(name) {
+        return Ok(Subject::Errors(errors));
+    }
     let mut names: Vec<String> = any_rules().rows().iter().map(full_name).collect();
     names.extend(any_rules().rows().iter().map(|row| row.name.to_owned()));
     names.extend(Release::ALL.map(|release| release.name().to_owned()));
@@ -95,9 +101,10 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
             .map(|(id, ..)| (*id).to_owned()),
     );
     names.push("invariants".to_owned());
+    names.extend(errors::names().map(str::to_owned));
     let nearest = releases::nearest(name, names.iter().map(String::as_str));
     Err(
-        Diagnosis::new("no release, rule, quirk or invariant has this name")
+        Diagnosis::new("no release, rule, quirk, invariant or error has this name")
             .found(name)
             .expected(format!("such as {nearest}"))
             .advice("kraftsim explain, without a name, lists them all"),
@@ -127,6 +134,7 @@ fn tell(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
             )?)
         }
         Subject::Invariants(invariants) => tell_invariants(invariants, console),
+        Subject::Errors(errors) => Ok(errors.print(console)?),
     }
 }
 
@@ -171,6 +179,10 @@ fn tell_everything(console: &mut Console) -> Result<(), CommandError> {
     writeln!(console.out, "{}", console.paint(Tone::Strong, "invariants"))?;
     for (id, sentence, _) in Invariants::catalogue() {
         writeln!(console.out, "  {id}: {sentence}")?;
+    }
+    writeln!(console.out, "{}", console.paint(Tone::Strong, "errors"))?;
+    for name in errors::names() {
+        writeln!(console.out, "  {name}")?;
     }
     Ok(())
 }
@@ -291,7 +303,9 @@ fn document(subject: &Subject) -> Value {
             "rules": any_rules().rows().iter().map(full_name).collect::<Vec<_>>(),
             "quirks": QUIRKS.iter().map(|quirk| quirk.id).collect::<Vec<_>>(),
             "invariants": Invariants::catalogue().iter().map(|(id, ..)| id).collect::<Vec<_>>(),
+            "errors": errors::names().collect::<Vec<_>>(),
         }),
+        Subject::Errors(errors) => errors.document(),
         Subject::Invariants(invariants) => {
             let each = invariants.iter().map(|(id, sentence, source)| {
                 json!({ "invariant": id, "sentence": sentence, "source": source })

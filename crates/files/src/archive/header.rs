@@ -1,9 +1,9 @@
 //! What the headers of a member say about it.
 
-use std::io::{self, Read};
+use std::io::{self, BufRead, BufReader, Read};
 
 use disk::path;
-use tar::{Entry, EntryType};
+use tar::{Entry, EntryType, Header};
 
 use super::sparse::Sparse;
 
@@ -17,8 +17,27 @@ pub(super) enum Kind {
     HardLink(String),
     /// Information about the archive or about other members. It does not change their content.
     Header,
+    /// A directory of an incremental archive that lists files which are only in an earlier one.
+    Increment,
     /// Any other member, with its description.
     Other(String),
+}
+
+/// The header at the beginning of `bytes`, if its checksum is right. Those of V7 and volume labels have no magic.
+pub(super) fn checked(bytes: &[u8]) -> Option<Header> {
+    let mut header = Header::from_byte_slice(bytes.get(..512)?).clone();
+    let stored = header.cksum().ok()?;
+    header.set_cksum();
+    (header.cksum().ok()? == stored).then_some(header)
+}
+
+/// GNU tar leaves the size of a volume label blank, which the tar crate refuses.
+pub(super) fn complete_label(block: &mut [u8]) {
+    if let Some(mut label) = checked(block).filter(|header| header.entry_type().as_byte() == b'V') {
+        label.set_size(0);
+        label.set_cksum();
+        block.copy_from_slice(label.as_bytes());
+    }
 }
 
 /// The name and the kind of a member.
@@ -36,7 +55,13 @@ pub(super) fn described<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Ki
         EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
             file(entry, &mut name)?
         }
-        EntryType::Directory => Kind::Directory,
+        EntryType::Directory => {
+            let mut records = entry.pax_extensions()?.into_iter().flatten().flatten();
+            let listing = records.find(|record| record.key_bytes() == b"GNU.dumpdir");
+            directory(listing.map_or(&[][..], |record| record.value_bytes()))?
+        }
+        kind if kind.as_byte() == b'D' => directory(BufReader::new(entry))?,
+        kind if kind.as_byte() == b'V' => Kind::Header,
         EntryType::Link => Kind::HardLink(path::clean(&target)),
         EntryType::Symlink => other(&format!("a symbolic link to {target}")),
         EntryType::Fifo => other("a FIFO"),
@@ -49,6 +74,18 @@ pub(super) fn described<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Ki
         )),
     };
     Ok((name, kind))
+}
+
+/// In an incremental archive, GNU tar lists the entries of a directory. The letter `N` precedes those that it left out.
+fn directory(listing: impl BufRead) -> io::Result<Kind> {
+    let mut previous = 0;
+    for byte in listing.bytes() {
+        match (previous, byte?) {
+            (0, b'N') => return Ok(Kind::Increment),
+            (_, byte) => previous = byte,
+        }
+    }
+    Ok(Kind::Directory)
 }
 
 /// Applies the extended header of a member that looks like a regular file.
@@ -95,8 +132,16 @@ fn file<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
 
 /// Whether a header for all later members contains more than times and owners.
 fn global<R: Read>(entry: &mut Entry<R>) -> io::Result<Option<String>> {
-    const HARMLESS: [&str; 8] = [
-        "comment", "atime", "ctime", "mtime", "uid", "gid", "uname", "gname",
+    const HARMLESS: [&str; 9] = [
+        "comment",
+        "atime",
+        "ctime",
+        "mtime",
+        "uid",
+        "gid",
+        "uname",
+        "gname",
+        "GNU.volume.label",
     ];
     let Some(records) = entry.pax_extensions()? else {
         return Ok(None);

@@ -118,6 +118,13 @@ impl Members<'_> {
         let (raw, kind) = described(&mut entry)?;
         let path = match (path::below(&raw), &kind) {
             (_, Kind::Header) => return Ok(false),
+            (_, Kind::Increment) => {
+                let why = format!(
+                    "it is an incremental archive, which lacks the unchanged files of {raw}"
+                );
+                self.pass.reading.leave_out("", why);
+                return Ok(true);
+            }
             // This member is the packed directory itself.
             (_, Kind::Directory) if path::clean(&raw).is_empty() => return Ok(true),
             (Ok(path), _) => path,
@@ -148,7 +155,7 @@ impl Members<'_> {
                 })
             }
             Kind::Other(why) => Err(why.clone()),
-            Kind::Directory | Kind::Header => Ok(EntryKind::Directory),
+            Kind::Directory | Kind::Header | Kind::Increment => Ok(EntryKind::Directory),
         };
         let is_topic = is_topic_file(&path);
         let asked = found

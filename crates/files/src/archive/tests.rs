@@ -91,6 +91,14 @@ fn what_follows_the_end_is_not_dropped_in_silence() {
 }
 
 #[test]
+fn only_zeros_may_follow_the_last_gzip_member() {
+    let packed = gzip(&tar_of(&[("a", b"first")]));
+    for (tail, is_whole) in [(&[0; 9000][..], true), (&[0, 0, 1], false), (&[1], false)] {
+        assert_eq!(reading(&[&packed, tail].concat()).whole().is_ok(), is_whole);
+    }
+}
+
+#[test]
 fn members_that_are_no_plain_files_are_named() {
     let mut builder = tar::Builder::new(Vec::new());
     let kinds = [
@@ -99,7 +107,11 @@ fn members_that_are_no_plain_files_are_named() {
         (EntryType::Fifo, "fifo", "a FIFO"),
         (EntryType::Char, "char", "a character device"),
         (EntryType::Block, "block", "a block device"),
-        (EntryType::new(b'V'), "label", "a member of the type `V`"),
+        (
+            EntryType::new(b'M'),
+            "continued",
+            "a member of the type `M`",
+        ),
     ];
     append(&mut builder, "plain", EntryType::Regular, b"x");
     for (kind, name, _) in kinds {

@@ -4,6 +4,9 @@ use std::cell::Cell;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 
+use super::header::complete_label;
+use crate::limits::MAX_XZ_MEMORY_KIB;
+
 /// How many more bytes may be unpacked.
 pub(super) struct Allowance {
     limit: u64,
@@ -63,11 +66,32 @@ impl<'a> Unpacked<'a> {
     }
 }
 
+/// Of the decoders, only that of xz has a limit for its memory.
+fn named_limit(error: io::Error) -> io::Error {
+    if error.kind() != io::ErrorKind::OutOfMemory {
+        return error;
+    }
+    let why = format!(
+        "unpacking needs more than {} MiB of memory, which is the limit",
+        MAX_XZ_MEMORY_KIB / 1024
+    );
+    io::Error::new(error.kind(), why)
+}
+
 impl Read for Unpacked<'_> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        let read = match &mut self.input {
-            Input::File(file, _) => file.read(into)?,
-            Input::Stream(stream) => stream.read(into)?,
+        let input: &mut dyn Read = match &mut self.input {
+            Input::File(file, _) => file,
+            Input::Stream(stream) => stream,
+        };
+        let read = match into.get_mut(..512) {
+            Some(mut block) if self.position == 0 => {
+                let read =
+                    io::copy(&mut input.take(512), &mut block).map_err(named_limit)? as usize;
+                complete_label(&mut into[..read]);
+                read
+            }
+            _ => input.read(into).map_err(named_limit)?,
         };
         self.ended |= read == 0 && !into.is_empty();
         self.position += read as u64;

@@ -2,38 +2,61 @@
 
 use std::net::IpAddr;
 
-use config::ServerConfig;
+use config::{ProcessRole, ServerConfig};
 
+use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
 use super::node_source::NodeSource;
+use super::not_checked::NotChecked;
 use terminal::Diagnosis;
 
 type Node = (NodeSource, ServerConfig, Directories);
 
-pub(super) fn check(nodes: &[Node]) -> Result<(), Diagnosis> {
-    for a in nodes {
+/// Refuses what certainly cannot work, and adds to each node the connections that may not.
+pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
+    for at in 0..nodes.len() {
+        let a = &nodes[at];
+        let mut doubts: Vec<NotChecked> = unknown_bootstrap_host(a, nodes).into_iter().collect();
         for b in nodes.iter().filter(|b| b.1.node_id != a.1.node_id) {
             if let Some(error) = shared_directory(a, b).or_else(|| unreachable(a, b, nodes)) {
                 return Err(error);
             }
+            doubts.extend(doubtful_route(a, b));
         }
+        nodes[at].0.not_checked.extend(doubts);
     }
     Ok(())
 }
 
 /// Advice for the one node would change the files of the other.
 fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
-    let [ours, theirs] = [a, b].map(|(_, config, directories)| {
-        let configured = directories
+    let [ours, theirs] = [a, b].map(|(source, config, directories)| {
+        let dirs = config.all_directories();
+        let real = directories
             .real_paths()
             .into_iter()
-            .take(config.all_directories().len());
-        configured.flatten().collect::<Vec<_>>()
+            .take(dirs.len())
+            .flatten();
+        // The services of one file run on one host, also if their directories do not exist yet.
+        let is_local = matches!(directories, Directories::InPlace(_)) && a.0.file == b.0.file;
+        let mounted =
+            dirs.iter()
+                .filter(|_| is_local)
+                .filter_map(|dir| match source.mount(dir)? {
+                    Mount::Bind(path) => Some(path),
+                    Mount::Volume { name, path } => {
+                        Some(format!("{path} in the Docker volume {name}"))
+                    }
+                    _ => None,
+                });
+        real.map(|path| path.display().to_string())
+            .chain(mounted)
+            .collect::<Vec<_>>()
     });
     let shared = ours.iter().find(|path| theirs.contains(path))?;
     let error = Diagnosis::new(format!("nodes {} and {} have the same directory", a.1.node_id, b.1.node_id))
-        .at(shared.display().to_string())
+        .at(shared)
         .advice("give each node its own directory or volume; for nodes on other hosts, name each one's copy with --data");
     Some(error)
 }
@@ -41,61 +64,119 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
 /// A Compose service with its own network namespace and the usual host names.
 fn isolated((source, ..): &Node) -> Option<&Service> {
     source
-        .service()
-        .filter(|service| service.name.is_some() && !service.has_custom_network)
+        .compose_service()
+        .filter(|service| !service.has_custom_network)
 }
 
-fn is_loopback(host: &str) -> bool {
+pub(super) fn is_loopback(host: &str) -> bool {
     host.eq_ignore_ascii_case("localhost")
         || host
             .parse()
             .is_ok_and(|address: IpAddr| address.is_loopback())
 }
 
-/// Why one container certainly cannot connect to another.
+/// The host at which `from` looks for the controller `to`; `None` if it does not.
+fn host_of<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
+    if !from.1.quorum_voters.is_empty() {
+        return Some(&from.1.quorum_voter(to.1.node_id)?.host);
+    }
+    let listener = to.1.controller_listeners().next()?;
+    let mut advertised = to.1.advertised_listeners.iter().flatten();
+    let listener = advertised
+        .find(|one| one.name == listener.name)
+        .unwrap_or(listener);
+    let host = listener
+        .host
+        .as_deref()
+        .filter(|_| !listener.binds_everywhere());
+    host.or(to.0.service()?.name.as_deref())
+}
+
+/// Why one container certainly cannot connect to a controller in another.
 fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
-    let (client, server) = (isolated(from)?, isolated(to)?);
+    let (client, server, host) = (isolated(from)?, isolated(to)?, host_of(from, to)?);
     let (id, name) = (to.1.node_id, server.name.as_ref()?);
-    let error = |why: String| {
+    let error = |why: &str| {
         Diagnosis::new(format!(
             "node {} cannot reach node {id}: {why}",
             from.1.node_id
         ))
     };
-    if to
-        .1
-        .controller_listeners()
-        .all(|listener| listener.host.as_deref().is_some_and(is_loopback))
+    let mut listeners = to.1.controller_listeners();
+    if to.1.has_role(ProcessRole::Controller)
+        && listeners.all(|one| one.host.as_deref().is_some_and(is_loopback))
     {
-        let error = error(
-            "its controller listener is bound to the loopback interface of its container"
-                .to_owned(),
-        );
+        let error =
+            error("its controller listener is bound to the loopback interface of its container");
+        let place = to.0.setting("listeners").to_string();
         return Some(
             error
-                .at(to.0.setting("listeners").to_string())
+                .at(place)
                 .advice(format!("listen on {name}, or leave the host empty")),
         );
     }
-    let host = &from.1.quorum_voter(id)?.host;
-    let is_named =
-        |service: &&Service| service.file == client.file && service.host_names.contains(host);
-    let reached = if is_loopback(host) {
-        client
+    if server.is_reached(client, host) {
+        return None;
+    }
+    let place = if from.1.quorum_voters.is_empty() {
+        to.0.setting("advertised.listeners")
     } else {
-        nodes
-            .iter()
-            .filter_map(isolated)
-            .find(is_named)
-            .filter(|_| !is_named(&server))?
+        from.0.setting("controller.quorum.voters")
     };
-    let error = error(format!(
-        "{host} leads to service {}",
-        reached.name.as_ref()?
-    ));
-    Some(
-        error
-            .at(from.0.setting("controller.quorum.voters").to_string())
-            .advice(format!("node {id} is service {name}: use its host name")),
-    )
+    let mut neighbours = nodes
+        .iter()
+        .filter_map(isolated)
+        .filter(|one| one.file == client.file);
+    let reached = neighbours.find(|one| one.is_reached(client, host));
+    if let Some(reached) = is_loopback(host).then_some(client).or(reached) {
+        let error = error(&format!(
+            "{host} leads to service {}",
+            reached.name.as_ref()?
+        ));
+        return Some(
+            error
+                .at(place.to_string())
+                .advice(format!("node {id} is service {name}: use its host name")),
+        );
+    }
+    (server.file == client.file && server.is_named(host)).then(|| {
+        error(&format!(
+            "service {name} has the name {host} on none of the networks that both are on"
+        ))
+        .at(client.file.as_str())
+        .advice("give both services a common entry in `networks`")
+    })
+}
+
+/// A connection that works only if something outside the Compose files makes it work.
+fn doubtful_route(from: &Node, to: &Node) -> Option<NotChecked> {
+    let (client, server) = (isolated(from)?, isolated(to)?);
+    let service = server.name.clone()?;
+    // Brokers connect to each other too.
+    let are_brokers = [from, to]
+        .iter()
+        .all(|node| node.1.has_role(ProcessRole::Broker));
+    let host = host_of(from, to)
+        .or(are_brokers.then_some(service.as_str()))?
+        .to_owned();
+    (!server.is_reached(client, &host)).then_some(NotChecked::HostName { host, service })
+}
+
+/// A broker without static voters finds the quorum only through its bootstrap servers.
+fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<NotChecked> {
+    let is_controller = |node: &&Node| node.1.has_role(ProcessRole::Controller);
+    let client =
+        isolated(from).filter(|_| from.1.quorum_voters.is_empty() && !is_controller(&from))?;
+    let servers = &from.1.quorum_bootstrap_servers;
+    let mut controllers = nodes.iter().filter(is_controller).filter_map(isolated);
+    let (host, service) = (
+        servers.first()?.host.clone(),
+        controllers.clone().next()?.name.clone()?,
+    );
+    let is_found = controllers.any(|one| {
+        servers
+            .iter()
+            .any(|server| one.is_reached(client, &server.host))
+    });
+    (!is_found).then_some(NotChecked::HostName { host, service })
 }

@@ -21,6 +21,12 @@ pub(super) enum Directories {
 }
 
 impl Directories {
+    /// Those of a node that has none yet. Nothing on this machine is read.
+    pub(super) fn none(config: &ServerConfig) -> Self {
+        let dirs = config.all_directories().into_iter();
+        Directories::InPlace(dirs.map(|dir| (dir, Mount::Container)).collect())
+    }
+
     /// They are in the `copy` of the host, if there is one, or else at the mounted or configured paths.
     pub(super) fn find(
         source: &NodeSource,
@@ -53,14 +59,7 @@ impl Directories {
         if let Some(failure) = &source.local_failure {
             return Err(failure.clone());
         }
-        let place = |dir: &String| {
-            (
-                dir.clone(),
-                source
-                    .mount(dir)
-                    .unwrap_or_else(|| Mount::Bind(dir.clone())),
-            )
-        };
+        let place = |dir: &String| (dir.clone(), source.place(dir));
         let mut places: Vec<_> = dirs.iter().map(place).collect();
         let mounts = source
             .service()
@@ -99,7 +98,7 @@ impl Directories {
     pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
         let real = |(_, mount): &(String, Mount)| match mount {
             Mount::Bind(place) => Path::new(place).canonicalize().ok(),
-            Mount::Volume(_) => None,
+            _ => None,
         };
         match self {
             Directories::InPlace(places) => places.iter().map(real).collect(),
@@ -118,7 +117,7 @@ impl Directories {
             Directories::InPlace(places) => {
                 let of = |(_, mount): &(String, Mount)| match mount {
                     Mount::Bind(place) => metadata_logs::files(place),
-                    Mount::Volume(_) => Vec::new(),
+                    _ => Vec::new(),
                 };
                 places.iter().flat_map(of).collect()
             }
@@ -144,7 +143,7 @@ impl Directories {
                     place,
                     read_tree(&mut disk, place, budget, &mut |found| want(dir, found)),
                 ),
-                Mount::Volume(_) => (
+                _ => (
                     dir,
                     Err(DiskError::NotFound {
                         operation: Operation::List,

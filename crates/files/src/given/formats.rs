@@ -6,13 +6,14 @@ use disk::regular;
 use releases::is_known_key;
 
 use super::container::compose;
-use super::container::env_file::{self, Reader};
+use super::container::env_file;
 use super::container::image::Image;
-use super::container::service::Service;
-use super::node_source::NodeSource;
+use super::container::service::{Service, Start};
+use super::node_source::{NodeSource, Presence};
 use super::not_checked::NotChecked;
+use super::validation::zookeeper_mode;
 use crate::limits::MAX_CONFIG_BYTES;
-use crate::text_file;
+use crate::{server_log, text_file};
 use terminal::Diagnosis;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -67,6 +68,7 @@ pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>,
         }
         _ => (named, None),
     };
+    server_log::refuse(Path::new(file))?;
     let bytes = regular::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|error| {
         Diagnosis::new(format!("cannot read the configuration: {error}")).at(file)
     })?;
@@ -74,12 +76,12 @@ pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>,
     let text =
         text_file::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
     match format_of(&text) {
-        Format::Compose => controllers(file, &text, selected, image),
+        Format::Compose => services(file, &text, selected, image),
         _ if selected.is_some() => Err(Diagnosis::new("only a Compose file has services to select with #").at(named)),
         Format::Properties => Ok(vec![NodeSource::of_properties(file)?]),
         Format::Environment => {
             let mut service = Service { file: file.to_owned(), ..Service::default() };
-            env_file::read(file, &text, Reader::Unknown, &process_variable, &mut service.environment)?;
+            env_file::read(file, &text, &process_variable, &mut service.environment)?;
             Ok(vec![NodeSource::of_service(service, image)?])
         }
         Format::Kubernetes => Err(Diagnosis::new("this is a Kubernetes manifest, not the configuration of a node")
@@ -100,21 +102,24 @@ fn may_run_kafka(service: &Service) -> bool {
         .as_deref()
         .and_then(Image::of_reference)
         .is_some()
-        || names.any(|name| name.starts_with("KAFKA_") && name.ends_with("PROCESS_ROLES"))
+        || names.any(|name| {
+            name.starts_with("KAFKA_")
+                && (name.ends_with("PROCESS_ROLES") || name.ends_with("ZOOKEEPER_CONNECT"))
+        })
         || service
-            .command
+            .words()
             .iter()
             .any(|word| word.contains("kafka-server-start"))
 }
 
-/// The services of a Compose file that are controllers. All others are named in the result.
-fn controllers(
+/// The KRaft services of a Compose file, beginning with those that run. All others are named in the result.
+fn services(
     file: &str,
     text: &str,
     selected: Option<&str>,
     image: Option<Image>,
 ) -> Result<Vec<NodeSource>, Diagnosis> {
-    let (mut nodes, mut brokers, mut others, mut unreadable) =
+    let (mut nodes, mut with_zookeeper, mut others, mut unreadable) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for (service, result) in compose::read(file, text, &process_variable)? {
         let name = service.name.clone().unwrap_or_default();
@@ -130,54 +135,110 @@ fn controllers(
             continue;
         }
         result?;
-        let node = NodeSource::of_service(service, image)?;
+        let replicas = service.replicas.unwrap_or(1);
+        let is_stopped = replicas == 0 || service.is_disabled && selected.is_none();
+        let mut node = NodeSource::of_service(service, image)?;
         let has = |key| node.lines.get(key).is_some();
-        match node.lines.get("process.roles").map(str::trim) {
-            // Its directories are often not copied, so it counts only if it is named.
-            Some("broker") if selected.is_none() => brokers.push(name),
-            None if has("zookeeper.connect") => brokers.push(name),
+        let is_custom = node
+            .container
+            .as_ref()
+            .is_some_and(|one| one.service.start(one.image) == Start::Custom);
+        node.presence = match node.lines.get("process.roles").map(str::trim) {
             // A client that uses Kafka's image for its tools.
-            None if !has("node.id") && node.service().is_some_and(Service::has_custom_command) => {
+            None if !has("node.id") && !has("listeners") && is_custom => {
                 others.push(name);
+                continue;
             }
-            _ => nodes.push(node),
-        }
+            None | Some("") if has("zookeeper.connect") => {
+                with_zookeeper.push(name);
+                continue;
+            }
+            _ if is_stopped => Presence::NoContainer,
+            _ if replicas > 1 => {
+                return Err(Diagnosis::new(format!(
+                    "service {name} has {replicas} containers with the same node.id"
+                ))
+                .at(file)
+                .advice("write one service for each node, without `scale` and `deploy.replicas`"));
+            }
+            Some("broker") if selected.is_none() => Presence::OnRequest,
+            _ => Presence::Runs,
+        };
+        nodes.push(node);
     }
-    check_one_cluster(file, &nodes)?;
-    let Some(first) = nodes.first_mut() else {
-        let unreadable = unreadable.into_iter().next();
-        return Err(unreadable.map_or_else(
-            || no_controller(file, selected, &brokers, &others),
-            |(_, error)| error,
-        ));
-    };
-    if !brokers.is_empty() {
-        first
-            .not_checked
-            .push(NotChecked::BrokerServices { services: brokers });
+    nodes.sort_by_key(|node| node.presence != Presence::Runs);
+    let running = nodes.partition_point(|node| node.presence == Presence::Runs);
+    check_one_cluster(file, &nodes[..running])?;
+    if running == 0 {
+        return Err(
+            match (with_zookeeper.first(), unreadable.into_iter().next()) {
+                (Some(name), _) => zookeeper_mode(&format!("service {name}")).at(file),
+                (None, Some((_, error))) => error,
+                (None, None) => no_controller(file, selected, &nodes, &others),
+            },
+        );
     }
-    if !unreadable.is_empty() {
-        let parts = unreadable
-            .iter()
-            .map(|(name, _)| format!("service {name}"))
-            .collect();
-        first.not_checked.push(NotChecked::ComposeParts { parts });
-    }
+    let first = &mut nodes[0];
+    let parts = unreadable.iter().map(|(name, _)| format!("service {name}"));
+    let parts: Vec<_> = parts
+        .chain(
+            with_zookeeper
+                .iter()
+                .map(|name| format!("service {name} in ZooKeeper mode")),
+        )
+        .collect();
+    first
+        .not_checked
+        .extend((!parts.is_empty()).then_some(NotChecked::ComposeParts { parts }));
     if !others.is_empty() && selected.is_none() {
+        let others = others.join(", ");
         first.notes.push(format!(
-            "{file}: skipped services without process.roles: {}",
-            others.join(", ")
+            "{file}: skipped services without process.roles: {others}"
         ));
     }
     Ok(nodes)
 }
 
+/// Keeps the nodes that run, and the brokers that are `wanted`. The others are named in the result.
+pub(super) fn select(
+    all: Vec<NodeSource>,
+    wanted: impl Fn(&NodeSource) -> bool,
+) -> Vec<NodeSource> {
+    let (mut nodes, rest): (Vec<_>, Vec<_>) = all
+        .into_iter()
+        .partition(|node| node.presence == Presence::Runs);
+    let (mut brokers, mut stopped) = (Vec::new(), Vec::new());
+    for node in rest {
+        let service = name_of(&node).to_owned();
+        let is_same = |known: &NodeSource| {
+            name_of(known) == service && Path::new(&known.file) == Path::new(&node.file)
+        };
+        match node.presence {
+            _ if nodes.iter().any(is_same) => {}
+            Presence::NoContainer => stopped.push(NotChecked::NoContainer { service }),
+            _ if wanted(&node) => nodes.push(node),
+            _ => brokers.push(service),
+        }
+    }
+    if let Some(first) = nodes.first_mut() {
+        first.not_checked.extend(
+            (!brokers.is_empty()).then_some(NotChecked::BrokerServices { services: brokers }),
+        );
+        first.not_checked.extend(stopped);
+    }
+    nodes
+}
+
+fn name_of(node: &NodeSource) -> &str {
+    node.service()
+        .and_then(|one| one.name.as_deref())
+        .unwrap_or_default()
+}
+
 /// Another cluster id alone, or other voters alone, may be the mistake that the user is looking for.
 fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> {
     fn cluster_id(node: &NodeSource) -> Option<&str> {
-        let container = node.container.as_ref()?;
-        let mut names = container.image.cluster_id_variables().iter();
-        names.find_map(|name| container.service.environment.get(name))
+        Some(node.container.as_ref()?.cluster_id()?.1)
     }
     let pairs = nodes
         .iter()
@@ -192,11 +253,7 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
         } else {
             continue;
         };
-        let [a, b] = [a, b].map(|node| {
-            node.service()
-                .and_then(|one| one.name.as_deref())
-                .unwrap_or_default()
-        });
+        let [a, b] = [a, b].map(name_of);
         return Err(Diagnosis::new(format!("services {a} and {b} have {why}"))
             .at(file)
             .advice("if the file has several clusters, select the controllers of one, each with -c FILE#SERVICE"));
@@ -207,7 +264,7 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
 fn no_controller(
     file: &str,
     selected: Option<&str>,
-    brokers: &[String],
+    nodes: &[NodeSource],
     others: &[String],
 ) -> Diagnosis {
     let named = selected
@@ -217,9 +274,20 @@ fn no_controller(
         .at(file)
         .expected("a service whose process.roles contains controller")
         .advice("if other files complete this one, give the output of `docker compose config`; if a command writes the server.properties, give that file");
+    let with = |presence| {
+        nodes
+            .iter()
+            .filter(move |node| node.presence == presence)
+            .map(name_of)
+            .collect()
+    };
     for (what, names) in [
-        ("brokers, with KRaft or ZooKeeper", brokers),
-        ("other services", others),
+        ("brokers", with(Presence::OnRequest)),
+        ("services without a container", with(Presence::NoContainer)),
+        (
+            "other services",
+            others.iter().map(String::as_str).collect::<Vec<_>>(),
+        ),
     ] {
         if !names.is_empty() {
             error = error.found(format!("{what}: {}", names.join(", ")));

@@ -12,8 +12,8 @@ use records::NodeId;
 use world::{FoundDirectory, WantIn};
 
 use super::metadata_logs::{self, MetadataLogs};
-use crate::archive;
 use crate::limits::MAX_CONFIG_BYTES;
+use crate::{archive, server_log};
 use terminal::Diagnosis;
 
 const LINK: &str = "a symbolic link, which may lead elsewhere on this machine than on the host: copy what it leads to, as cp -L and tar -h do";
@@ -74,6 +74,7 @@ impl HostCopy {
             let logs = metadata_logs::below(Path::new(named));
             return Ok(HostCopy { path, kind, logs });
         }
+        server_log::refuse(Path::new(named))?;
         let (file, within) = archive::split(Path::new(named)).map_err(unusable)?;
         let mut directories = BTreeMap::new();
         let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
@@ -201,6 +202,11 @@ impl HostCopy {
             CopyKind::Directory => links,
             CopyKind::Archive { not_read, .. } => not_read.as_slice(),
         };
+        if let Some(whole) = not_read.iter().find(|one| one.path.is_empty()) {
+            return Diagnosis::new(format!("the archive cannot be read: {}", whole.why))
+                .at(self.path.as_str())
+                .advice("pack it again with tar and gzip, or name an unpacked copy");
+        }
         let logs = self.logs.keys().map(|below| NotRead {
             path: path::join(&self.path, below),
             why: "it holds a metadata log or is formatted; if it is this node's log directory, name it with --data"

@@ -2,13 +2,14 @@
 //!
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `lines`
 //! and `setting` (the properties in them), `validation`, `directories`, `host_copy` and `metadata_logs` (where the data
-//! is), `entry_point` (what an image does to it), `Subject` (a node with its data), [`standing`] (the content of the
+//! is), `entry_point` and `storage` (what an image or a start script does to it), `Subject` (a node with its data), [`standing`] (the content of the
 //! directories).
 
 mod conflicts;
 mod container;
 mod directories;
 mod entry_point;
+mod entry_point_exit;
 mod formats;
 mod host_copy;
 mod lines;
@@ -19,6 +20,7 @@ mod segments;
 mod setting;
 mod sharing;
 pub mod standing;
+mod storage;
 pub mod subject;
 mod validation;
 
@@ -33,11 +35,12 @@ use scenario::moment;
 use storage_tool::Draws as _;
 
 use self::directories::Directories;
+use self::node_source::{NodeSource, Presence};
 use crate::system_draws::SystemDraws;
 use terminal::{CommandError, Console, Diagnosis};
 
 pub use self::container::image::Image;
-pub use self::entry_point::EntryPointExit;
+pub use self::entry_point_exit::EntryPointExit;
 pub use self::not_checked::NotChecked;
 pub use self::setting::Setting;
 pub use self::subject::Subject;
@@ -56,11 +59,33 @@ pub struct NodesArgs {
     #[arg(long, value_name = "ID=DIR|TAR")]
     pub data: Vec<Gathered>,
     /// A node that was never formatted: directories of its configuration may be missing, which is a mistake otherwise
-    #[arg(long, value_name = "ID", allow_negative_numbers = true)]
+    #[arg(long, value_name = "ID", allow_negative_numbers = true, value_delimiter = ',', value_parser = unformatted_id)]
     pub unformatted: Vec<i32>,
+    /// Read no directories: format all nodes in memory, to rehearse the configurations alone
+    #[arg(long, conflicts_with_all = ["data", "unformatted"])]
+    pub new_cluster: bool,
+    /// The id with which a start script or an image runs `kafka-storage format` before each start
+    #[arg(long, value_name = "ID", allow_hyphen_values = true, value_parser = cluster_id)]
+    pub cluster_id: Option<String>,
     /// What the clocks of the nodes show at the beginning, such as 2026-12-17 or 2026-12-17T08:00:00Z [default: today]
     #[arg(long, value_name = "TIME")]
     pub now: Option<Moment>,
+}
+
+fn unformatted_id(text: &str) -> Result<i32, &'static str> {
+    text.trim()
+        .parse()
+        .map_err(|_| "this is not a node id; --new-cluster formats all nodes in memory")
+}
+
+/// Kafka accepts any text, but an id with other letters is more likely a path or the next option.
+fn cluster_id(text: &str) -> Result<String, &'static str> {
+    let in_id = |letter: char| letter.is_ascii_alphanumeric() || "-_=+".contains(letter);
+    let is_option = text.starts_with("--") && text.len() != 22;
+    if text.is_empty() || is_option || !text.chars().all(in_id) {
+        return Err("expected the id itself, as `kafka-storage random-uuid` prints it");
+    }
+    Ok(text.to_owned())
 }
 
 /// `ID=DIR|TAR`
@@ -122,12 +147,7 @@ impl NodesArgs {
         releases: &[Rules],
         console: &mut Console,
     ) -> Result<Vec<Subject>, CommandError> {
-        check_count(self.config.len())?;
-        let mut sources = Vec::new();
-        for path in &self.config {
-            sources.extend(formats::read(path, self.image)?);
-            check_count(sources.len())?;
-        }
+        let (sources, mut known) = self.sources()?;
         // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
         let (mut nodes, mut measured) = (Vec::new(), Budget::default());
         for mut source in sources {
@@ -136,18 +156,27 @@ impl NodesArgs {
             }
             let config = validation::accepted(&mut source, releases)?;
             let copy = self.data.iter().find(|data| data.node == config.node_id);
-            let directories =
-                Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?;
+            let directories = if self.new_cluster {
+                Directories::none(&config)
+            } else {
+                Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?
+            };
             check_whole(&[(config.node_id, &directories.too_large(&mut measured))])?;
             nodes.push((source, config, directories));
         }
-        self.check_named(
-            &nodes
-                .iter()
-                .map(|(_, config, _)| config.node_id)
-                .collect::<Vec<_>>(),
-        )?;
-        conflicts::check(&nodes)?;
+        known.extend(nodes.iter().map(|(_, config, _)| config.node_id));
+        self.check_named(&known)?;
+        conflicts::check(&mut nodes)?;
+        if self.new_cluster {
+            let each = nodes
+                .iter_mut()
+                .map(|(source, config, _)| (source, &*config));
+            storage::plan_new_cluster(&mut each.collect::<Vec<_>>());
+        }
+        let may_format: Vec<bool> = nodes
+            .iter()
+            .map(|(source, ..)| source.may_format())
+            .collect();
         let mut budget = Budget::default();
         let read = |(source, config, directories)| {
             Subject::read(source, config, &directories, &mut budget, self.clock_ms())
@@ -157,9 +186,52 @@ impl NodesArgs {
             .iter()
             .map(|one| (one.node(), one.loaded.not_read.as_slice()));
         check_whole(&not_read.collect::<Vec<_>>())?;
-        check_there(&self.unformatted, &subjects)?;
+        if !self.new_cluster {
+            check_there(&self.unformatted, &subjects)?;
+        }
+        let mut unknown = subjects
+            .iter()
+            .zip(may_format)
+            .filter(|(_, may_format)| *may_format);
+        unknown.try_for_each(|(subject, _)| check_formatted(subject))?;
         sharing::share_files(&mut subjects);
         Ok(subjects)
+    }
+
+    /// The nodes that take part, and the ids of the services that have no container.
+    fn sources(&self) -> Result<(Vec<NodeSource>, Vec<NodeId>), Diagnosis> {
+        check_count(self.config.len())?;
+        let mut all = Vec::new();
+        for path in &self.config {
+            all.extend(formats::read(path, self.image)?);
+            check_count(
+                all.iter()
+                    .filter(|one| one.presence == Presence::Runs)
+                    .count(),
+            )?;
+        }
+        let id = |source: &NodeSource| source.lines.get("node.id")?.trim().parse().ok().map(NodeId);
+        let stopped = all
+            .iter()
+            .filter(|one| one.presence == Presence::NoContainer);
+        let stopped = stopped.filter_map(id).collect();
+        // A broker that another file describes is not read twice.
+        let running: Vec<_> = all
+            .iter()
+            .filter(|one| one.presence == Presence::Runs && one.compose_service().is_none())
+            .map(id)
+            .collect();
+        let is_named = |id: NodeId| {
+            self.unformatted.contains(&id.0) || self.data.iter().any(|data| data.node == id)
+        };
+        let mut sources = formats::select(all, |broker| {
+            !running.contains(&id(broker)) && (self.new_cluster || id(broker).is_some_and(is_named))
+        });
+        check_count(sources.len())?;
+        for source in &mut sources {
+            source.cluster_id.clone_from(&self.cluster_id);
+        }
+        Ok((sources, stopped))
     }
 
     /// Refuses options for unknown nodes, and two places for the directories of one node.
@@ -234,7 +306,7 @@ fn check_there(unformatted: &[i32], subjects: &[Subject]) -> Result<(), Diagnosi
             .at(path)
             .found_each(&places.collect::<Vec<_>>())
             .advice(format!(
-                "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}"
+                "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}; --new-cluster needs no directories"
             )));
         }
         let formatted = subject.found.iter().find(|file| file.is_meta_properties());
@@ -248,6 +320,24 @@ fn check_there(unformatted: &[i32], subjects: &[Subject]) -> Result<(), Diagnosi
         }
     }
     Ok(())
+}
+
+/// Whether an unknown command formats decides everything that follows.
+fn check_formatted(subject: &Subject) -> Result<(), Diagnosis> {
+    if subject.exit.is_some()
+        || subject
+            .found
+            .iter()
+            .any(standing::StandingFile::is_meta_properties)
+    {
+        return Ok(());
+    }
+    Err(Diagnosis::new(format!(
+        "node {} is not formatted, and kraftsim cannot tell whether its command or its image formats it",
+        subject.id()
+    ))
+    .at(subject.config_path.as_str())
+    .advice("if it does, give its id with --cluster-id, use --new-cluster, or name the base image with --image; if not, add --image other"))
 }
 
 /// The error for a node without a configuration.

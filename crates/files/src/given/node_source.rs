@@ -6,7 +6,7 @@ use releases::is_known_key;
 
 use super::container::image::Image;
 use super::container::mounts::Mount;
-use super::container::service::Service;
+use super::container::service::{Service, Start};
 use super::container::{bitnami, properties};
 use super::lines::Lines;
 use super::not_checked::NotChecked;
@@ -25,6 +25,21 @@ pub(super) struct NodeSource {
     pub(super) not_checked: Vec<NotChecked>,
     /// Why a config provider would fail if the node ran on this machine.
     pub(super) local_failure: Option<Diagnosis>,
+    pub(super) presence: Presence,
+    /// The id with which a start script formats. It also replaces the variable of an image.
+    pub(super) cluster_id: Option<String>,
+    /// The argument of `--initial-controllers`, if the node is formatted as a part of a new cluster.
+    pub(super) initial_controllers: Option<String>,
+}
+
+/// Whether a node of a file takes part.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Presence {
+    #[default]
+    Runs,
+    /// A broker-only service. Its directories are often not copied, so an option must name it.
+    OnRequest,
+    NoContainer,
 }
 
 /// A service with the image whose rules apply to it.
@@ -34,6 +49,14 @@ pub(super) struct Container {
     pub(super) image: Image,
     /// Whether the image's own entry point runs.
     pub(super) runs_entry_point: bool,
+}
+
+impl Container {
+    /// The variable from which the image takes the cluster id, with its value.
+    pub(super) fn cluster_id(&self) -> Option<(&'static str, &str)> {
+        let mut names = self.image.cluster_id_variables().iter();
+        names.find_map(|name| Some((*name, self.service.environment.get(name)?)))
+    }
 }
 
 impl NodeSource {
@@ -56,10 +79,25 @@ impl NodeSource {
     }
 
     /// Applies the rules of the `chosen` image, or else of the one that the service names or suggests.
-    pub(super) fn of_service(service: Service, chosen: Option<Image>) -> Result<Self, Diagnosis> {
-        let environment = &service.environment;
+    pub(super) fn of_service(
+        mut service: Service,
+        chosen: Option<Image>,
+    ) -> Result<Self, Diagnosis> {
         let known = chosen.or_else(|| Image::of_reference(service.image.as_ref()?));
-        let image = known.unwrap_or_else(|| Image::of_environment(environment));
+        let image = known.unwrap_or_else(|| Image::of_environment(&service.environment));
+        // A variable in place of the whole name most likely stands for the image that the other variables suggest.
+        let is_variable = service
+            .image
+            .as_ref()
+            .is_some_and(|name| name.starts_with("${"));
+        let is_unknown = image == Image::Other || known.is_none() && service.name.is_some();
+        let start = service.start(image);
+        let runs_entry_point =
+            start != Start::Custom && (!is_unknown || is_variable && image != Image::Other);
+        if service.name.is_some() && (runs_entry_point || !is_unknown) {
+            add_image(&mut service, image);
+        }
+        let environment = &service.environment;
         let lines = properties::of_service(&service, image)?;
         let mut notes = vec![match (known, image.name()) {
             (Some(Image::Other), _) => {
@@ -79,20 +117,16 @@ impl NodeSource {
         );
 
         let mut not_checked = Vec::new();
-        if let Some(name) = service
-            .name
-            .clone()
-            .filter(|_| service.has_custom_command())
-        {
+        if let Some(name) = service.name.clone().filter(|_| start != Start::Image) {
             not_checked.push(NotChecked::CustomCommand { service: name });
-        } else if image == Image::Other || known.is_none() && service.name.is_some() {
+        }
+        if is_unknown {
             let image = service
                 .image
                 .clone()
                 .unwrap_or_else(|| format!("of {}", service.file));
             not_checked.push(NotChecked::UnknownImage { image });
         }
-        let runs_entry_point = not_checked.is_empty();
         let any = |names: Vec<String>| (!names.is_empty()).then_some(names);
         not_checked.extend(
             any(environment.unset.iter().cloned().collect())
@@ -113,7 +147,7 @@ impl NodeSource {
             }),
             notes,
             not_checked,
-            local_failure: None,
+            ..NodeSource::default()
         })
     }
 
@@ -121,15 +155,62 @@ impl NodeSource {
         self.container.as_ref().map(|container| &container.service)
     }
 
+    /// The service, if the node is one of a Compose file.
+    pub(super) fn compose_service(&self) -> Option<&Service> {
+        self.service().filter(|service| service.name.is_some())
+    }
+
+    /// The container, if the entry point of its image runs.
+    pub(super) fn entry_point(&self) -> Option<&Container> {
+        self.container
+            .as_ref()
+            .filter(|container| container.runs_entry_point)
+    }
+
+    /// Whether an unknown command or image runs before Kafka, and no option says if it formats.
+    pub(super) fn may_format(&self) -> bool {
+        self.container.as_ref().is_some_and(|container| {
+            let words = container.service.words();
+            let starts_at_once = words
+                .first()
+                .is_some_and(|word| word.contains("kafka-server-start"));
+            !container.runs_entry_point
+                && container.image != Image::Other
+                && !starts_at_once
+                && self.cluster_id.is_none()
+        })
+    }
+
     /// Where a path of the node is mounted from.
     pub(super) fn mount(&self, path: &str) -> Option<Mount> {
-        self.service()?.mounts.locate(path)
+        self.service()?.locate(path)
+    }
+
+    /// Where a path of the node is stored. Only a Compose file says that it is not on the host.
+    pub(super) fn place(&self, path: &str) -> Mount {
+        self.mount(path)
+            .unwrap_or_else(|| match self.compose_service() {
+                Some(_) => Mount::Container,
+                None => Mount::Bind(path.to_owned()),
+            })
+    }
+
+    /// The log directories that do not outlive every container.
+    pub(super) fn transient(&self, dirs: &[String]) -> Vec<NotChecked> {
+        let of = |dir: &String| match (self.place(dir), dir.clone()) {
+            (Mount::Container | Mount::Tmpfs, dir) => Some(NotChecked::NoVolume { dir }),
+            (Mount::Anonymous, dir) => Some(NotChecked::AnonymousVolume { dir }),
+            _ => None,
+        };
+        let in_memory = dirs.iter().filter(|dir| self.place(dir) == Mount::Tmpfs);
+        let in_memory = in_memory.map(|dir| NotChecked::ComposeParts {
+            parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
+        });
+        dirs.iter().filter_map(of).chain(in_memory).collect()
     }
 
     pub(super) fn host_path(&self, path: &str) -> String {
-        let mounted = self
-            .service()
-            .and_then(|service| service.mounts.on_host(path));
+        let mounted = self.service().and_then(|service| service.on_host(path));
         mounted.unwrap_or_else(|| path.to_owned())
     }
 
@@ -141,6 +222,43 @@ impl NodeSource {
             }
             (None, file, _) => Setting::property(key, file.as_ref().unwrap_or(&self.file), None),
         }
+    }
+}
+
+/// Adds what the image declares, and reports the inputs of its scripts that cannot be read here.
+fn add_image(service: &mut Service, image: Image) {
+    for target in image.volumes() {
+        service
+            .mounts
+            .0
+            .entry((*target).to_owned())
+            .or_insert(Mount::Anonymous);
+    }
+    if matches!(image, Image::Confluent | Image::ConfluentLocal) {
+        service
+            .working_dir
+            .get_or_insert_with(|| "/home/appuser".to_owned());
+    }
+    let mounted = image
+        .mounted_file()
+        .and_then(|file| Some((file, service.locate(file)?)));
+    if let Some((file, Mount::Volume { name, .. })) = mounted {
+        // Bitnami's usual data volume contains this path, and hardly ever the file.
+        if service
+            .mounts
+            .target(file)
+            .is_some_and(|target| target.contains("config"))
+        {
+            service
+                .unread
+                .push(format!("{file} in the Docker volume {name}"));
+        }
+    }
+    if image == Image::Bitnami {
+        let names = service.environment.variables.keys();
+        let commands =
+            names.filter(|name| name.starts_with("KAFKA_") && name.ends_with("_COMMAND"));
+        service.unread.extend(commands.map(|name| shown_name(name)));
     }
 }
 

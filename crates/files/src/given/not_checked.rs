@@ -34,6 +34,12 @@ pub enum NotChecked {
     HostName { host: String, service: String },
     /// A log directory that no volume of its service contains.
     NoVolume { dir: String },
+    /// A log directory in a volume without a name. `docker compose up` keeps it, and `down` abandons it.
+    AnonymousVolume { dir: String },
+    /// A Kafka service with no replicas, or outside the active profiles. It is left out.
+    NoContainer { service: String },
+    /// The quorum flag with which a start script formats a new controller without static voters.
+    QuorumFlag,
 }
 
 impl NotChecked {
@@ -51,6 +57,29 @@ impl NotChecked {
             NotChecked::ClusterId { .. } => "container-cluster-id",
             NotChecked::HostName { .. } => "service-host-name",
             NotChecked::NoVolume { .. } => "directory-without-volume",
+            NotChecked::AnonymousVolume { .. } => "anonymous-volume",
+            NotChecked::NoContainer { .. } => "service-without-container",
+            NotChecked::QuorumFlag => "quorum-flag",
+        }
+    }
+
+    /// Whether it can decide if a node starts, is reachable or finds its files. The simulation assumes that it does no harm.
+    pub fn is_assumption(&self) -> bool {
+        match self {
+            NotChecked::UnsetVariables { .. }
+            | NotChecked::CustomCommand { .. }
+            | NotChecked::UnknownImage { .. }
+            | NotChecked::ComposeParts { .. }
+            | NotChecked::ClusterId { .. }
+            | NotChecked::HostName { .. }
+            | NotChecked::AnonymousVolume { .. }
+            | NotChecked::NoContainer { .. }
+            | NotChecked::QuorumFlag => true,
+            NotChecked::ProviderValues { .. }
+            | NotChecked::BrokerServices { .. }
+            | NotChecked::ImageVariables { .. }
+            | NotChecked::ImageChecks { .. }
+            | NotChecked::NoVolume { .. } => false,
         }
     }
 }
@@ -85,6 +114,21 @@ impl fmt::Display for NotChecked {
                     f,
                     "that {dir} survives a new container (it is on no volume)"
                 );
+            }
+            NotChecked::AnonymousVolume { dir } => {
+                return write!(
+                    f,
+                    "that {dir} survives `docker compose down` (it is in an anonymous volume)"
+                );
+            }
+            NotChecked::NoContainer { service } => {
+                return write!(
+                    f,
+                    "service {service}, which has no container (`deploy.replicas`, `scale` or `profiles`)"
+                );
+            }
+            NotChecked::QuorumFlag => {
+                return f.write_str("that the start script formats with --no-initial-controllers");
             }
             NotChecked::CustomCommand { service } => {
                 return write!(f, "the custom command of service {service}");

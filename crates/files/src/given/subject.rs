@@ -12,13 +12,13 @@ use world::{LoadedNode, load};
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::directories::Directories;
-use super::entry_point::{self, EntryPointExit};
-use super::node_source::NodeSource;
+use super::entry_point_exit::EntryPointExit;
+use super::node_source::{NodeSource, Presence};
 use super::not_checked::NotChecked;
 use super::segments::SeenSegments;
 use super::setting::Setting;
 use super::standing::{StandingFile, files};
-use super::{formats, validation};
+use super::{entry_point, formats, validation};
 use terminal::Diagnosis;
 
 /// A node as it was found.
@@ -66,20 +66,13 @@ impl Subject {
             &mut loaded.disk,
             clock_ms,
         );
-        let is_service = source
-            .service()
-            .is_some_and(|service| service.name.is_some());
-        let unmounted = dirs
-            .iter()
-            .filter(|dir| is_service && source.mount(dir).is_none());
-        let unmounted = unmounted.map(|dir| NotChecked::NoVolume { dir: dir.clone() });
         Subject {
             config_path: source.file.clone(),
             loaded,
             segments: seen.offsets(directories),
             found,
             other_directories: directories.paths().split_off(dirs.len()),
-            not_checked: unmounted.chain(source.not_checked.clone()).collect(),
+            not_checked: [source.transient(&dirs), source.not_checked.clone()].concat(),
             notes: source.notes.clone(),
             exit,
             source,
@@ -98,13 +91,17 @@ impl Subject {
 
     /// Why a directory of the configuration is not on this machine.
     pub(super) fn why_missing(&self, dir: &str) -> String {
-        match self.source.mount(dir) {
-            Some(Mount::Volume(name)) => format!("it is in the Docker volume {name}"),
+        match self.source.place(dir) {
+            Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
+            Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
             _ if !self.other_directories.is_empty() => format!(
                 "no such directory, but the node has a metadata log in {}: check {}",
                 self.other_directories.join(", "),
                 self.setting("log.dirs")
             ),
+            Mount::Container | Mount::Tmpfs => {
+                "it is inside the container, on no volume".to_owned()
+            }
             _ if dir.starts_with('/') => "no such directory".to_owned(),
             _ => "no such directory below the folder in which kraftsim runs".to_owned(),
         }
@@ -124,6 +121,11 @@ impl Subject {
             .iter()
             .position(|source| source.lines.get("node.id") == Some(&id));
         let mut source = sources.swap_remove(own.unwrap_or(0));
+        if source.presence == Presence::NoContainer {
+            let error = Diagnosis::new(format!("this file gives node {id} no container"));
+            return Err(error.at(file).advice("rehearse it on its own with -c"));
+        }
+        source.cluster_id.clone_from(&self.source.cluster_id);
         let config = validation::accepted(&mut source, releases)?;
         if config.node_id != self.node() {
             return Ok(config);
@@ -138,9 +140,7 @@ impl Subject {
         self.notes.extend(validation::typos(&source));
         self.notes.extend(notes);
         self.not_checked.append(&mut source.not_checked);
-        let is_service = source
-            .service()
-            .is_some_and(|service| service.name.is_some());
+        let is_service = source.compose_service().is_some();
         let is_moved = |dir: &String| {
             self.source
                 .mount(dir)

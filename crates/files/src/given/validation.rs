@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use config::providers::{Sources, resolve, resolve_available};
-use config::{ConfigError, ServerConfig};
+use config::{ConfigError, ProcessRole, ServerConfig};
 use releases::{Rules, is_known_key};
 use scenario::nearest_key;
 
+use super::conflicts::is_loopback;
+use super::container::mounts::Mount;
 use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
 use crate::config_file::{RealSources, parse_for_any, read_named};
@@ -31,16 +33,31 @@ const ESSENTIAL: [&str; 9] = [
 /// Config providers see the files and variables of the node's container.
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
-        read_named(&self.host_path(path))
+        match self.place(path) {
+            Mount::Bind(file) => read_named(&file),
+            _ => None,
+        }
     }
 
     fn variable(&self, name: &str) -> Option<String> {
         let own = self
             .service()
-            .and_then(|service| service.environment.get(name));
-        own.map(str::to_owned)
-            .or_else(|| RealSources.variable(name))
+            .and_then(|service| service.environment.variables.get(name));
+        let inherited = || {
+            RealSources
+                .variable(name)
+                .filter(|_| self.compose_service().is_none())
+        };
+        own.map(|one| one.value.clone()).or_else(inherited)
     }
+}
+
+/// The error for a node or a service with `zookeeper.connect`, and without roles.
+pub(super) fn zookeeper_mode(who: &str) -> Diagnosis {
+    Diagnosis::new(format!(
+        "{who} is configured for ZooKeeper, which Kafka 4.0 and later do not support, and which is not modelled"
+    ))
+    .advice("to keep its data, migrate to KRaft on Kafka 3.9; for a new cluster, set process.roles, node.id and the controller quorum")
 }
 
 /// The configuration of a controller, read by the first of `releases` that accepts it.
@@ -53,6 +70,18 @@ pub(super) fn accepted(
     let variables = variables.map(|(name, variable)| (name.as_str(), variable.value.as_str()));
     check_joined_lines(source.lines.iter().chain(variables))
         .map_err(|error| error.at(source.file.clone()))?;
+    let is_set = |key| {
+        source
+            .lines
+            .get(key)
+            .is_some_and(|value| !value.trim().is_empty())
+    };
+    if is_set("zookeeper.connect") && !is_set("process.roles") {
+        return Err(with_notes(
+            source,
+            zookeeper_mode("this node").at(place(source, "zookeeper.connect")),
+        ));
+    }
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
     let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
     let is_unknown = |key: &str| {
@@ -168,14 +197,13 @@ fn replace_unknown_broker_hosts(lines: &mut BTreeMap<String, String>) {
 
 /// In the simulation, a listener on all interfaces answers to any name. In Compose it answers to those of its service.
 fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<NotChecked> {
+    // A single voter is contacted only by its own broker.
+    let is_alone = config.quorum_voters.len() == 1;
     let service = source
         .service()
-        .filter(|_| config.quorum_voters.len() > 1)?;
+        .filter(|_| !is_alone || config.has_role(ProcessRole::Broker))?;
     let host = config.quorum_voter(config.node_id)?.host.clone();
-    let is_known = service
-        .host_names
-        .iter()
-        .any(|name| name.eq_ignore_ascii_case(&host));
+    let is_known = service.is_named(&host) || is_alone && is_loopback(&host);
     let service = service.name.clone()?;
     (!is_known).then_some(NotChecked::HostName { host, service })
 }

@@ -15,6 +15,7 @@ use super::in_use::{Lock, lock_state};
 use super::topic_folders::TopicFolders;
 use crate::archive::{self, Packing};
 use crate::limits::MAX_INSPECTED_ENTRIES;
+use crate::server_log::{self, is_server_log};
 use crate::topic_data::is_partition_name;
 use terminal::Diagnosis;
 
@@ -118,6 +119,10 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
     if metadata.is_dir() {
         return directory(path, budget, topics).map_err(|error| cannot(error.to_string()));
     }
+    // A segment that was overwritten with text is damaged.
+    if !is_segment_name(path::file_name(path)) {
+        server_log::refuse(Path::new(path))?;
+    }
     let mut want = |found: &Candidate| want("", found, topics, &mut Vec::new());
     let archive = archive::open(Path::new(path), budget, &mut want);
     match archive.map_err(|error| cannot(error.to_string()))? {
@@ -180,8 +185,19 @@ fn source(path: &str, kind: SourceKind, reading: Reading, in_use: Vec<String>) -
     }
 }
 
-fn source_file(file: ReadFile) -> SourceFile {
-    let kind = FileKind::of_name(path::file_name(&file.path));
+fn is_segment_name(name: &str) -> bool {
+    name.bytes().take_while(u8::is_ascii_digit).count() == 20
+}
+
+fn source_file(mut file: ReadFile) -> SourceFile {
+    let name = path::file_name(&file.path);
+    let mut kind = FileKind::of_name(name);
+    // Among the segments, Kafka would take any `.log` for one.
+    let is_apart =
+        !is_segment_name(name) && !path::parent(&file.path).ends_with(METADATA_LOG_DIR_NAME);
+    if kind == FileKind::Segment && is_apart && file.content.as_deref().is_some_and(is_server_log) {
+        (kind, file.content) = (FileKind::Unknown, None);
+    }
     SourceFile {
         kind,
         size: file.size,

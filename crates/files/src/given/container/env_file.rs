@@ -1,24 +1,14 @@
-//! Files of environment variables: for a shell, for Compose, for `docker run --env-file`, or printed by `env`.
+//! Files of environment variables: for a shell, for `docker run --env-file`, or printed by `env`.
 //!
 //! The dotenv crates refuse unquoted values with spaces, which Docker and `env` write, and give no line numbers.
 
 use std::collections::BTreeSet;
 
-use super::interpolation::{Interpolation, name_in_secret};
+use super::interpolation::{Dialect, Interpolation, printable_names};
 use super::variables::{Environment, Lookup};
-use crate::misplaced_secret::may_hold_secret;
 use terminal::Diagnosis;
 
 const BLANKS: [char; 2] = [' ', '\t'];
-
-/// Who reads the file in production.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Reader {
-    Unknown,
-    Compose,
-    /// Docker, or Compose with `format: raw`: a value is the rest of its line.
-    Raw,
-}
 
 /// Whether a line assigns one of Kafka's variables.
 pub(crate) fn sets_kafka_variable(line: &str) -> bool {
@@ -36,14 +26,12 @@ fn exported(line: &str) -> Option<&str> {
 pub(crate) fn read(
     file: &str,
     text: &str,
-    reader: Reader,
     outer: &Lookup,
     into: &mut Environment,
 ) -> Result<(), Diagnosis> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut parser = Parser {
         file,
-        reader,
         outer,
         into,
         line: 1,
@@ -55,16 +43,14 @@ pub(crate) fn read(
     while !rest.is_empty() {
         let after = parser.statement(rest.trim_start_matches(BLANKS))?;
         for (name, value) in std::mem::take(&mut parser.pending) {
-            parser.into.set(&name, value, file, parser.line)?;
+            parser.into.assign(&name, value, file, parser.line)?;
         }
         parser.line += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;
     }
-    if let (Reader::Unknown, false, Some(line)) =
-        (reader, parser.is_script, parser.differs_in_docker)
-    {
+    if let (false, Some(line)) = (parser.is_script, parser.differs_in_docker) {
         parser.into.notes.push(format!(
-            "{file}:{line} is read as a shell or Compose reads it; `docker run --env-file` would keep quotes, comments and $ in the value"
+            "{file}:{line} is read as a shell reads it; `docker run --env-file` would keep quotes, comments and $ in the value"
         ));
     }
     Ok(())
@@ -72,7 +58,6 @@ pub(crate) fn read(
 
 struct Parser<'a> {
     file: &'a str,
-    reader: Reader,
     outer: &'a Lookup<'a>,
     into: &'a mut Environment,
     line: usize,
@@ -156,37 +141,18 @@ impl Parser<'_> {
             .value(raw, extent, &mut unset)
             .map_err(|why| self.error(&why))?;
         let written = &raw[..raw.len() - rest.len()];
-        for reference in unset {
-            let is_secret = may_hold_secret(name) || scenario::mask_urls(written) != written;
-            self.into.unset.insert(if is_secret {
-                name_in_secret(reference, written, name)
-            } else {
-                reference
-            });
-        }
-        if name.starts_with("KAFKA_") {
-            if !raw
-                .trim_start_matches(BLANKS)
-                .strip_prefix(&value)
-                .is_some_and(ends_line)
-            {
-                self.differs_in_docker.get_or_insert(self.line);
-            }
-            let (file, line) = (self.file, self.line);
-            if let Some(earlier) = self
-                .into
-                .variables
-                .get(name)
-                .filter(|one| one.file == file && one.value != value)
-            {
-                self.into.notes.push(format!(
-                    "{file}:{line} replaces the {name} of line {}",
-                    earlier.line
-                ));
-            }
+        self.into
+            .unset
+            .extend(printable_names(unset, Some(name), written, name));
+        let is_literal = raw
+            .trim_start_matches(BLANKS)
+            .strip_prefix(&value)
+            .is_some_and(ends_line);
+        if name.starts_with("KAFKA_") && !is_literal {
+            self.differs_in_docker.get_or_insert(self.line);
         }
         if extent == Extent::Line {
-            self.into.set(name, value, self.file, self.line)?;
+            self.into.assign(name, value, self.file, self.line)?;
         } else {
             self.into.count(value.len(), self.file, self.line)?;
             self.pending.push((name.to_owned(), value));
@@ -202,13 +168,7 @@ impl Parser<'_> {
         if let Some(value) = (self.outer)(name) {
             return self.into.set(name, value, self.file, self.line);
         }
-        // `env` prints a key in PEM format over several lines, which look like names.
-        let shown = if name.contains('_') {
-            name.to_owned()
-        } else {
-            format!("{}:{}", self.file, self.line)
-        };
-        self.into.unset.insert(shown);
+        self.into.lacks(name, self.file, self.line);
         Ok(())
     }
 
@@ -220,20 +180,17 @@ impl Parser<'_> {
     ) -> Result<(String, &'t str), String> {
         let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
         let mut end = line_end(0);
-        if self.reader == Reader::Raw {
-            return Ok((raw[..end].to_owned(), &raw[end..]));
-        }
         let own = |name: &str| self.into.variables.get(name).map(|one| one.value.clone());
-        let lookup = &|name: &str| match self.reader {
-            Reader::Compose => (self.outer)(name).or_else(|| own(name)),
-            Reader::Unknown | Reader::Raw => own(name).or_else(|| (self.outer)(name)),
+        let mut interpolation = Interpolation {
+            dialect: Dialect::Shell,
+            lookup: &|name| own(name).or_else(|| (self.outer)(name)),
+            unset,
         };
-        let mut interpolation = Interpolation { lookup, unset };
         let trimmed = raw.trim_start_matches(BLANKS);
         if trimmed.starts_with(['"', '\'']) {
             return word(trimmed, &mut interpolation);
         }
-        if extent == Extent::Word && self.reader == Reader::Unknown {
+        if extent == Extent::Word {
             return word(raw, &mut interpolation);
         }
         let comment = |line: &str| {
@@ -298,10 +255,10 @@ mod tests {
 
     use super::*;
 
-    fn parsed(text: &str, reader: Reader) -> Result<Environment, Diagnosis> {
+    fn parsed(text: &str) -> Result<Environment, Diagnosis> {
         let mut environment = Environment::default();
         let outer = |name: &str| (name == "OUTER").then(|| "o".to_owned());
-        read("f", text, reader, &outer, &mut environment).map(|()| environment)
+        read("f", text, &outer, &mut environment).map(|()| environment)
     }
 
     #[test]
@@ -322,7 +279,7 @@ mod tests {
                 .args(["-c", &script])
                 .output()
                 .unwrap();
-            let ours = parsed(text, Reader::Unknown).unwrap();
+            let ours = parsed(text).unwrap();
             assert_eq!(
                 ours.get("X"),
                 std::str::from_utf8(&shell.stdout).ok(),
@@ -334,15 +291,11 @@ mod tests {
     #[test]
     fn docker_needs_no_quotes() {
         let text = "A=M required user=\"a\";\r\n\r\nOUTER\r\nKAFKA_B='1'\r\nNOT_SET";
-        let read = parsed(text, Reader::Unknown).unwrap();
+        let read = parsed(text).unwrap();
         assert_eq!(read.get("A"), Some("M required user=\"a\";"));
         assert_eq!(read.get("OUTER"), Some("o"));
         assert!(read.unset.contains("NOT_SET"));
         assert!(read.notes[0].starts_with("f:4 is read as a shell"));
-        assert_eq!(
-            parsed(text, Reader::Raw).unwrap().get("KAFKA_B"),
-            Some("'1'")
-        );
     }
 
     #[test]
@@ -356,12 +309,12 @@ mod tests {
             "=1",
             "export X=`id`",
         ] {
-            let error = parsed(&format!("A='1\n'\n{line}\n"), Reader::Unknown).unwrap_err();
+            let error = parsed(&format!("A='1\n'\n{line}\n")).unwrap_err();
             assert!(error.to_string().contains("f:3"), "{line}: {error}");
         }
         let doubling = format!("A=1\n{}", "A=$A$A\n".repeat(64));
         assert!(
-            parsed(&doubling, Reader::Unknown)
+            parsed(&doubling)
                 .unwrap_err()
                 .to_string()
                 .contains("the limit")
@@ -371,7 +324,7 @@ mod tests {
     proptest! {
         #[test]
         fn any_text_is_read_or_refused_with_its_line(text in "(export |A|=|[ \n\"'$#;:{}()\\\\\u{e4}-]){0,24}") {
-            if let Err(error) = parsed(&text, Reader::Unknown) {
+            if let Err(error) = parsed(&text) {
                 prop_assert!(error.to_string().contains("f:"));
             }
         }

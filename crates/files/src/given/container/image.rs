@@ -82,6 +82,62 @@ impl Image {
         }
     }
 
+    /// The scripts that its entry point and its command name.
+    pub(crate) fn scripts(self) -> &'static [&'static str] {
+        match self {
+            Image::Apache => &["/etc/kafka/docker/run"],
+            Image::Confluent | Image::ConfluentLocal => &["/etc/confluent/docker/run"],
+            Image::Bitnami => &[
+                "/opt/bitnami/scripts/kafka/entrypoint.sh",
+                "/opt/bitnami/scripts/kafka/run.sh",
+            ],
+            Image::Other => &[],
+        }
+    }
+
+    /// The `VOLUME`s of its Dockerfile. Each hides that part of a mount above it.
+    pub(crate) fn volumes(self) -> &'static [&'static str] {
+        match self {
+            Image::Apache => &[
+                "/var/lib/kafka/data",
+                "/etc/kafka/secrets",
+                "/mnt/shared/config",
+            ],
+            Image::Confluent | Image::ConfluentLocal => {
+                &["/var/lib/kafka/data", "/etc/kafka/secrets"]
+            }
+            Image::Bitnami | Image::Other => &[],
+        }
+    }
+
+    /// The properties file that its scripts read, if it is mounted.
+    pub(crate) fn mounted_file(self) -> Option<&'static str> {
+        match self {
+            Image::Apache => Some("/mnt/shared/config/server.properties"),
+            Image::Bitnami => Some("/bitnami/kafka/config/server.properties"),
+            _ => None,
+        }
+    }
+
+    /// The properties file that its scripts write.
+    pub(crate) fn written_file(self) -> Option<&'static str> {
+        match self {
+            Image::Apache => Some("/opt/kafka/config/server.properties"),
+            Image::Confluent | Image::ConfluentLocal => Some("/etc/kafka/kafka.properties"),
+            Image::Bitnami => Some("/opt/bitnami/kafka/config/server.properties"),
+            Image::Other => None,
+        }
+    }
+
+    /// The cluster id that its scripts use if no variable sets one.
+    pub(crate) fn default_cluster_id(self) -> Option<&'static str> {
+        match self {
+            Image::Apache => Some("5L6g3nShT-eMCtK--X86sw"),
+            Image::ConfluentLocal => Some("4L6g3nShT-eMCtK--X86sw"),
+            _ => None,
+        }
+    }
+
     /// The variables from which the entry point takes the cluster id.
     pub(crate) fn cluster_id_variables(self) -> &'static [&'static str] {
         match self {

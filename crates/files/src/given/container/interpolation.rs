@@ -4,12 +4,22 @@ use std::collections::BTreeSet;
 
 use super::variables::Lookup;
 use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
+use crate::misplaced_secret::may_hold_secret;
+
+/// Who expands a text.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Dialect {
+    Shell,
+    /// It runs no commands, and refuses all other operators (`compose-spec/compose-go`: `template/template.go`).
+    Compose,
+}
 
 /// Expands `$NAME`, `${NAME}`, the operators `-`, `+` and `?` with or without a colon, and `$$`.
 ///
 /// A variable without a value stays as `${NAME}` and is added to `unset`. It may well be set where the file is
 /// deployed, so an empty value would be a guess.
 pub(super) struct Interpolation<'a> {
+    pub(super) dialect: Dialect,
     pub(super) lookup: &'a Lookup<'a>,
     pub(super) unset: &'a mut BTreeSet<String>,
 }
@@ -36,11 +46,15 @@ impl Interpolation<'_> {
             ));
         }
         if let Some(inner) = text.strip_prefix('{') {
-            let end = closing(inner, '{', '}')?;
+            let end = match self.dialect {
+                Dialect::Shell => closing(inner, '{', '}')?,
+                Dialect::Compose => closing_in_compose(inner)?,
+            };
             into.push_str(&self.braced(&inner[..end])?);
             return Ok(&inner[end + 1..]);
         }
         if let Some(inner) = text.strip_prefix('(')
+            && self.dialect == Dialect::Shell
             && let Ok(end) = closing(inner, '(', ')')
         {
             self.unset.insert("the output of a command".to_owned());
@@ -94,9 +108,26 @@ impl Interpolation<'_> {
     }
 }
 
+/// What may be printed of the names without a value in `text`, which is assigned to `variable` at `place`.
+pub(super) fn printable_names(
+    unset: BTreeSet<String>,
+    variable: Option<&str>,
+    text: &str,
+    place: &str,
+) -> Vec<String> {
+    let is_secret = || variable.is_some_and(may_hold_secret) || scenario::mask_urls(text) != text;
+    if unset.is_empty() || !is_secret() {
+        return unset.into_iter().collect();
+    }
+    unset
+        .into_iter()
+        .map(|name| name_in_secret(name, text, place))
+        .collect()
+}
+
 /// What may be printed of a name without a value in `text`, which may be a secret. Unless the whole text is one `${NAME}`, the
 /// name can be a part of a password that contains `$`.
-pub(super) fn name_in_secret(name: String, text: &str, place: &str) -> String {
+fn name_in_secret(name: String, text: &str, place: &str) -> String {
     let inner = text.trim().trim_matches('"').strip_prefix("${");
     let is_whole = inner.is_some_and(|inner| {
         closing(inner, '{', '}') == Ok(inner.len().saturating_sub(1)) && split_name(inner).0 == name
@@ -134,6 +165,46 @@ fn closing(text: &str, open: char, close: char) -> Result<usize, String> {
     Err(format!("`${open}` has no closing `{close}`"))
 }
 
+/// The end of a reference in Compose. It does not count the letter behind a `{`, and takes the last `}` of the line if the
+/// braces are not balanced.
+fn closing_in_compose(text: &str) -> Result<usize, String> {
+    let invalid = || {
+        "a `${` begins no valid reference to a variable; write `$$` for a dollar sign".to_owned()
+    };
+    let (name, rest) = split_name(text);
+    let has_operator = rest
+        .strip_prefix(':')
+        .unwrap_or(rest)
+        .starts_with(['-', '+', '?']);
+    if name.is_empty() || !has_operator && !rest.starts_with('}') {
+        return Err(invalid());
+    }
+    let (mut depth, mut opened, mut last) = (1, 1, None);
+    let mut bytes = text
+        .bytes()
+        .enumerate()
+        .take_while(|(_, byte)| *byte != b'\n');
+    while let Some((at, byte)) = bytes.next().filter(|_| depth > 0) {
+        if byte == b'}' {
+            (depth, last) = (depth - 1, Some(at));
+        } else if byte == b'{' {
+            (depth, opened) = (depth + 1, opened + 1);
+            match bytes.next() {
+                Some((at, b'}')) => last = Some(at),
+                Some((_, b'{')) => opened += 1,
+                _ => {}
+            }
+        }
+        // The skipped letters could hide any depth from the count above.
+        if opened > MAX_CONFIG_DEPTH {
+            return Err(format!(
+                "references are nested more than {MAX_CONFIG_DEPTH} deep, which is the limit"
+            ));
+        }
+    }
+    last.ok_or_else(invalid)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -146,7 +217,12 @@ mod tests {
             _ => None,
         };
         let unset = &mut BTreeSet::new();
-        let mut interpolation = Interpolation { lookup, unset };
+        let dialect = Dialect::Shell;
+        let mut interpolation = Interpolation {
+            dialect,
+            lookup,
+            unset,
+        };
         for (text, expected) in [
             ("$A.${A}$$A $1 $", "a.a$A $1 $"),
             ("${E:-x}|${E-x}|${U-x}|${U:-${V:-$A}}", "x||x|a"),

@@ -1,7 +1,7 @@
 //! Nodes that run in containers.
 //!
-//! Reading order: `variables` (an environment), `interpolation` (`${NAME:-default}`), `env_file`, `yaml`, `mounts` and
-//! `compose` (the files that describe a `service`), `image` (the known images), `properties` and `bitnami` (how they
+//! Reading order: `variables` (an environment), `interpolation` (`${NAME:-default}`), `env_file` and `compose` (the
+//! files that describe a `service` with its `mounts`), `image` (the known images), `properties` and `bitnami` (how they
 //! make a `server.properties`).
 
 pub(super) mod bitnami;
@@ -13,4 +13,3 @@ pub(super) mod mounts;
 pub(super) mod properties;
 pub(super) mod service;
 pub(super) mod variables;
-mod yaml;

@@ -9,8 +9,16 @@ use disk::path;
 pub(crate) enum Mount {
     /// A path on the host.
     Bind(String),
-    /// A volume that Docker manages, with its name.
-    Volume(String),
+    /// A path in a volume that Docker manages.
+    Volume {
+        name: String,
+        path: String,
+    },
+    /// A volume without a name, which the service or its image declares.
+    Anonymous,
+    Tmpfs,
+    /// No mount: the file system of the container.
+    Container,
 }
 
 /// Mounts by their clean path in the container.
@@ -32,20 +40,14 @@ impl Mounts {
     /// Where a path of the container is stored.
     pub(crate) fn locate(&self, inner: &str) -> Option<Mount> {
         let target = self.target(inner)?;
+        let rest = &path::without_dots(inner)[target.len()..];
         Some(match &self.0[target] {
-            Mount::Bind(source) => Mount::Bind(format!(
-                "{source}{}",
-                &path::without_dots(inner)[target.len()..]
-            )),
-            volume @ Mount::Volume(_) => volume.clone(),
+            Mount::Bind(source) => Mount::Bind(format!("{source}{rest}")),
+            Mount::Volume { name, path } => Mount::Volume {
+                name: name.clone(),
+                path: path::clean(&format!("{path}{rest}")),
+            },
+            other => other.clone(),
         })
-    }
-
-    /// The path on the host, if it is bind-mounted.
-    pub(crate) fn on_host(&self, inner: &str) -> Option<String> {
-        match self.locate(inner)? {
-            Mount::Bind(path) => Some(path),
-            Mount::Volume(_) => None,
-        }
     }
 }

@@ -12,8 +12,8 @@ use disk::path;
 
 use super::bitnami;
 use super::image::Image;
-use super::interpolation::Interpolation;
-use super::service::Service;
+use super::interpolation::{Dialect, Interpolation};
+use super::service::{Service, Start};
 use crate::given::lines::Lines;
 use crate::given::setting::Setting;
 use terminal::Diagnosis;
@@ -54,13 +54,14 @@ pub(crate) fn of_service(service: &Service, image: Image) -> Result<Lines, Diagn
         None => of_image(service, image)?,
     };
     for pair in service
-        .command
+        .words()
         .windows(2)
         .filter(|pair| pair[0] == "--override")
     {
         if let Some((key, value)) = pair[1].split_once('=') {
             let lookup = &|name: &str| service.environment.get(name).map(str::to_owned);
             let mut shell = Interpolation {
+                dialect: Dialect::Shell,
                 lookup,
                 unset: &mut BTreeSet::new(),
             };
@@ -79,22 +80,27 @@ pub(crate) fn of_service(service: &Service, image: Image) -> Result<Lines, Diagn
 
 /// The mounted file that a custom command passes to Kafka.
 fn started_with(service: &Service) -> Option<String> {
-    let start = service
-        .command
+    let words = service.words();
+    let start = words
         .windows(2)
         .find(|pair| pair[0].contains("kafka-server-start"))?;
-    service.mounts.on_host(&start[1])
+    service.on_host(start[1])
 }
 
 fn of_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
     let mut lines = Lines::default();
+    let given = image
+        .mounted_file()
+        .map(|file| mounted(service, file))
+        .transpose()?
+        .flatten();
     match image {
         Image::Apache => {
-            lines = mounted(service, "/mnt/shared/config/server.properties")?.unwrap_or_default();
+            lines = given.unwrap_or_default();
             add_variables(service, image, &mut lines);
             add_listeners(service, &mut lines);
             // One property is enough to switch all defaults of the image off.
-            if lines.iter().next().is_none() && !service.has_custom_command() {
+            if lines.iter().next().is_none() && service.start(image) != Start::Custom {
                 match mounted(service, "/etc/kafka/docker/server.properties")? {
                     Some(defaults) => lines = defaults,
                     None => add_single_node(&APACHE, &mut lines),
@@ -106,12 +112,12 @@ fn of_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
             if image == Image::Confluent {
                 add_listeners(service, &mut lines);
                 lines.default_to("log.dirs", "/var/lib/kafka/data");
-            } else if lines.iter().next().is_some() || !service.has_custom_command() {
+            } else if lines.iter().next().is_some() || service.start(image) != Start::Custom {
                 add_single_node(&CONFLUENT_LOCAL, &mut lines);
             }
         }
         Image::Bitnami => {
-            if let Some(file) = mounted(service, "/bitnami/kafka/config/server.properties")? {
+            if let Some(file) = given {
                 return Ok(file);
             }
             add_variables(service, image, &mut lines);
@@ -131,7 +137,6 @@ fn mounted(service: &Service, inner: &str) -> Result<Option<Lines>, Diagnosis> {
         Path::new(file).exists() || mounts.contains_key(inner) || lacks_folder
     };
     service
-        .mounts
         .on_host(inner)
         .filter(is_needed)
         .map(|file| Lines::read(&file))

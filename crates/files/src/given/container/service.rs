@@ -1,6 +1,11 @@
 //! The description of one container.
 
-use super::mounts::Mounts;
+use std::collections::{BTreeMap, BTreeSet};
+
+use disk::path;
+
+use super::image::Image;
+use super::mounts::{Mount, Mounts};
 use super::variables::Environment;
 use crate::given::setting::Setting;
 
@@ -12,16 +17,37 @@ pub(crate) struct Service {
     pub(crate) image: Option<String>,
     pub(crate) environment: Environment,
     pub(crate) mounts: Mounts,
-    /// The words of `entrypoint` and `command`.
-    pub(crate) command: Vec<String>,
-    /// The names under which other containers reach it.
-    pub(crate) host_names: Vec<String>,
-    /// Whether `network_mode`, `extra_hosts` or `links` change where a host name leads.
-    pub(crate) has_custom_network: bool,
     /// The targets of read-only mounts.
-    pub(crate) read_only: Vec<String>,
+    pub(crate) read_only: BTreeSet<String>,
+    /// Whether everything outside the mounts is read-only.
+    pub(crate) is_read_only: bool,
+    pub(crate) working_dir: Option<String>,
+    pub(crate) entrypoint: Option<Vec<String>>,
+    pub(crate) command: Vec<String>,
+    /// The number of containers, if the file sets it.
+    pub(crate) replicas: Option<u32>,
+    /// Whether it belongs only to inactive profiles.
+    pub(crate) is_disabled: bool,
+    /// The names under which other containers reach it on each of its networks.
+    pub(crate) host_names: Vec<String>,
+    /// Its networks by their names in Docker, each with the aliases and addresses that it has only there.
+    pub(crate) networks: BTreeMap<String, Vec<String>>,
+    /// Whether keys such as `network_mode` and `extra_hosts` change where a host name leads.
+    pub(crate) has_custom_network: bool,
+    /// Ports of the host, as `[ADDRESS:]PORT/PROTOCOL`.
+    pub(crate) published_ports: BTreeSet<String>,
     /// Parts of the description that are not read.
     pub(crate) unread: Vec<String>,
+}
+
+/// What a container runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Start {
+    /// The unchanged scripts of the image.
+    Image,
+    /// Other commands, and then the unchanged scripts.
+    Wrapped,
+    Custom,
 }
 
 impl Service {
@@ -37,16 +63,93 @@ impl Service {
         }
     }
 
-    /// Whether something else runs than the unchanged scripts of the image.
-    pub(crate) fn has_custom_command(&self) -> bool {
-        const SCRIPTS: [&str; 3] = [
-            "/etc/kafka/docker",
-            "/etc/confluent/docker",
-            "/opt/bitnami/scripts",
-        ];
-        let is_script = |path: &String| {
-            SCRIPTS.iter().any(|dir| path.starts_with(dir)) && !path.contains(".properties")
+    /// The words of `entrypoint` and `command`, including those of a script for `sh -c`.
+    pub(crate) fn words(&self) -> Vec<&str> {
+        let arguments = self.entrypoint.iter().flatten().chain(&self.command);
+        let words = arguments.flat_map(|one| {
+            one.split(|letter: char| letter.is_whitespace() || ";&".contains(letter))
+        });
+        let words = words.map(|word| word.trim_matches(['"', '\'']));
+        words.filter(|word| !word.is_empty()).collect()
+    }
+
+    pub(crate) fn start(&self, image: Image) -> Start {
+        let (words, scripts) = (self.words(), image.scripts());
+        let is_script = |word: &str| {
+            scripts
+                .iter()
+                .any(|script| word.starts_with(path::parent(script).trim_end_matches("/kafka")))
+                && !word.contains(".properties")
         };
-        !self.command.iter().all(is_script) || self.mounts.0.keys().any(is_script)
+        // The command of the image is the last script. Its entry point, if it has one, is the first.
+        let own = match self.entrypoint {
+            Some(_) => scripts,
+            None => &scripts[scripts.len().saturating_sub(1)..],
+        };
+        let named: Vec<&str> = words
+            .iter()
+            .copied()
+            .filter(|word| is_script(word))
+            .collect();
+        if self.mounts.0.keys().any(|target| is_script(target)) {
+            Start::Custom
+        } else if words.is_empty() && own.len() < 2 || words == own {
+            Start::Image
+        } else if !named.is_empty()
+            && (named == scripts || named == own)
+            && !words.iter().any(|word| word.contains("kafka-storage"))
+        {
+            Start::Wrapped
+        } else {
+            Start::Custom
+        }
+    }
+
+    /// A path of the container, from its root.
+    fn absolute(&self, inner: &str) -> String {
+        match &self.working_dir {
+            _ if inner.starts_with('/') => inner.to_owned(),
+            dir => path::join(dir.as_deref().unwrap_or("/"), inner),
+        }
+    }
+
+    /// Where a path of the container is stored; `None` if no mount contains it.
+    pub(crate) fn locate(&self, inner: &str) -> Option<Mount> {
+        self.mounts.locate(&self.absolute(inner))
+    }
+
+    /// The path on the host, if it is bind-mounted.
+    pub(crate) fn on_host(&self, inner: &str) -> Option<String> {
+        match self.locate(inner)? {
+            Mount::Bind(path) => Some(path),
+            _ => None,
+        }
+    }
+
+    /// The target of the read-only mount that contains a path, or `/` for a read-only container.
+    pub(crate) fn read_only_at(&self, inner: &str) -> Option<&str> {
+        match self.mounts.target(&self.absolute(inner)) {
+            Some(target) => self.read_only.get(target).map(String::as_str),
+            None => self.is_read_only.then_some("/"),
+        }
+    }
+
+    /// Whether `host` is one of its names on any network.
+    pub(crate) fn is_named(&self, host: &str) -> bool {
+        let mut names = self
+            .host_names
+            .iter()
+            .chain(self.networks.values().flatten());
+        names.any(|name| name.eq_ignore_ascii_case(host))
+    }
+
+    /// Whether `host` is one of its names on a network that `client` has too.
+    pub(crate) fn is_reached(&self, client: &Service, host: &str) -> bool {
+        let shared = self
+            .networks
+            .iter()
+            .filter(|(name, _)| client.networks.contains_key(*name));
+        let mut names = shared.flat_map(|(_, aliases)| aliases.iter().chain(&self.host_names));
+        names.any(|name| name.eq_ignore_ascii_case(host))
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::MAX_CONFIG_BYTES;
+use crate::misplaced_secret::shown_name;
 use terminal::Diagnosis;
 
 /// Looks a variable up outside the file that is being read.
@@ -43,6 +44,39 @@ impl Environment {
             return Err(Diagnosis::new(what).at(format!("{file}:{line}")));
         }
         Ok(())
+    }
+
+    /// Like [`Self::set`], with a note if an earlier line of the file gives one of Kafka's variables another value.
+    pub(crate) fn assign(
+        &mut self,
+        name: &str,
+        value: String,
+        file: &str,
+        line: usize,
+    ) -> Result<(), Diagnosis> {
+        let earlier = self
+            .variables
+            .get(name)
+            .filter(|one| one.file == file && one.value != value);
+        if let Some(earlier) = earlier.filter(|one| name.starts_with("KAFKA_") && one.line != line)
+        {
+            let name = shown_name(name);
+            self.notes.push(format!(
+                "{file}:{line} replaces the {name} of line {}",
+                earlier.line
+            ));
+        }
+        self.set(name, value, file, line)
+    }
+
+    /// Records a name that would pass on a variable of the caller, who has none here.
+    pub(crate) fn lacks(&mut self, name: &str, file: &str, line: usize) {
+        // `env` prints a key in PEM format over several lines, which look like names.
+        self.unset.insert(if name.contains('_') {
+            shown_name(name)
+        } else {
+            format!("{file}:{line}")
+        });
     }
 
     pub(crate) fn set(

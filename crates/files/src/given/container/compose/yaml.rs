@@ -1,6 +1,6 @@
 //! A YAML document with line numbers, and with aliases and merge keys resolved.
 //!
-//! The tree is built from the parser's events, so that scalars keep their text and aliases share their nodes.
+//! The tree is built from the parser's events, so that scalars get the text that Compose gives them, and aliases share their nodes.
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -8,16 +8,41 @@ use std::rc::Rc;
 
 use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
 
+use super::scalar;
 use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
+use crate::misplaced_secret::shown_name;
 use terminal::Diagnosis;
+
+/// What `!!` stands for.
+const CORE_TAG: &str = "tag:yaml.org,2002:";
+
+/// The file of a node.
+#[derive(Debug, Default)]
+pub(super) struct Origin {
+    pub(super) file: String,
+    /// The folder to which its paths are relative.
+    pub(super) dir: String,
+}
 
 /// A value with the line of its key, or its own line in a list.
 #[derive(Clone, Debug)]
 pub(super) struct Node {
+    pub(super) origin: Rc<Origin>,
     pub(super) line: usize,
     pub(super) value: Value,
+    pub(super) tag: Tag,
+    /// The variables without a value, once the text is expanded.
+    pub(super) unset: Vec<String>,
     /// Levels below this node. Aliases nest without nesting in the text.
     height: usize,
+}
+
+/// How a value changes the one that it overrides.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tag {
+    None,
+    Reset,
+    Override,
 }
 
 #[derive(Clone, Debug)]
@@ -29,13 +54,45 @@ pub(super) enum Value {
 }
 
 impl Node {
-    pub(super) fn get(&self, key: &str) -> Option<&Node> {
+    /// Another value at the same place.
+    pub(super) fn with(&self, value: Value) -> Node {
+        Node {
+            value,
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn place(&self) -> String {
+        format!("{}:{}", self.origin.file, self.line)
+    }
+
+    pub(super) fn error(&self, why: &str) -> Diagnosis {
+        Diagnosis::new(format!("the Compose file cannot be used: {why}")).at(self.place())
+    }
+
+    /// Names the key of this node. A key that is not spelt like those of Compose may be a misplaced secret.
+    pub(super) fn as_part(&self, key: &str) -> String {
+        if key
+            .bytes()
+            .all(|byte| byte.is_ascii_lowercase() || b"_.".contains(&byte))
+        {
+            format!("`{}` in {}", shown_name(key), self.place())
+        } else {
+            format!("the key in {}", self.place())
+        }
+    }
+
+    /// The value of a key, even if it is null.
+    pub(super) fn entry(&self, key: &str) -> Option<&Node> {
         match &self.value {
-            Value::Map(map) => map
-                .get(key)
-                .filter(|node| !matches!(node.value, Value::Null)),
+            Value::Map(map) => map.get(key),
             _ => None,
         }
+    }
+
+    pub(super) fn get(&self, key: &str) -> Option<&Node> {
+        self.entry(key)
+            .filter(|node| !matches!(node.value, Value::Null))
     }
 
     pub(super) fn text(&self) -> Option<&str> {
@@ -68,33 +125,37 @@ impl Node {
     }
 }
 
-/// Parses a file with one document.
-pub(super) fn parse(file: &str, text: &str) -> Result<Node, Diagnosis> {
+/// Parses the documents of a file.
+pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagnosis> {
     // The parser needs a line end behind a block scalar.
     let text = format!("{text}\n");
     let mut events = Parser::new();
     events.set_input(text.as_bytes());
     let mut loader = Loader {
-        file,
+        origin,
         events,
         line: 1,
         anchors: BTreeMap::new(),
         merged: 0,
     };
-    let root = loader
-        .node(0)?
-        .ok_or_else(|| loader.error(1, "it is empty"))?;
-    while let Some(next) = loader.node(0)? {
-        if !matches!(next.value, Value::Null) {
-            let error = loader.error(next.line, "it has a second document");
-            return Err(error.advice("give the output of `docker compose config`"));
+    let mut documents = Vec::new();
+    while let Some(root) = loader.node(0)? {
+        match root.value {
+            Value::Null => {}
+            Value::Map(_) if documents.len() < MAX_CONFIG_DEPTH => documents.push(root),
+            Value::Map(_) => {
+                let why =
+                    format!("it has more than {MAX_CONFIG_DEPTH} documents, which is the limit");
+                return Err(root.error(&why));
+            }
+            _ => return Err(root.error("a map with `services` is expected here")),
         }
     }
-    Ok(root)
+    Ok(documents)
 }
 
 struct Loader<'a> {
-    file: &'a str,
+    origin: &'a Rc<Origin>,
     events: Parser<&'a [u8]>,
     /// The line of the last event.
     line: usize,
@@ -106,7 +167,7 @@ struct Loader<'a> {
 impl Loader<'_> {
     fn error(&self, line: usize, why: &str) -> Diagnosis {
         Diagnosis::new(format!("the Compose file cannot be read: {why}"))
-            .at(format!("{}:{line}", self.file))
+            .at(format!("{}:{line}", self.origin.file))
     }
 
     fn check_depth(&self, line: usize, depth: usize) -> Result<(), Diagnosis> {
@@ -131,32 +192,53 @@ impl Loader<'_> {
         })
     }
 
+    fn tag(&self, event: &EventData) -> Result<Tag, Diagnosis> {
+        let (EventData::Scalar { tag: Some(tag), .. }
+        | EventData::SequenceStart { tag: Some(tag), .. }
+        | EventData::MappingStart { tag: Some(tag), .. }) = event
+        else {
+            return Ok(Tag::None);
+        };
+        match (tag.as_str(), tag.strip_prefix(CORE_TAG)) {
+            ("!reset", _) => Ok(Tag::Reset),
+            ("!override", _) => Ok(Tag::Override),
+            (_, Some("str" | "int" | "float" | "bool" | "null" | "seq" | "map")) => Ok(Tag::None),
+            _ => Err(self.error(
+                self.line,
+                "this tag is not supported; quote values that begin with `!`",
+            )),
+        }
+    }
+
     /// The next node; `None` at the end of a collection or of the file.
     fn node(&mut self, depth: usize) -> Result<Option<Node>, Diagnosis> {
         while let Some(event) = self.event()? {
             let line = event.start_mark.line as usize + 1;
             self.line = line;
             self.check_depth(line, depth)?;
+            let tag = self.tag(&event.data)?;
             let (value, anchor) = match event.data {
-                EventData::Scalar { tag: Some(tag), .. }
-                | EventData::SequenceStart { tag: Some(tag), .. }
-                | EventData::MappingStart { tag: Some(tag), .. }
-                    if tag.starts_with('!') =>
-                {
-                    let error = self.error(line, "tags such as !reset are not supported");
-                    return Err(error.advice("give the output of `docker compose config`"));
-                }
                 EventData::Scalar {
                     value,
                     style,
                     anchor,
+                    tag,
                     ..
-                } => match (style, value.as_str()) {
-                    (ScalarStyle::Plain, "" | "~" | "null" | "Null" | "NULL") => {
-                        (Value::Null, anchor)
-                    }
-                    _ => (Value::Text(value.into()), anchor),
-                },
+                } => {
+                    let is_typed = match tag.as_deref().and_then(|tag| tag.strip_prefix(CORE_TAG)) {
+                        Some(kind) => kind != "str",
+                        None => style == ScalarStyle::Plain && tag.is_none(),
+                    };
+                    let text = if is_typed {
+                        scalar::resolve(&value)
+                    } else {
+                        Some(value)
+                    };
+                    (
+                        text.map_or(Value::Null, |text| Value::Text(text.into())),
+                        anchor,
+                    )
+                }
                 EventData::SequenceStart { anchor, .. } => {
                     let items = std::iter::from_fn(|| self.node(depth + 1).transpose());
                     (Value::List(items.collect::<Result<_, _>>()?), anchor)
@@ -183,8 +265,11 @@ impl Loader<'_> {
             let height = below.map_or(0, |below| below + 1);
             self.check_depth(line, height)?;
             let node = Node {
+                origin: self.origin.clone(),
                 line,
                 value,
+                tag,
+                unset: Vec::new(),
                 height,
             };
             self.anchors.extend(anchor.map(|name| (name, node.clone())));
@@ -207,7 +292,11 @@ impl Loader<'_> {
             } else if let Some(first) = map.insert(key.clone(), Node { line, ..node }) {
                 return Err(self.error(
                     line,
-                    &format!("`{key}` is already set in line {}", first.line),
+                    &format!(
+                        "`{}` is already set in line {}",
+                        shown_name(&key),
+                        first.line
+                    ),
                 ));
             }
         }
@@ -234,6 +323,11 @@ impl Loader<'_> {
 mod tests {
     use super::*;
 
+    fn parse(file: &str, text: &str) -> Result<Node, Diagnosis> {
+        let (file, dir) = (file.to_owned(), String::new());
+        Ok(super::parse(&Rc::new(Origin { file, dir }), text)?.remove(0))
+    }
+
     #[test]
     fn own_keys_and_earlier_merges_win() {
         let root = parse(
@@ -247,7 +341,7 @@ mod tests {
             .map(|(key, node)| (*key, node.text().unwrap(), node.line));
         assert_eq!(
             entries.collect::<Vec<_>>(),
-            [("y", "1", 1), ("z", "02", 2), ("x", "3", 4)]
+            [("y", "1", 1), ("z", "2", 2), ("x", "3", 4)]
         );
     }
 
@@ -266,8 +360,8 @@ mod tests {
         for (text, why) in [
             ("a: 1\na: 2", "already set in line 1"),
             ("a: &a [*a]", "refers to itself"),
-            ("a: 1\n---\nb: 2", "second document"),
-            ("a: !reset []", "!reset"),
+            ("a: 1\n---\nb", "f:3"),
+            ("a: !secret", "tag"),
             ("a: [!b, c]", "f:1"),
             ("<<: 1", "only maps"),
             (&"- ".repeat(100), "the limit"),

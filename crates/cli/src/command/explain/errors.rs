@@ -1,0 +1,78 @@
+//! Explains the error codes, exceptions and messages of Kafka, and the causes that they correspond to.
+
+use std::io;
+
+use files::symptom::Symptom;
+use rehearse::diagnose::Cause;
+use serde_json::{Value, json};
+use terminal::Console;
+use terminal::console::Tone;
+
+/// Errors, and the cause of `diagnose` by which they were found, if any.
+pub(super) struct Explained {
+    cause: Option<Cause>,
+    symptoms: Vec<&'static Symptom>,
+}
+
+pub(super) fn names() -> impl Iterator<Item = &'static str> {
+    Symptom::all().iter().map(|symptom| symptom.names[0])
+}
+
+/// Finds errors by a name, a code, a cause, or a line that contains a name.
+pub(super) fn find(text: &str) -> Option<Explained> {
+    let code = text.strip_prefix("errorCode=").unwrap_or(text).parse().ok();
+    let is_meant = |symptom: &&Symptom| {
+        text == "errors"
+            || code.is_some() && symptom.code == code
+            || symptom
+                .names
+                .iter()
+                .any(|name| name.eq_ignore_ascii_case(text))
+            || symptom.causes.contains(&text)
+            || symptom.name_in(text).is_some()
+    };
+    let symptoms: Vec<_> = Symptom::all().iter().filter(is_meant).collect();
+    let cause = Cause::all().find(|cause| cause.name() == text);
+    (cause.is_some() || !symptoms.is_empty()).then_some(Explained { cause, symptoms })
+}
+
+impl Explained {
+    pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
+        if let Some(cause) = self.cause {
+            let name = console.paint(Tone::Strong, cause.name());
+            writeln!(console.out, "{name}: {}", cause.meaning())?;
+        }
+        for symptom in &self.symptoms {
+            let code = symptom.code.map(|code| format!(" (error code {code})"));
+            let name = console.paint(Tone::Strong, symptom.names[0]);
+            writeln!(
+                console.out,
+                "{name}{}\n  {}",
+                code.unwrap_or_default(),
+                symptom.meaning
+            )?;
+            for (label, names) in [
+                ("also logged as", &symptom.names[1..]),
+                ("causes", symptom.causes),
+            ] {
+                if !names.is_empty() {
+                    writeln!(console.out, "  {label}: {}", names.join(", "))?;
+                }
+            }
+        }
+        writeln!(
+            console.out,
+            "kraftsim diagnose looks for the cause in the nodes' files: see docs/upgrades.md#inputs"
+        )
+    }
+
+    pub(super) fn document(&self) -> Value {
+        let errors = self.symptoms.iter().map(|one| {
+            json!({ "error": one.names[0], "code": one.code, "also": one.names[1..], "meaning": one.meaning, "causes": one.causes })
+        });
+        let cause = self
+            .cause
+            .map(|cause| json!({ "name": cause.name(), "meaning": cause.meaning() }));
+        json!({ "cause": cause, "errors": errors.collect::<Vec<_>>() })
+    }
+}

@@ -1,0 +1,44 @@
+//! A gzip file with any number of members.
+
+use std::io::{self, BufRead, Read};
+
+use flate2::bufread::GzDecoder;
+
+/// Unlike flate2's `MultiGzDecoder`, it accepts zeros behind the last member. bsdtar pads its standard output with them.
+pub(super) struct Gzip<R>(Option<GzDecoder<R>>);
+
+impl<R: BufRead> Gzip<R> {
+    pub(super) fn new(packed: R) -> Self {
+        Gzip(Some(GzDecoder::new(packed)))
+    }
+}
+
+impl<R: BufRead> Read for Gzip<R> {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        while let Some(member) = self.0.as_mut().filter(|_| !into.is_empty()) {
+            let read = member.read(into)?;
+            if read > 0 {
+                return Ok(read);
+            }
+            if member
+                .get_mut()
+                .fill_buf()?
+                .first()
+                .is_some_and(|byte| *byte != 0)
+            {
+                self.0 = self
+                    .0
+                    .take()
+                    .map(|member| GzDecoder::new(member.into_inner()));
+                continue;
+            }
+            for byte in member.get_mut().bytes() {
+                if byte? != 0 {
+                    return Err(io::ErrorKind::InvalidData.into());
+                }
+            }
+            self.0 = None;
+        }
+        Ok(0)
+    }
+}

@@ -1,0 +1,168 @@
+//! `.env` and `env_file`, which Compose reads without a shell (`compose-spec/compose-go`: `dotenv/parser.go`).
+//!
+//! The dotenv crates follow other rules for spaces, escapes and defaults, and give no line numbers.
+
+use std::collections::BTreeSet;
+
+use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
+use crate::given::container::variables::{Environment, Lookup};
+use terminal::Diagnosis;
+
+/// The `format` of an `env_file`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Format {
+    Dotenv,
+    /// A value is the rest of its line.
+    Raw,
+}
+
+/// A name, the text of its value unless it stands alone, and the rest of the file.
+type Statement<'t> = (&'t str, Option<Written>, &'t str);
+
+enum Written {
+    Literal(String),
+    Template(String),
+}
+
+/// Adds the variables of a file. References take their values from `outer`, or else from `into`.
+pub(super) fn read(
+    file: &str,
+    text: &str,
+    format: Format,
+    outer: &Lookup,
+    into: &mut Environment,
+) -> Result<(), Diagnosis> {
+    let (mut rest, mut line) = (text, 1);
+    while !rest.is_empty() {
+        // The line is not quoted, because it may hold a secret.
+        let error = |why: &str| {
+            Diagnosis::new(format!("Compose cannot read the environment file: {why}"))
+                .at(format!("{file}:{line}"))
+                .expected("NAME=value, or a comment")
+        };
+        let (first, next) = rest.split_once('\n').unwrap_or((rest, ""));
+        let (name, written, after) = match format {
+            _ if first.trim().is_empty() || first.trim_start().starts_with('#') => ("", None, next),
+            Format::Dotenv => statement(rest.trim_start()).map_err(error)?,
+            Format::Raw => raw_statement(first, next).map_err(error)?,
+        };
+        let value = match written {
+            Some(Written::Literal(value)) => Some(value),
+            Some(Written::Template(template)) => {
+                let own = |name: &str| Some(into.variables.get(name)?.value.clone());
+                let mut unset = BTreeSet::new();
+                let mut interpolation = Interpolation {
+                    dialect: Dialect::Compose,
+                    lookup: &|name| outer(name).or_else(|| own(name)),
+                    unset: &mut unset,
+                };
+                let value = interpolation.expand(&template).map_err(|why| error(&why))?;
+                let names = printable_names(unset, Some(name), &template, name);
+                into.unset.extend(names);
+                Some(value)
+            }
+            None => outer(name),
+        };
+        match value {
+            _ if name.is_empty() => {}
+            Some(value) => into.assign(name, value, file, line)?,
+            None => into.lacks(name, file, line),
+        }
+        line += rest[..rest.len() - after.len()].matches('\n').count();
+        rest = after;
+    }
+    Ok(())
+}
+
+fn raw_statement<'t>(line: &'t str, next: &'t str) -> Result<Statement<'t>, &'static str> {
+    let line = line.strip_suffix('\r').unwrap_or(line).trim_start();
+    let (name, value) = line.split_once('=').unzip();
+    match name.unwrap_or(line) {
+        name if name.is_empty() || name.contains([' ', '\t']) => Err("this is not an assignment"),
+        name => Ok((name, value.map(|one| Written::Literal(one.into())), next)),
+    }
+}
+
+fn statement(text: &str) -> Result<Statement<'_>, &'static str> {
+    let is_blank = |letter: char| letter != '\n' && letter.is_whitespace();
+    let exported = text.strip_prefix("export");
+    let exported = exported.filter(|rest| rest.starts_with(char::is_whitespace));
+    let text = exported.unwrap_or(text).trim_start_matches(is_blank);
+    let (name, rest) = text.split_at(text.find(['=', ':', '\n']).unwrap_or(text.len()));
+    let name = name.trim_end();
+    if !name
+        .chars()
+        .all(|one| one.is_alphanumeric() || "_.-[]".contains(one))
+    {
+        return Err("this is not an assignment");
+    }
+    let Some(value) = rest.strip_prefix(['=', ':']) else {
+        // Compose drops a name that no line break follows.
+        return Ok((if rest.is_empty() { "" } else { name }, None, rest));
+    };
+    let value = value.trim_start_matches(is_blank);
+    let (written, rest) = if let Some(inner) = value.strip_prefix('\'') {
+        let (inner, rest) = quoted(inner, '\'')?;
+        (Written::Literal(inner), rest)
+    } else if let Some(inner) = value.strip_prefix('"') {
+        let (inner, rest) = quoted(inner, '"')?;
+        (Written::Template(unescaped(&inner)), rest)
+    } else {
+        let (line, rest) = value.split_once('\n').unwrap_or((value, ""));
+        let line = line.split_once(" #").map_or(line, |(value, _)| value);
+        (Written::Template(line.trim_end().to_owned()), rest)
+    };
+    Ok((name, Some(written), rest))
+}
+
+/// The text up to the closing quote, and the text behind it. Only an escaped quote loses its backslash.
+fn quoted(text: &str, quote: char) -> Result<(String, &str), &'static str> {
+    let (mut inner, mut letters) = (String::new(), text.chars());
+    while let Some(letter) = letters.next() {
+        match letter {
+            '\\' => {
+                let next = letters.next();
+                inner.extend(
+                    (next != Some(quote))
+                        .then_some(letter)
+                        .into_iter()
+                        .chain(next),
+                );
+            }
+            _ if letter == quote => return Ok((inner, letters.as_str())),
+            _ => inner.push(letter),
+        }
+    }
+    Err("a quote is not closed")
+}
+
+/// Replaces the escapes between double quotes. The result is still a template.
+fn unescaped(text: &str) -> String {
+    let (mut result, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once('\\') {
+        result.push_str(before);
+        let (replacement, length) = match after.chars().next() {
+            Some('a') => ("\x07".into(), 1),
+            Some('b') => ("\x08".into(), 1),
+            Some('f') => ("\x0c".into(), 1),
+            Some('n') => ("\n".into(), 1),
+            Some('r') => ("\r".into(), 1),
+            Some('t') => ("\t".into(), 1),
+            Some('v') => ("\x0b".into(), 1),
+            Some('$') => ("$$".into(), 1),
+            Some('\\') => ("\\".into(), 1),
+            Some('0') => {
+                let count = after.bytes().take(4).take_while(u8::is_ascii_digit).count();
+                let digits = &after[1..count];
+                let byte = u8::from_str_radix(digits, 8).ok().filter(|_| count == 4);
+                let text =
+                    byte.map_or_else(|| format!("\\{digits}"), |byte| char::from(byte).into());
+                (text, count)
+            }
+            _ => ("\\".to_owned(), 0),
+        };
+        result.push_str(&replacement);
+        rest = &after[length..];
+    }
+    result + rest
+}

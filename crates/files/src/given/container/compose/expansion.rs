@@ -1,0 +1,131 @@
+//! Replaces the variables in a definition, and gives each key one of its several forms.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use super::yaml::{Node, Value};
+use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
+use crate::given::container::variables::Lookup;
+use crate::limits::MAX_CONFIG_BYTES;
+use terminal::Diagnosis;
+
+/// What a node counts besides its text. Aliases can repeat empty collections without end.
+const NODE_BYTES: usize = 8;
+
+/// The expansion of one service, or of the top-level keys. It continues after an error, so that the caller can still tell
+/// whether the service runs Kafka.
+pub(super) struct Expansion<'a> {
+    lookup: &'a Lookup<'a>,
+    bytes: u64,
+    /// The first error.
+    pub(super) result: Result<(), Diagnosis>,
+}
+
+impl<'a> Expansion<'a> {
+    pub(super) fn new(lookup: &'a Lookup<'a>) -> Self {
+        Expansion {
+            lookup,
+            bytes: 0,
+            result: Ok(()),
+        }
+    }
+
+    pub(super) fn fail(&mut self, error: Diagnosis) {
+        if self.result.is_ok() {
+            self.result = Err(error);
+        }
+    }
+
+    pub(super) fn service(&mut self, node: &Node) -> Node {
+        if matches!(node.value, Value::Text(_) | Value::List(_)) {
+            self.fail(node.error("a service must be a map"));
+        }
+        let entries = node.entries().into_iter();
+        let entries = entries
+            .filter(|(key, _)| !key.starts_with("x-"))
+            .map(|(key, node)| {
+                let node = match (key, &node.value) {
+                    ("environment", Value::Map(map)) => {
+                        let value = |(name, node): (&Rc<str>, _)| {
+                            (name.clone(), self.node(node, Some(name)))
+                        };
+                        node.with(Value::Map(Rc::new(map.iter().map(value).collect())))
+                    }
+                    ("environment" | "networks" | "depends_on", Value::List(_)) => {
+                        self.as_map(node)
+                    }
+                    ("env_file" | "tmpfs", Value::Text(_)) => {
+                        node.with(Value::List([self.node(node, None)].into()))
+                    }
+                    _ => self.node(node, None),
+                };
+                (key.into(), node)
+            });
+        node.with(Value::Map(Rc::new(entries.collect())))
+    }
+
+    /// Expands a node that is the value of `variable`, or else may be `NAME=value` or a command.
+    pub(super) fn node(&mut self, node: &Node, variable: Option<&str>) -> Node {
+        self.bytes += (NODE_BYTES + variable.map_or(0, str::len)) as u64;
+        if self.bytes > MAX_CONFIG_BYTES {
+            let why =
+                format!("it expands to more than {MAX_CONFIG_BYTES} bytes, which is the limit");
+            self.fail(node.error(&why));
+            return node.with(Value::Null);
+        }
+        node.with(match &node.value {
+            Value::Null => Value::Null,
+            Value::Text(text) => return self.text(node, text, variable),
+            Value::List(items) => {
+                Value::List(items.iter().map(|one| self.node(one, None)).collect())
+            }
+            Value::Map(map) => {
+                let entries = map
+                    .iter()
+                    .map(|(key, one)| (key.clone(), self.node(one, None)));
+                Value::Map(Rc::new(entries.collect()))
+            }
+        })
+    }
+
+    fn text(&mut self, node: &Node, text: &str, variable: Option<&str>) -> Node {
+        let mut unset = BTreeSet::new();
+        let mut interpolation = Interpolation {
+            dialect: Dialect::Compose,
+            lookup: self.lookup,
+            unset: &mut unset,
+        };
+        let expanded = interpolation.expand(text).unwrap_or_else(|why| {
+            self.fail(node.error(&why));
+            text.to_owned()
+        });
+        self.bytes += expanded.len().max(text.len()) as u64;
+        let mut node = node.with(Value::Text(expanded.into()));
+        let (variable, value) = match (variable, text.split_once('=')) {
+            (None, Some((name, value))) if scenario::mask_urls(name) == name => (Some(name), value),
+            _ => (variable, text),
+        };
+        node.unset = printable_names(unset, variable, value, &node.place());
+        node
+    }
+
+    /// Converts a list of `NAME` and `NAME=value`.
+    fn as_map(&mut self, list: &Node) -> Node {
+        let mut map = BTreeMap::new();
+        for item in self.node(list, None).items() {
+            let (name, value) = match item.text().map(|text| (text, text.split_once('='))) {
+                Some((_, Some((name, value)))) if name.trim_end() == name => {
+                    (name, Value::Text(value.into()))
+                }
+                Some((name, None)) if !name.contains([':', ' ']) => (name, Value::Null),
+                _ => {
+                    let error = item.error("this item has no name that is followed by `=`");
+                    self.fail(error.expected("- NAME=value"));
+                    continue;
+                }
+            };
+            map.insert(name.into(), item.with(value));
+        }
+        list.with(Value::Map(Rc::new(map)))
+    }
+}

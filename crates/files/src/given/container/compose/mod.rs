@@ -1,0 +1,52 @@
+//! The services of a Compose project, as `docker compose config` resolves them.
+//!
+//! Reading order: `yaml`, `scalar` and `dotenv` (the files), `expansion` (variables), `merge` (`extends` and override
+//! files), `project` (which files belong together), `reader` and `volumes` (the keys of a service), `words` (commands).
+//! The rules are those of `compose-spec/compose-go`. `oracle/compose/record.py` records the answers of the real program.
+
+mod dotenv;
+mod expansion;
+mod merge;
+mod project;
+mod reader;
+mod scalar;
+mod volumes;
+mod words;
+mod yaml;
+
+use self::project::Project;
+use super::service::Service;
+use super::variables::Lookup;
+use terminal::Diagnosis;
+
+/// A service, as far as it could be read. An error matters only if the service turns out to run Kafka.
+pub(crate) type ReadService = (Service, Result<(), Diagnosis>);
+
+/// Reads all services. As in Compose, the variables of `outer` win over those of the `.env` beside the file.
+pub(crate) fn read(file: &str, text: &str, outer: &Lookup) -> Result<Vec<ReadService>, Diagnosis> {
+    let project = Project::open(file, text, outer)?;
+    let names = project.services.iter();
+    let mut services: Vec<_> = names.map(|name| reader::read(&project, name)).collect();
+    report_shared_ports(&mut services);
+    Ok(services)
+}
+
+/// Only the first container that publishes a port of the host starts.
+fn report_shared_ports(services: &mut [ReadService]) {
+    let mut owners = std::collections::BTreeMap::<String, Vec<String>>::new();
+    for (service, _) in services.iter().filter(|(one, _)| one.replicas != Some(0)) {
+        for port in &service.published_ports {
+            let names = owners.entry(port.clone()).or_default();
+            names.extend(service.name.clone());
+        }
+    }
+    for (service, _) in services {
+        let ports = service.published_ports.iter();
+        let shared = ports.filter_map(|port| owners.get(port).filter(|names| names.len() > 1));
+        let parts = shared.map(|names| format!("`ports` that {} share", names.join(" and ")));
+        service.unread.extend(parts.take(1));
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,327 @@
+//! The files that `docker compose up` reads in the folder of a Compose file, and the definitions in them.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::rc::Rc;
+
+use disk::path;
+
+use super::dotenv::{self, Format};
+use super::expansion::Expansion;
+use super::merge::{merge, settled};
+use super::yaml::{self, Node, Origin, Value};
+use crate::given::container::variables::{Environment, Lookup};
+use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
+use crate::text_file;
+use terminal::Diagnosis;
+
+/// Compose takes the first file of each list that exists (`compose-spec/compose-go`: `cli/options.go`).
+const MAIN_FILES: [&str; 4] = [
+    "compose.yaml",
+    "compose.yml",
+    "docker-compose.yml",
+    "docker-compose.yaml",
+];
+const OVERRIDE_FILES: [&str; 4] = [
+    "compose.override.yml",
+    "compose.override.yaml",
+    "docker-compose.override.yml",
+    "docker-compose.override.yaml",
+];
+/// The top-level keys that define what services refer to.
+const RESOURCES: [&str; 4] = ["volumes", "networks", "configs", "secrets"];
+const PROJECT_NAME: &str = "COMPOSE_PROJECT_NAME";
+
+pub(super) struct Project<'a> {
+    /// The file that the user named.
+    pub(super) file: &'a str,
+    pub(super) name: String,
+    /// The names of the services, in the order of the files.
+    pub(super) services: Vec<String>,
+    pub(super) dot_env: Environment,
+    pub(super) notes: Vec<String>,
+    /// Files and top-level keys that could change every service.
+    pub(super) unread: Vec<String>,
+    outer: &'a Lookup<'a>,
+    /// Each document overrides those before it.
+    documents: Vec<Node>,
+    resources: BTreeMap<&'static str, Node>,
+    /// The files that `extends` names.
+    extended: RefCell<BTreeMap<String, Vec<Node>>>,
+}
+
+pub(super) fn text_of(file: &str) -> Result<String, Diagnosis> {
+    text_file::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|why| {
+        Diagnosis::new(format!(
+            "cannot read a file that the Compose file needs: {why}"
+        ))
+        .at(file)
+        .advice("copy it too, or give the output of `docker compose config`")
+    })
+}
+
+/// `dir` is the folder to which the paths in the file are relative.
+fn parse(file: &str, dir: &str, text: &str) -> Result<Vec<Node>, Diagnosis> {
+    let (file, dir) = (file.to_owned(), dir.to_owned());
+    yaml::parse(&Rc::new(Origin { file, dir }), text)
+}
+
+impl<'a> Project<'a> {
+    pub(super) fn open(
+        file: &'a str,
+        text: &str,
+        outer: &'a Lookup<'a>,
+    ) -> Result<Self, Diagnosis> {
+        let dir = path::parent(file);
+        let mut project = Project {
+            file,
+            name: String::new(),
+            services: Vec::new(),
+            dot_env: Environment::default(),
+            notes: Vec::new(),
+            unread: Vec::new(),
+            outer,
+            documents: parse(file, dir, text)?,
+            resources: BTreeMap::new(),
+            extended: RefCell::default(),
+        };
+        let dot_env = path::join(dir, ".env");
+        if Path::new(&dot_env).is_file() {
+            let text = text_of(&dot_env)?;
+            dotenv::read(&dot_env, &text, Format::Dotenv, outer, &mut project.dot_env)?;
+        }
+        for other in project.override_files() {
+            project
+                .documents
+                .extend(parse(&other, dir, &text_of(&other)?)?);
+            project
+                .notes
+                .push(format!("{other} is merged into {file}, as Compose does"));
+            if project.documents.len() > MAX_CONFIG_DEPTH {
+                let why = format!(
+                    "the project has more than {MAX_CONFIG_DEPTH} documents, which is the limit"
+                );
+                return Err(Diagnosis::new(why).at(other));
+            }
+        }
+        project.name = project.find_name()?;
+        project.read_top_level()?;
+        Ok(project)
+    }
+
+    /// The value that a reference to a variable gets.
+    pub(super) fn variable(&self, name: &str) -> Option<String> {
+        if name == PROJECT_NAME && !self.name.is_empty() {
+            return Some(self.name.clone());
+        }
+        (self.outer)(name).or_else(|| Some(self.dot_env.variables.get(name)?.value.clone()))
+    }
+
+    /// The files that Compose merges into this one. Others that may be meant for it are reported.
+    fn override_files(&mut self) -> Vec<String> {
+        let (file, dir) = (self.file, path::parent(self.file));
+        let beside = |name: &str| Path::new(dir).join(name).to_string_lossy().into_owned();
+        let exists = |file: &String| Path::new(file).is_file();
+        let is_named = |other: &String| path::without_dots(other) == path::without_dots(file);
+        let settings = ["COMPOSE_ENV_FILES", "COMPOSE_DISABLE_ENV_FILE"].into_iter();
+        let settings = settings.filter(|name| (self.outer)(name).is_some());
+        self.unread.extend(settings.map(str::to_owned));
+        if let Some(list) = self.variable("COMPOSE_FILE") {
+            let separator = self
+                .variable("COMPOSE_PATH_SEPARATOR")
+                .filter(|one| !one.is_empty());
+            let mut files = list.split(separator.as_deref().unwrap_or(":")).map(beside);
+            if files.next().as_ref().is_some_and(is_named) {
+                return files.collect();
+            }
+            self.unread.push("the files in COMPOSE_FILE".to_owned());
+            return Vec::new();
+        }
+        if MAIN_FILES
+            .into_iter()
+            .map(beside)
+            .find(exists)
+            .as_ref()
+            .is_some_and(is_named)
+        {
+            return OVERRIDE_FILES
+                .into_iter()
+                .map(beside)
+                .filter(exists)
+                .take(1)
+                .collect();
+        }
+        let stem = Path::new(file).with_extension("");
+        let similar = ["yml", "yaml"].map(|end| format!("{}.override.{end}", stem.display()));
+        self.unread.extend(similar.into_iter().filter(exists));
+        Vec::new()
+    }
+
+    fn find_name(&self) -> Result<String, Diagnosis> {
+        let lookup = &|name: &str| self.variable(name);
+        let mut expansion = Expansion::new(lookup);
+        let written = self
+            .documents
+            .iter()
+            .rev()
+            .find_map(|root| root.get("name"));
+        let written = written.map(|node| expansion.node(node, None));
+        expansion.result?;
+        if let Some(name) = self.variable(PROJECT_NAME).filter(|name| !name.is_empty()) {
+            return Ok(name);
+        }
+        if written.as_ref().is_some_and(|node| !node.unset.is_empty()) {
+            // References to the name then stay unresolved.
+            return Ok(String::new());
+        }
+        let file = std::path::absolute(self.file).unwrap_or_default();
+        let file = path::without_dots(&file.to_string_lossy());
+        let name = written
+            .as_ref()
+            .and_then(Node::text)
+            .filter(|name| !name.is_empty());
+        let mut name = name
+            .unwrap_or(path::file_name(path::parent(&file)))
+            .to_lowercase();
+        name.retain(|letter| letter.is_ascii_alphanumeric() || "_-".contains(letter));
+        Ok(name.trim_start_matches(['_', '-']).to_owned())
+    }
+
+    fn read_top_level(&mut self) -> Result<(), Diagnosis> {
+        let (mut resources, mut services, mut unread) = (BTreeMap::new(), Vec::new(), Vec::new());
+        let lookup = &|name: &str| self.variable(name);
+        let mut expansion = Expansion::new(lookup);
+        for (key, node) in self.documents.iter().flat_map(Node::entries) {
+            if let Some(key) = RESOURCES.into_iter().find(|known| *known == key) {
+                let merged = merge(resources.remove(key), expansion.node(node, None));
+                resources.insert(key, merged);
+            } else if key == "services" {
+                for (name, _) in node.entries() {
+                    if !services.iter().any(|known| known == name) {
+                        services.push(name.to_owned());
+                    }
+                    if services.len() > MAX_SERVICES {
+                        let why =
+                            format!("it has more than {MAX_SERVICES} services, which is the limit");
+                        return Err(node.error(&why));
+                    }
+                }
+            } else if !matches!(key, "name" | "version") && !key.starts_with("x-") {
+                unread.push(node.as_part(key));
+            }
+        }
+        expansion.result?;
+        let resources = resources.into_iter();
+        self.resources = resources
+            .filter_map(|(key, node)| Some((key, settled(&node)?)))
+            .collect();
+        self.services = services;
+        self.unread.extend(unread);
+        Ok(())
+    }
+
+    /// The top-level definition of a volume, a network, a config or a secret. It may be null.
+    pub(super) fn resource(&self, kind: &str, name: &str) -> Option<&Node> {
+        self.resources.get(kind)?.entry(name)
+    }
+
+    /// A service after `extends` and all overrides; `None` if one of them removes it.
+    pub(super) fn definition(&self, name: &str, expansion: &mut Expansion) -> Option<Node> {
+        let mut definition = None;
+        for root in &self.documents {
+            if let Some(node) = root.get("services").and_then(|all| all.entry(name)) {
+                let node = self.extended(root, node, &mut Vec::new(), expansion);
+                definition = Some(merge(definition, node));
+            }
+        }
+        settled(&definition?)
+    }
+
+    /// A service of the document `root`, merged into what it extends. `chain` has the services that lead to it.
+    fn extended(
+        &self,
+        root: &Node,
+        node: &Node,
+        chain: &mut Vec<(String, String)>,
+        expansion: &mut Expansion,
+    ) -> Node {
+        let own = expansion.service(node);
+        let Some(extends) = own.get("extends") else {
+            return own;
+        };
+        match self.base(root, extends, chain) {
+            Ok((root, base)) => merge(Some(self.extended(&root, &base, chain, expansion)), own),
+            Err(error) => {
+                expansion.fail(error);
+                own
+            }
+        }
+    }
+
+    /// The document and the service that `extends` names.
+    fn base(
+        &self,
+        root: &Node,
+        extends: &Node,
+        chain: &mut Vec<(String, String)>,
+    ) -> Result<(Node, Node), Diagnosis> {
+        let name = extends.get("service").unwrap_or(extends).text();
+        let name = name.ok_or_else(|| extends.error("`extends` names no service"))?;
+        let root = match extends
+            .get("file")
+            .and_then(|node| Some(self.path(node, node.text()?)))
+        {
+            Some(file) => {
+                let mut files = self.extended.borrow_mut();
+                if !files.contains_key(&file) {
+                    files.insert(
+                        file.clone(),
+                        parse(&file, path::parent(&file), &text_of(&file)?)?,
+                    );
+                }
+                match files[&file].as_slice() {
+                    [only] => only.clone(),
+                    _ => return Err(extends.error(&format!("{file} has several documents"))),
+                }
+            }
+            None => root.clone(),
+        };
+        let link = (root.origin.file.clone(), name.to_owned());
+        if chain.contains(&link) {
+            return Err(extends.error("services extend each other in a cycle"));
+        }
+        if chain.len() == MAX_CONFIG_DEPTH {
+            let why = format!(
+                "`extends` is nested more than {MAX_CONFIG_DEPTH} deep, which is the limit"
+            );
+            return Err(extends.error(&why));
+        }
+        let base = root
+            .get("services")
+            .and_then(|all| all.entry(name))
+            .cloned();
+        let base = base
+            .ok_or_else(|| extends.error(&format!("{} has no service {name} to extend", link.0)))?;
+        chain.push(link);
+        let is_empty = matches!(base.value, Value::Null);
+        let base = if is_empty {
+            base.with(Value::Map(Rc::default()))
+        } else {
+            base
+        };
+        Ok((root, base))
+    }
+
+    /// A path of the host that `node` names.
+    pub(super) fn path(&self, node: &Node, named: &str) -> String {
+        let whole = match (named.strip_prefix('~'), (self.outer)("HOME")) {
+            (Some(rest), Some(home)) => path::join(&home, rest),
+            _ if named.starts_with('/') => named.to_owned(),
+            _ => path::join(&node.origin.dir, named),
+        };
+        Some(path::without_dots(&whole))
+            .filter(|clean| !clean.is_empty())
+            .unwrap_or_else(|| ".".to_owned())
+    }
+}

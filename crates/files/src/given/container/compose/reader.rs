@@ -1,0 +1,363 @@
+//! The keys of a service. Each is modelled, harmless or reported.
+
+use std::path::Path;
+
+use super::dotenv::{self, Format};
+use super::expansion::Expansion;
+use super::project::{Project, text_of};
+use super::words;
+use super::yaml::{Node, Value};
+use crate::given::container::service::Service;
+use crate::given::container::variables::Environment;
+use terminal::Diagnosis;
+
+/// Keys that change neither the configuration nor the files of a node, nor whether it starts or is reachable.
+const HARMLESS: &str = "annotations attach cap_add cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_shares \
+    cpus cpuset develop expose group_add healthcheck init label_file labels logging mem_reservation mem_swappiness \
+    oom_kill_disable oom_score_adj platform privileged pull_policy pull_refresh_after restart shm_size stdin_open \
+    stop_grace_period tty";
+const HARMLESS_IN_DEPLOY: [&str; 5] = [
+    "labels",
+    "placement",
+    "restart_policy",
+    "rollback_config",
+    "update_config",
+];
+
+/// Reads a service. It continues after an error, so that the caller can still tell whether the service runs Kafka.
+pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagnosis>) {
+    let lookup = &|name: &str| project.variable(name);
+    let mut reader = Reader {
+        project,
+        expansion: Expansion::new(lookup),
+        service: Service {
+            file: project.file.to_owned(),
+            name: Some(name.to_owned()),
+            host_names: vec![name.to_owned(), format!("{}-{name}-1", project.name)],
+            unread: project.unread.clone(),
+            ..Service::default()
+        },
+    };
+    reader.service.environment.notes.clone_from(&project.notes);
+    match project.definition(name, &mut reader.expansion) {
+        Some(node) => reader.definition(&node),
+        None => reader.service.replicas = Some(0),
+    }
+    (reader.service, reader.expansion.result)
+}
+
+pub(super) struct Reader<'a> {
+    pub(super) project: &'a Project<'a>,
+    pub(super) service: Service,
+    expansion: Expansion<'a>,
+}
+
+impl Reader<'_> {
+    pub(super) fn fail(&mut self, node: &Node, why: &str) {
+        self.expansion.fail(node.error(why));
+    }
+
+    pub(super) fn report(&mut self, key: &str, node: &Node) {
+        self.service.unread.push(node.as_part(key));
+    }
+
+    /// The text of a scalar. Its variables without a value now count for the service.
+    pub(super) fn text(&mut self, node: &Node) -> String {
+        let text = node.text().unwrap_or_else(|| {
+            self.fail(node, "a single value is expected here");
+            ""
+        });
+        let unset = &mut self.service.environment.unset;
+        unset.extend(node.unset.iter().cloned());
+        if text.contains("${") {
+            unset.extend(self.project.dot_env.unset.iter().cloned());
+        }
+        text.to_owned()
+    }
+
+    pub(super) fn field(&mut self, node: &Node, key: &str) -> Option<String> {
+        node.get(key).map(|value| self.text(value))
+    }
+
+    /// Compose accepts the booleans of YAML 1.1 as strings.
+    pub(super) fn flag(&mut self, node: &Node, key: &str) -> Option<bool> {
+        let value = node.get(key)?;
+        match self.text(value).to_lowercase().as_str() {
+            "true" | "y" | "yes" | "on" => Some(true),
+            "false" | "n" | "no" | "off" => Some(false),
+            _ => {
+                self.fail(value, &format!("`{key}` is neither true nor false"));
+                None
+            }
+        }
+    }
+
+    fn definition(&mut self, definition: &Node) {
+        for (key, node) in definition.entries() {
+            match key {
+                _ if matches!(node.value, Value::Null) && is_known(key) => {}
+                "image" => self.service.image = Some(self.text(node)),
+                "entrypoint" => self.service.entrypoint = Some(self.words(node)),
+                "command" => self.service.command = self.words(node),
+                "working_dir" => self.service.working_dir = Some(self.text(node)),
+                "hostname" | "container_name" => {
+                    let name = self.text(node);
+                    self.service.host_names.push(name);
+                }
+                "read_only" => self.service.is_read_only = self.flag(definition, key) == Some(true),
+                "scale" => self.replicas(node),
+                "deploy" => self.deploy(node),
+                "profiles" => self.profiles(node),
+                "ports" => node.items().iter().for_each(|port| self.port(port)),
+                "depends_on" => self.depends_on(node),
+                "volumes" => node.items().iter().for_each(|one| self.volume(one)),
+                "tmpfs" => node.items().iter().for_each(|one| self.tmpfs(one)),
+                "configs" | "secrets" => node
+                    .items()
+                    .iter()
+                    .for_each(|one| self.mounted_file(key, one)),
+                "user" if matches!(node.text(), Some("root" | "0" | "0:0" | "root:root")) => {}
+                "network_mode" if node.text() == Some("none") => {}
+                "network_mode" | "extra_hosts" | "links" | "external_links" | "dns" => {
+                    self.service.has_custom_network = true;
+                    self.report(key, node);
+                }
+                _ if is_known(key) => {}
+                _ => self.report(key, node),
+            }
+        }
+        self.networks(definition);
+        if let Err(error) = self.environment(definition) {
+            self.expansion.fail(error);
+        }
+    }
+
+    fn words(&mut self, node: &Node) -> Vec<String> {
+        if let Value::List(items) = &node.value {
+            return items.iter().map(|item| self.text(item)).collect();
+        }
+        words::split(&self.text(node)).unwrap_or_else(|| {
+            self.fail(node, "a quote in the command is not closed");
+            Vec::new()
+        })
+    }
+
+    fn replicas(&mut self, node: &Node) {
+        match self.text(node).parse() {
+            Ok(count) if self.service.replicas.is_none_or(|known| known == count) => {
+                self.service.replicas = Some(count);
+            }
+            Ok(_) => self.fail(node, "`scale` and `deploy.replicas` differ"),
+            Err(_) if !node.unset.is_empty() => self.report("replicas", node),
+            Err(_) => self.fail(node, "a number of containers is expected here"),
+        }
+    }
+
+    fn deploy(&mut self, deploy: &Node) {
+        for (key, node) in deploy.entries() {
+            match key {
+                "replicas" => self.replicas(node),
+                "mode" if node.text() == Some("replicated") => {}
+                _ if HARMLESS_IN_DEPLOY.contains(&key) || key.starts_with("x-") => {}
+                _ => self.report(&format!("deploy.{key}"), node),
+            }
+        }
+    }
+
+    /// Without `COMPOSE_PROFILES`, the profile is probably chosen on the command line.
+    fn profiles(&mut self, node: &Node) {
+        let own: Vec<String> = node.items().iter().map(|one| self.text(one)).collect();
+        let is_own = |name: &str| name == "*" || own.iter().any(|one| one == name);
+        match self
+            .project
+            .variable("COMPOSE_PROFILES")
+            .filter(|list| !list.is_empty())
+        {
+            _ if own.is_empty() => {}
+            Some(active) => {
+                self.service.is_disabled = !active.split(',').map(str::trim).any(is_own)
+            }
+            None => self.report("profiles", node),
+        }
+    }
+
+    fn port(&mut self, node: &Node) {
+        let text = |key| node.get(key).and_then(Node::text);
+        let (published, protocol) = match node.text() {
+            Some(short) => {
+                let (ports, protocol) = short.split_once('/').unzip();
+                let published = ports.unwrap_or(short).rsplit_once(':');
+                (
+                    published.map(|(published, _)| published.to_owned()),
+                    protocol,
+                )
+            }
+            None => {
+                let address = text("host_ip").unwrap_or("0.0.0.0");
+                (
+                    text("published").map(|port| format!("{address}:{port}")),
+                    text("protocol"),
+                )
+            }
+        };
+        let published = published
+            .as_deref()
+            .unwrap_or_default()
+            .trim_start_matches("0.0.0.0:");
+        // Docker chooses a free port for 0 and from a range.
+        if published
+            .rsplit(':')
+            .next()
+            .is_some_and(|port| port.parse::<u16>().is_ok_and(|port| port > 0))
+        {
+            let port = format!("{published}/{}", protocol.unwrap_or("tcp"));
+            self.service.published_ports.insert(port);
+        }
+    }
+
+    /// A node that waits for the health of another may wait for a quorum that needs it.
+    fn depends_on(&mut self, node: &Node) {
+        let is_plain = |(name, options): &(&str, &Node)| {
+            let condition = options.get("condition").and_then(Node::text);
+            self.project.services.iter().any(|known| known == name)
+                && matches!(condition, None | Some("service_started"))
+        };
+        if !node.entries().iter().all(is_plain) {
+            self.report("depends_on", node);
+        }
+    }
+
+    fn networks(&mut self, definition: &Node) {
+        let mut networks = definition
+            .get("networks")
+            .map(Node::entries)
+            .unwrap_or_default();
+        let no_options = definition.with(Value::Null);
+        match definition.get("network_mode") {
+            Some(mode) if !networks.is_empty() => {
+                self.fail(mode, "`network_mode` excludes `networks`")
+            }
+            None if networks.is_empty() => networks.push(("default", &no_options)),
+            _ => {}
+        }
+        for (key, options) in networks {
+            let mut names = Vec::new();
+            for (option, node) in options.entries() {
+                match option {
+                    "aliases" | "ipv4_address" | "ipv6_address" => {
+                        names.extend(node.items().iter().map(|name| self.text(name)));
+                    }
+                    "priority" | "gw_priority" | "interface_name" => {}
+                    _ => self.report(option, node),
+                }
+            }
+            let declared = self.project.resource("networks", key);
+            if declared.is_none() && key != "default" {
+                self.report("networks", options);
+            }
+            let name = self.resource_name(key, declared);
+            self.service.networks.entry(name).or_default().extend(names);
+        }
+    }
+
+    /// The name that a network or a volume has in Docker.
+    pub(super) fn resource_name(&mut self, key: &str, declared: Option<&Node>) -> String {
+        let external = declared.and_then(|node| node.get("external"));
+        let name = [declared, external]
+            .into_iter()
+            .flatten()
+            .find_map(|node| self.field(node, "name"));
+        name.unwrap_or_else(|| match external.map(Node::text) {
+            None | Some(Some("false")) => format!("{}_{key}", self.project.name),
+            Some(_) => key.to_owned(),
+        })
+    }
+
+    /// `environment` wins over `env_file`, and its values are visible in those files.
+    fn environment(&mut self, definition: &Node) -> Result<(), Diagnosis> {
+        let entries = match definition.get("environment") {
+            Some(node) if node.text().is_some() => {
+                return Err(node
+                    .error("`environment` must be a map (NAME: value) or a list (- NAME=value)"));
+            }
+            node => node.map(Node::entries).unwrap_or_default(),
+        };
+        for (name, node) in &entries {
+            let value = match node.value {
+                Value::Null => self.project.variable(name),
+                _ => Some(self.text(node)),
+            };
+            let environment = &mut self.service.environment;
+            match value {
+                Some(value) => environment.set(name, value, &node.origin.file, node.line)?,
+                None => environment.lacks(name, &node.origin.file, node.line),
+            }
+        }
+        let mut from_files = Environment::default();
+        for (file, format) in self.env_files(definition) {
+            let own =
+                |name: &str| Some(self.service.environment.variables.get(name)?.value.clone());
+            let lookup = &|name: &str| self.project.variable(name).or_else(|| own(name));
+            dotenv::read(&file, &text_of(&file)?, format, lookup, &mut from_files)?;
+        }
+        for (name, _) in entries {
+            from_files.variables.remove(name);
+        }
+        let environment = &mut self.service.environment;
+        environment.variables.append(&mut from_files.variables);
+        environment.unset.append(&mut from_files.unset);
+        environment.notes.append(&mut from_files.notes);
+        if environment
+            .variables
+            .values()
+            .any(|one| one.value.contains("${"))
+        {
+            environment
+                .unset
+                .extend(self.project.dot_env.unset.iter().cloned());
+        }
+        Ok(())
+    }
+
+    /// A file that is named twice keeps its first position, and gets its last options.
+    fn env_files(&mut self, definition: &Node) -> Vec<(String, Format)> {
+        let mut named: Vec<((String, &str), &Node)> = Vec::new();
+        for entry in definition.items_of("env_file") {
+            let key = (
+                self.text(entry.get("path").unwrap_or(entry)),
+                entry.origin.dir.as_str(),
+            );
+            match named.iter_mut().find(|(known, _)| *known == key) {
+                Some(known) => known.1 = entry,
+                None => named.push((key, entry)),
+            }
+        }
+        let mut files = Vec::new();
+        for ((name, _), entry) in named {
+            let file = self.project.path(entry, &name);
+            if self.flag(entry, "required") == Some(false) && !Path::new(&file).exists() {
+                self.service.unread.push(file);
+                continue;
+            }
+            match self.field(entry, "format").as_deref() {
+                None => files.push((file, Format::Dotenv)),
+                Some("raw") => files.push((file, Format::Raw)),
+                Some(_) => self.fail(entry, "the only `format` of an env_file is raw"),
+            }
+        }
+        files
+    }
+}
+
+/// Whether a key needs no report if it has no case of its own, or no value.
+fn is_known(key: &str) -> bool {
+    const READ_APART: [&str; 6] = [
+        "extends",
+        "environment",
+        "env_file",
+        "networks",
+        "command",
+        "entrypoint",
+    ];
+    READ_APART.contains(&key) || HARMLESS.split(' ').any(|known| known == key)
+}

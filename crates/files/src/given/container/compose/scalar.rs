@@ -1,0 +1,65 @@
+//! Plain YAML scalars. Compose parses them as Go values, and prints those: `010` reaches the container as `8`.
+
+use std::sync::LazyLock;
+
+use regex_lite::Regex;
+
+fn pattern(text: &str) -> Regex {
+    Regex::new(text).expect("the pattern is a constant")
+}
+
+static FLOAT: LazyLock<Regex> =
+    LazyLock::new(|| pattern(r"^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$"));
+static TIME: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(
+        r"^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:[Tt](\d\d:\d\d:\d\d)Z| (\d\d:\d\d:\d\d))?$",
+    )
+});
+
+/// The text of an unquoted scalar; `None` for null.
+pub(super) fn resolve(text: &str) -> Option<String> {
+    let typed = match text {
+        "" | "~" | "null" | "Null" | "NULL" => return None,
+        "True" | "TRUE" | "False" | "FALSE" => Some(text.to_lowercase()),
+        _ if text.starts_with(|first: char| first.is_ascii_digit() || "+-.".contains(first)) => {
+            let digits = text.replace('_', "");
+            time(text)
+                .or_else(|| integer(&digits))
+                .or_else(|| float(&digits))
+        }
+        _ => None,
+    };
+    Some(typed.unwrap_or_else(|| text.to_owned()))
+}
+
+fn integer(text: &str) -> Option<String> {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text).to_lowercase();
+    let (radix, digits) = [("0x", 16), ("0o", 8), ("0b", 2), ("0", 8), ("", 10)]
+        .into_iter()
+        .find_map(|(prefix, radix)| Some((radix, unsigned.strip_prefix(prefix)?)))?;
+    let value = u64::from_str_radix(digits, radix).ok();
+    let value = i128::from(value.filter(|_| !digits.starts_with('+'))?);
+    let value = if text.starts_with('-') { -value } else { value };
+    let fits = i64::try_from(value).is_ok() || !text.starts_with(['+', '-']);
+    fits.then(|| value.to_string())
+}
+
+/// Go uses an exponent outside of 0.0001 to 999999.
+fn float(text: &str) -> Option<String> {
+    let value = text.parse::<f64>().ok();
+    let value = value.filter(|value| value.is_finite() && FLOAT.is_match(text))?;
+    let scientific = format!("{value:e}");
+    let (digits, exponent) = scientific.split_once('e')?;
+    Some(match exponent.parse::<i32>().ok()? {
+        -4..6 => value.to_string(),
+        exponent => format!("{digits}e{exponent:+03}"),
+    })
+}
+
+fn time(text: &str) -> Option<String> {
+    let parts = TIME.captures(text)?;
+    let clock = parts.get(4).or(parts.get(5));
+    let clock = clock.map_or("00:00:00", |clock| clock.as_str());
+    let (year, month, day) = (&parts[1], &parts[2], &parts[3]);
+    Some(format!("{year}-{month:0>2}-{day:0>2} {clock} +0000 UTC"))
+}

@@ -1,0 +1,166 @@
+//! The mounts of a service: `volumes`, `tmpfs`, `configs` and `secrets`.
+
+use disk::path;
+
+use super::reader::Reader;
+use super::yaml::Node;
+use crate::given::container::mounts::Mount;
+
+/// A mount as it is written.
+struct Written {
+    kind: String,
+    source: Option<String>,
+    target: String,
+    is_read_only: bool,
+}
+
+/// Whether a path begins like `C:`.
+fn has_drive(text: &str) -> bool {
+    matches!(text.as_bytes(), [letter, b':', ..] if letter.is_ascii_alphabetic())
+}
+
+/// Parses `[SOURCE:]TARGET[:OPTIONS]` (`compose-spec/compose-go`: `format/volume.go`).
+fn short_syntax(text: &str) -> Option<Written> {
+    let (mut parts, mut rest) = (Vec::new(), Some(text));
+    while let Some(text) = rest {
+        let from = if has_drive(text) { 2 } else { 0 };
+        let end = text[from..].find(':').map(|at| from + at);
+        parts.push(&text[..end.unwrap_or(text.len())]);
+        rest = end.map(|end| &text[end + 1..]);
+    }
+    let (source, target, options) = match parts[..] {
+        _ if parts.contains(&"") => return None,
+        [target] => (None, target, ""),
+        [source, target] => (Some(source), target, ""),
+        [source, target, options] => (Some(source), target, options),
+        _ => return None,
+    };
+    // An unresolved variable more often begins a path than a name.
+    let is_path =
+        |source: &str| source.starts_with(['.', '/', '~', '$', '\\']) || has_drive(source);
+    Some(Written {
+        kind: if source.is_some_and(is_path) {
+            "bind"
+        } else {
+            "volume"
+        }
+        .to_owned(),
+        source: source.map(str::to_owned),
+        target: target.to_owned(),
+        is_read_only: options.split(',').rfind(|one| matches!(*one, "ro" | "rw")) == Some("ro"),
+    })
+}
+
+impl Reader<'_> {
+    fn mount(&mut self, target: &str, mount: Mount, is_read_only: bool) {
+        let target = path::without_dots(target);
+        self.service.read_only.remove(&target);
+        self.service
+            .read_only
+            .extend(is_read_only.then(|| target.clone()));
+        self.service.mounts.0.insert(target, mount);
+    }
+
+    pub(super) fn volume(&mut self, node: &Node) {
+        let written = match self.field(node, "target") {
+            Some(target) => Some(Written {
+                kind: self.field(node, "type").unwrap_or_default(),
+                source: self
+                    .field(node, "source")
+                    .filter(|source| !source.is_empty()),
+                target,
+                is_read_only: self.flag(node, "read_only") == Some(true),
+            }),
+            None => short_syntax(&self.text(node)),
+        };
+        let Some(written) = written else {
+            return self.fail(node, "a volume must be [SOURCE:]TARGET[:OPTIONS]");
+        };
+        let mount = match (written.kind.as_str(), written.source) {
+            ("tmpfs", _) => Mount::Tmpfs,
+            ("bind", Some(source)) if has_drive(&source) => Mount::Bind(source),
+            ("bind", Some(source)) => Mount::Bind(self.project.path(node, &source)),
+            ("volume", Some(name)) => self.named_volume(&name, node),
+            ("volume", None) => Mount::Anonymous,
+            _ => {
+                self.report("type", node);
+                Mount::Anonymous
+            }
+        };
+        // Docker refuses a relative target.
+        if !written.target.starts_with('/') {
+            self.report("volumes", node);
+        }
+        self.mount(&written.target, mount, written.is_read_only);
+    }
+
+    fn named_volume(&mut self, key: &str, node: &Node) -> Mount {
+        let declared = self.project.resource("volumes", key);
+        if declared.is_none() {
+            let part = format!(
+                "the volume {key} in {}, which is not declared",
+                node.place()
+            );
+            self.service.unread.push(part);
+        }
+        let subpath = node
+            .get("volume")
+            .and_then(|options| self.field(options, "subpath"));
+        let below = |root: &str| {
+            path::without_dots(&path::join(root, subpath.as_deref().unwrap_or_default()))
+        };
+        if let Some(options) = declared.and_then(|node| node.get("driver_opts")) {
+            let flags = self.field(options, "o").unwrap_or_default();
+            let is_bind = flags
+                .split(',')
+                .any(|flag| matches!(flag, "bind" | "rbind"));
+            if flags.split(',').any(|flag| flag == "ro") {
+                self.report("driver_opts", options);
+            }
+            match self.field(options, "device") {
+                Some(device) if is_bind => {
+                    return Mount::Bind(below(&self.project.path(options, &device)));
+                }
+                _ if self.field(options, "type").as_deref() == Some("tmpfs") => {
+                    return Mount::Tmpfs;
+                }
+                _ => {}
+            }
+        }
+        Mount::Volume {
+            name: self.resource_name(key, declared),
+            path: below("/"),
+        }
+    }
+
+    pub(super) fn tmpfs(&mut self, node: &Node) {
+        let text = self.text(node);
+        let (target, options) = text.split_once(':').unwrap_or((&text, ""));
+        self.mount(
+            target,
+            Mount::Tmpfs,
+            options.split(',').any(|one| one == "ro"),
+        );
+    }
+
+    /// An entry of `configs` or `secrets`.
+    pub(super) fn mounted_file(&mut self, kind: &str, node: &Node) {
+        let name = self.text(node.get("source").unwrap_or(node));
+        let target = self.field(node, "target").unwrap_or_else(|| name.clone());
+        let target = match kind {
+            "secrets" if !target.starts_with('/') => format!("/run/secrets/{target}"),
+            _ => format!("/{target}"),
+        };
+        let declared = self.project.resource(kind, &name);
+        if let Some(file) = declared.and_then(|node| node.get("file")) {
+            let named = self.text(file);
+            return self.mount(&target, Mount::Bind(self.project.path(file, &named)), true);
+        }
+        // A secret in its usual folder can reach Kafka only through a config provider or as a key store.
+        if declared.is_none() || !target.starts_with("/run/secrets/") {
+            self.report(kind, node);
+        }
+        let path = "/".to_owned();
+        self.mount(&target, Mount::Volume { name, path }, true);
+    }
+}

@@ -1,0 +1,29 @@
+//! A `command` or an `entrypoint` that is written as one string.
+
+/// Splits a command as Compose does. No shell is involved, so everything behind an unquoted operator is dropped, and `#`
+/// begins no comment. The shlex crate differs in both. `None` if a quote is not closed.
+pub(super) fn split(text: &str) -> Option<Vec<String>> {
+    let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
+    let mut letters = text.chars();
+    while let Some(letter) = letters.next() {
+        match (quote, letter) {
+            (None, ';' | '&' | '|' | '<' | '>') => break,
+            (None, ' ' | '\t' | '\r' | '\n') => words.extend(word.take()),
+            (None, '"' | '\'') => {
+                quote = Some(letter);
+                word.get_or_insert_default();
+            }
+            (Some(open), _) if open == letter => quote = None,
+            (None | Some('"'), '\\') => {
+                word.get_or_insert_default().push(match letters.next()? {
+                    'n' => '\n',
+                    't' => '\t',
+                    other => other,
+                })
+            }
+            _ => word.get_or_insert_default().push(letter),
+        }
+    }
+    words.extend(word);
+    quote.is_none().then_some(words)
+}

@@ -1,0 +1,137 @@
+//! Why a container or a start script exits before Kafka starts.
+
+use std::fmt;
+
+use super::container::image::Image;
+use super::setting::Setting;
+
+/// Why a container or a start script exits before Kafka starts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EntryPointExit {
+    /// `None` for a start script.
+    pub(super) image: Option<Image>,
+    pub(super) cause: Box<Cause>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    ControllerAdvertises(Setting),
+    Deprecated(Setting),
+    Missing(Setting),
+    /// The variable names a file in `/etc/kafka/secrets`.
+    MissingFile(Setting),
+    OtherClusterId {
+        /// `None` if the id is that of `--cluster-id`.
+        setting: Option<Setting>,
+        given: String,
+        stored: String,
+    },
+    DynamicQuorum(Setting),
+    FormatFails(String),
+    ReadOnly {
+        path: String,
+        /// The target of the mount that contains it, or `/`.
+        target: String,
+    },
+}
+
+impl EntryPointExit {
+    /// A stable name for JSON.
+    pub fn name(&self) -> &'static str {
+        match *self.cause {
+            Cause::ControllerAdvertises(_) => "image-refuses-advertised-listeners",
+            Cause::Deprecated(_) => "image-refuses-variable",
+            Cause::Missing(_) => "image-requires-variable",
+            Cause::MissingFile(_) => "image-requires-file",
+            Cause::OtherClusterId { .. } if self.image.is_none() => "script-has-other-cluster-id",
+            Cause::OtherClusterId { .. } => "image-has-other-cluster-id",
+            Cause::DynamicQuorum(_) => "image-requires-static-voters",
+            Cause::FormatFails(_) if self.image.is_none() => "script-cannot-format",
+            Cause::FormatFails(_) => "image-cannot-format",
+            Cause::ReadOnly { .. } => "read-only-volume",
+        }
+    }
+
+    /// Whether a container exits. Otherwise it is the start script that `--cluster-id` or `--new-cluster` stands for.
+    pub fn is_container(&self) -> bool {
+        self.image.is_some()
+    }
+
+    /// The change that lets the node start.
+    pub fn advice(&self) -> String {
+        match &*self.cause {
+            Cause::ControllerAdvertises(setting) | Cause::Deprecated(setting) => {
+                format!("remove {setting}")
+            }
+            Cause::ReadOnly { path, target } if target == "/" => {
+                format!("remove `read_only` from the service, or mount a volume for {path}")
+            }
+            Cause::ReadOnly { target, .. } => format!("mount {target} without `ro` or `read_only`"),
+            Cause::Missing(setting) => format!("set {setting}"),
+            Cause::MissingFile(_) => {
+                "mount the key stores and credentials at /etc/kafka/secrets".to_owned()
+            }
+            Cause::OtherClusterId {
+                setting: Some(setting),
+                stored,
+                ..
+            } => format!("set {setting} to {stored}"),
+            Cause::OtherClusterId { stored, .. } => {
+                format!("if this is the right volume, let the script format with {stored}")
+            }
+            Cause::DynamicQuorum(setting) => {
+                format!(
+                    "set {setting}, or start Kafka with a command of your own and rehearse with --image other"
+                )
+            }
+            Cause::FormatFails(_) => {
+                "correct the configuration, so that kafka-storage accepts it".to_owned()
+            }
+        }
+    }
+}
+
+impl fmt::Display for EntryPointExit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.image {
+            Some(image) => write!(f, "the entry point of {}", image.name())?,
+            None => f.write_str("the start script")?,
+        }
+        f.write_str(" exits with status 1: ")?;
+        match &*self.cause {
+            Cause::ControllerAdvertises(setting) => {
+                write!(f, "it refuses {} on a controller", setting.name)
+            }
+            Cause::Deprecated(setting) => write!(f, "it refuses {}", setting.name),
+            Cause::Missing(setting) => {
+                write!(f, "it requires {} for this configuration", setting.name)
+            }
+            Cause::MissingFile(setting) => {
+                write!(f, "no mount has the file that {} names", setting.name)
+            }
+            Cause::OtherClusterId {
+                setting,
+                given,
+                stored,
+            } => {
+                let name = setting
+                    .as_ref()
+                    .map_or("the id for `kafka-storage format`", |one| &one.name);
+                write!(
+                    f,
+                    "{name} is {given}, but meta.properties has the cluster id {stored}"
+                )
+            }
+            Cause::DynamicQuorum(_) => {
+                f.write_str("its `kafka-storage format` requires controller.quorum.voters")
+            }
+            Cause::ReadOnly { path, target } => {
+                write!(
+                    f,
+                    "it cannot write to {path}, because {target} is mounted read-only"
+                )
+            }
+            Cause::FormatFails(why) => write!(f, "its `kafka-storage format` fails: {why}"),
+        }
+    }
+}

@@ -1,0 +1,226 @@
+//! The call of `kafka-storage format` with which an entry point or a start script precedes every start.
+
+use std::fmt;
+
+use config::meta_properties::{self, MetaProperties};
+use config::{ProcessRole, ServerConfig};
+use determinism::Rng;
+use disk::{Disk as _, path};
+use storage_tool::{AlreadyFormatted, Draws as _, FormatRequest, QuorumFlag, SeededDraws, plan};
+use world::SimDisk;
+
+use super::container::bitnami;
+use super::container::image::Image;
+use super::entry_point_exit::Cause;
+use super::node_source::NodeSource;
+use super::not_checked::NotChecked;
+
+/// The id of a new cluster whose files name none.
+const NEW_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
+
+/// Gives the nodes that no entry point formats a start script that does, with one cluster id and one set of voters.
+pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
+    let of_image = |(source, _): &(&mut NodeSource, _)| {
+        let container = source.container.as_ref()?;
+        let default = source
+            .entry_point()
+            .and_then(|one| one.image.default_cluster_id());
+        Some(
+            container
+                .cluster_id()
+                .map(|(_, id)| id)
+                .or(default)?
+                .to_owned(),
+        )
+    };
+    let cluster_id = nodes
+        .iter()
+        .find_map(of_image)
+        .unwrap_or_else(|| NEW_CLUSTER_ID.to_owned());
+    let mut draws = SeededDraws::new(Rng::from_seed(u64::MAX), 0);
+    let voter = |(source, config): &(&mut NodeSource, &ServerConfig)| {
+        let unadvertised = config.release.rules().config.unadvertised_controller;
+        let listener = config
+            .effective_advertised_controller_listeners(unadvertised)
+            .into_iter()
+            .next()?;
+        let id = config.node_id;
+        let host = listener.host.or_else(|| source.service()?.name.clone());
+        let host = match host.unwrap_or_else(|| format!("node-{id}")) {
+            address if address.contains(':') => format!("[{address}]"),
+            name => name,
+        };
+        Some(format!(
+            "{id}@{host}:{}:{}",
+            listener.port,
+            draws.directory_id("")
+        ))
+    };
+    let controllers = nodes
+        .iter()
+        .filter(|(_, config)| config.has_role(ProcessRole::Controller));
+    let voters = controllers.filter_map(voter).collect::<Vec<_>>().join(",");
+    for (source, _) in nodes
+        .iter_mut()
+        .filter(|(source, _)| source.entry_point().is_none())
+    {
+        let own = source
+            .container
+            .as_ref()
+            .and_then(|one| Some(one.cluster_id()?.1.to_owned()));
+        source
+            .cluster_id
+            .get_or_insert_with(|| own.unwrap_or_else(|| cluster_id.clone()));
+        source.initial_controllers = Some(voters.clone());
+    }
+}
+
+/// Formats the copy of the node's directories, if its entry point or its start script does.
+pub(super) fn format(
+    source: &mut NodeSource,
+    config: &ServerConfig,
+    disk: &mut SimDisk,
+    clock_ms: i64,
+) -> Result<(), Box<Cause>> {
+    let image = source.entry_point().map(|container| container.image);
+    if image == Some(Image::Bitnami) {
+        let image = Image::Bitnami.name();
+        source.not_checked.push(NotChecked::ImageChecks { image });
+        if matches!(
+            variable(source, "KAFKA_SKIP_KRAFT_STORAGE_INIT"),
+            Some("true" | "yes" | "1")
+        ) {
+            return Ok(());
+        }
+    } else if image.is_none() && source.cluster_id.is_none() {
+        return Ok(());
+    }
+    // Reading counts as an operation of the simulated disk.
+    let mut copy = disk.clone();
+    let dirs = config.all_directories();
+    let stored = dirs.iter().filter_map(|dir| {
+        let file = path::join(dir, meta_properties::FILE_NAME);
+        let meta = MetaProperties::parse(&file, &copy.read(&file).ok()?);
+        Some((dir.as_str(), meta.ok().and_then(|meta| meta.cluster_id)))
+    });
+    let stored: Vec<(&str, Option<String>)> = stored.collect();
+    let mut draws = SeededDraws::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
+    let id = cluster_id(source, &stored)?.unwrap_or_else(|| draws.directory_id("").to_string());
+    let ignores_formatted = matches!(image, None | Some(Image::Bitnami));
+    if stored.len() == dirs.len() || !stored.is_empty() && !ignores_formatted {
+        return Ok(());
+    }
+    let mut request = FormatRequest::new(id);
+    request.already_formatted = AlreadyFormatted::Skipped;
+    let mut flag = "";
+    if config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller) {
+        (request.quorum, flag) = quorum_flag(source);
+    }
+    let release = config.release;
+    let fails = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
+    let plan = plan(&release.rules(), config, &request, &mut copy, &mut draws)
+        .map_err(|error| fails(&error))?;
+    plan.write(disk, &mut draws)
+        .map_err(|error| fails(&error))?;
+    disk.settle();
+    if source.initial_controllers.is_some() {
+        let with = if flag.is_empty() {
+            ""
+        } else {
+            ", with all given controllers as the initial voters"
+        };
+        source.notes.push(format!(
+            "--new-cluster formats in memory with {release}{with}"
+        ));
+        return Ok(());
+    }
+    let who = image.map_or("the start script".to_owned(), |image| {
+        format!("the entry point of {}", image.name())
+    });
+    source.notes.extend(plan.directories.iter().map(|directory| {
+        let (id, path) = (config.node_id, &directory.path);
+        format!("node {id}: {path} is not formatted, so {who} formats it as a new directory of {release}{flag}")
+    }));
+    Ok(())
+}
+
+fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {
+    source.service()?.environment.get(name)
+}
+
+/// The flag for a controller without static voters, and the words for it in a note.
+fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
+    let has_entry_point = source.entry_point().is_some();
+    let of_image = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
+    match of_image.or(source.initial_controllers.as_deref()) {
+        Some(voters) => (
+            QuorumFlag::InitialControllers(voters.to_owned()),
+            ", with --initial-controllers",
+        ),
+        None if has_entry_point => (QuorumFlag::Standalone, ", with --standalone"),
+        None => {
+            source.not_checked.push(NotChecked::QuorumFlag);
+            (
+                QuorumFlag::NoInitialControllers,
+                ", with --no-initial-controllers",
+            )
+        }
+    }
+}
+
+/// The id that is passed to the tool; `None` for a random one. `stored` has the id of each formatted directory.
+fn cluster_id(
+    source: &mut NodeSource,
+    stored: &[(&str, Option<String>)],
+) -> Result<Option<String>, Box<Cause>> {
+    let mut ids = stored
+        .iter()
+        .filter_map(|(dir, id)| Some((*dir, id.clone()?)));
+    let container = source.entry_point();
+    let image = container.map(|container| container.image);
+    let is_adopted =
+        |dir: &str| image == Some(Image::Bitnami) && path::clean(dir) == bitnami::DATA_DIR;
+    if let Some((_, id)) = ids.clone().find(|(dir, _)| is_adopted(dir)) {
+        return Ok(Some(id));
+    }
+    let of_file = container.and_then(|one| {
+        let (name, id) = one.cluster_id()?;
+        Some((Some(one.service.setting(name)), id.to_owned()))
+    });
+    if let (Some(option), Some((Some(setting), id))) = (&source.cluster_id, &of_file)
+        && option != id
+        && !id.contains("${")
+    {
+        source
+            .notes
+            .push(format!("--cluster-id replaces {setting}"));
+    }
+    let given = source.cluster_id.clone().map(|id| (None, id)).or(of_file);
+    let default = image.and_then(Image::default_cluster_id).map(str::to_owned);
+    match (given, ids.clone().next()) {
+        (Some((setting, given)), _) if !given.contains("${") => {
+            match ids.find(|(_, stored)| *stored != given) {
+                Some((_, stored)) => Err(Box::new(Cause::OtherClusterId {
+                    setting,
+                    given,
+                    stored,
+                })),
+                None => Ok(Some(given)),
+            }
+        }
+        // The id is often passed separately, so its absence proves nothing.
+        (given, Some((_, stored))) => {
+            let variable = image.and_then(|image| image.cluster_id_variables().first());
+            if let Some(variable) =
+                variable.filter(|_| given.is_some() || default.as_ref() != Some(&stored))
+            {
+                let stored = stored.clone();
+                source
+                    .not_checked
+                    .push(NotChecked::ClusterId { variable, stored });
+            }
+            Ok(Some(stored))
+        }
+        (given, None) => Ok(given.map(|(_, id)| id).or(default)),
+    }
+}

@@ -1,0 +1,130 @@
+//! Recognises the log of a server, which people give in place of its configuration or its metadata log.
+
+use std::io::{Read as _, Seek as _, SeekFrom};
+use std::path::Path;
+use std::sync::LazyLock;
+
+use disk::regular::{self, Regular};
+use regex_lite::Regex;
+
+use crate::symptom::Symptom;
+use crate::text_file;
+use terminal::Diagnosis;
+
+/// The command of `docs/upgrades.md`.
+const COLLECT: &str = r"find -L /var/lib/kafka/data -maxdepth 2 -type f \( -path '*/__cluster_metadata-0*/*' -o -name meta.properties -o -name bootstrap.checkpoint -o -name partition.metadata -o -name .lock \) -print -o -type d -name lost+found -prune -o -type d -print | tar --no-recursion -czhf host-1.tar.gz -T -";
+/// How much is searched at each end of a file.
+const SEARCHED_BYTES: u64 = 1 << 20;
+const MAX_SYMPTOMS: usize = 4;
+const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
+
+/// A time and a level, as most layouts begin; a level and a logger; a JSON layout; or a stack trace. Docker, Kubernetes and
+/// the journal put their own prefixes first. A `=` or a `#` there would make it a property or a comment.
+static LOG_LINE: LazyLock<Regex> = LazyLock::new(|| {
+    let level = LEVELS.join("|");
+    let forms = [
+        format!(r"\d\d:\d\d:\d\d[^=]*\b({level})\b"),
+        format!(r"\b({level}) .*\((kafka|org\.apache)\.[\w.$]+\)\s*$"),
+        format!(r#""(log\.level|level|severity)": ?"({level})""#),
+        r"\bat (kafka|org\.apache\.kafka)\.[\w.$<>]+\(".to_owned(),
+        "Exception in thread \"".to_owned(),
+    ];
+    Regex::new(&format!("^[^=#]*({})", forms.join("|"))).expect("the pattern is a constant")
+});
+
+fn decoded(bytes: &[u8]) -> String {
+    text_file::decode(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into_owned())
+}
+
+/// Whether a file begins with the lines of a server's log.
+pub(crate) fn is_server_log(content: &[u8]) -> bool {
+    let text = decoded(&content[..content.len().min(SEARCHED_BYTES as usize)]);
+    let is_log_line = |line: &str| {
+        let mut marks = LEVELS
+            .into_iter()
+            .chain(["at kafka.", "at org.", "Exception"]);
+        marks.any(|mark| line.contains(mark)) && LOG_LINE.is_match(line)
+    };
+    // A segment can have log lines as its messages, and a Compose file in a command.
+    !text.contains('\0')
+        && !text.lines().any(|line| line.starts_with("services:"))
+        && text.lines().any(is_log_line)
+}
+
+/// An error if the file is the log of a server. It quotes no line, because logs can contain secrets.
+pub(crate) fn refuse(file: &Path) -> Result<(), Diagnosis> {
+    let Ok(Regular {
+        file: mut opened,
+        metadata,
+    }) = regular::open(file)
+    else {
+        return Ok(());
+    };
+    let mut content = Vec::new();
+    if (&mut opened)
+        .take(SEARCHED_BYTES)
+        .read_to_end(&mut content)
+        .is_err()
+        || !is_server_log(&content)
+    {
+        return Ok(());
+    }
+    // The last errors matter most. If they cannot be read, the first ones remain.
+    let tail = metadata
+        .len()
+        .saturating_sub(SEARCHED_BYTES)
+        .max(SEARCHED_BYTES);
+    if opened.seek(SeekFrom::Start(tail)).is_ok() {
+        let _ = opened.take(SEARCHED_BYTES).read_to_end(&mut content);
+    }
+    let text = decoded(&content);
+    let is_routine = |line: &str| LEVELS[..3].iter().any(|level| line.contains(level));
+    let problems = text
+        .lines()
+        .filter(|line| !is_routine(line))
+        .collect::<Vec<_>>()
+        .join("\n");
+    let found = Symptom::all()
+        .iter()
+        .filter_map(|one| Some(format!("{}: {}", one.name_in(&problems)?, one.meaning)));
+    let error = Diagnosis::new("this is the log of a server, not its configuration or its data")
+        .at(file.display().to_string())
+        .advice(format!(
+            "give `kraftsim diagnose` the server.properties of each node (-c), and the archive (--data) that this command writes there, with the node's log directories as paths: {COLLECT}"
+        ));
+    Err(found.take(MAX_SYMPTOMS).fold(error, Diagnosis::found))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn layouts_are_recognised_and_configurations_are_not() {
+        for log in [
+            "[2026-01-02 03:04:05,678] INFO KafkaConfig values:\n\tnode.id = 1",
+            "===> User\nkafka-1  | [2026-01-02 03:04:05,678] ERROR a=b (kafka.Kafka$)",
+            "2026-01-02 03:04:05 WARN  [main] NetworkClient:12 - x",
+            "Jan 02 03:04:05 host kafka[1]: [2026-01-02 03:04:05,678] INFO x",
+            "ERROR Exiting (kafka.Kafka$)",
+            r#"{"level":"ERROR","message":"x"}"#,
+            "java.lang.RuntimeException: x\n\tat kafka.Kafka.main(Kafka.scala)",
+        ] {
+            assert!(is_server_log(log.as_bytes()), "{log}");
+        }
+        for other in [
+            "# 03:04:05 INFO changed\nnode.id=1",
+            "KAFKA_LOG4J_LOGGERS=03:04:05 INFO",
+            "services:\n  a:\n    command: echo 03:04:05 INFO",
+            "\0\0[2026-01-02 03:04:05,678] INFO a message in a segment",
+        ] {
+            assert!(!is_server_log(other.as_bytes()), "{other}");
+        }
+    }
+
+    #[test]
+    fn the_hint_has_the_command_of_the_manual() {
+        let manual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/upgrades.md");
+        assert!(std::fs::read_to_string(manual).unwrap().contains(COLLECT));
+    }
+}

@@ -1,0 +1,122 @@
+//! The error codes, exceptions and messages by which Kafka reports what kraftsim calls causes.
+//!
+//! The codes and their exceptions are those of `4.4:clients/…/protocol/Errors.java`. The messages are from `MetaPropertiesEnsemble`,
+//! `KafkaRaftServer`, `MetadataVersion`, `FeatureControlManager`, `BrokerLifecycleManager`, `LogManager` and `MetadataLoader`.
+
+/// Something that a server or a tool prints.
+#[derive(Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Symptom {
+    /// The error's name in the protocol, its exception and parts of its messages, as far as it has them.
+    pub names: &'static [&'static str],
+    /// Its code in the protocol.
+    pub code: Option<i16>,
+    pub meaning: &'static str,
+    /// The names that `diagnose` and `rehearse` have for its causes.
+    pub causes: &'static [&'static str],
+}
+
+/// Each row is `[names] code => [causes] meaning`. Only errors of the protocol have a code.
+macro_rules! symptoms {
+    ($([$($name:literal),+] $($code:literal)? => [$($cause:literal),*] $meaning:literal;)+) => {
+        &[$(Symptom {
+            names: &[$($name),+],
+            code: symptoms!(@code $($code)?),
+            meaning: $meaning,
+            causes: &[$($cause),*],
+        }),+]
+    };
+    (@code) => { None };
+    (@code $code:literal) => { Some($code) };
+}
+
+/// Those that name a cause come first, and their consequences last.
+const SYMPTOMS: &[Symptom] = symptoms! {
+    ["INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id"] 104 => ["other-cluster-id"]
+        "the cluster ids differ: two nodes or two directories were formatted with different ids, or a start script formats with another id than the stored one";
+    ["INVALID_VOTER_KEY", "InvalidVoterKeyException"] 125 => ["other-directory-id", "other-address", "voters-share-an-address"]
+        "a request for one voter reached another node, or a node whose directory was formatted again";
+    ["INCONSISTENT_VOTER_SET", "InconsistentVoterSetException"] 94 => ["voter-sets-differ"]
+        "the nodes have different ids in controller.quorum.voters; only releases up to 3.7 send this error";
+    ["No readable meta.properties", "No `meta.properties` found"] => ["not-formatted", "log-elsewhere", "damaged-file"]
+        "a log directory is not formatted, or is not the one that has the data; check the paths and mounts before you format it";
+    ["Stored node id"] => ["other-node-id"]
+        "node.id differs from the id in meta.properties: it was changed, or the directory is that of another node";
+    ["Duplicate directory ID"] => ["damaged-file"]
+        "one log directory is a copy of another, including its meta.properties";
+    ["unexpected metadata location"] => ["log-elsewhere"]
+        "a directory other than metadata.log.dir has a __cluster_metadata-0";
+    ["No MetadataVersion with", "Tried to apply FeatureLevelRecord"] => ["unsupported-metadata-version"]
+        "the log or bootstrap.checkpoint has a feature level that this release does not support";
+    ["Unknown metadata version"] => ["no-metadata-version"]
+        "the controller needs metadata.version, and the log has not set it";
+    ["UNSUPPORTED_VERSION", "UnsupportedVersionException"] 35 => ["unsupported-metadata-version", "broker-exits"]
+        "a node does not support a finalized feature level, or the version of a request";
+    ["INVALID_UPDATE_VERSION", "InvalidUpdateVersionException"] 95 => []
+        "the controller refuses a feature level: a registered node lacks it, or the downgrade could lose metadata";
+    ["DUPLICATE_BROKER_REGISTRATION", "DuplicateBrokerRegistrationException"] 101 => ["broker-exits"]
+        "another process has a session under this node.id; after a crash, this ends when the old session expires";
+    ["INVALID_REGISTRATION", "InvalidRegistrationException"] 119 => ["broker-exits"]
+        "the controller refuses a registration, for example because another broker has the same directory id after a disk was cloned";
+    ["Duplicate log directories", "not in the form of topic-partition"] => ["broker-exits"]
+        "a broker found a partition twice, or a folder that is no partition, such as lost+found";
+    ["INCONSISTENT_TOPIC_ID", "InconsistentTopicIdException"] 103 => []
+        "the topic id in a replica's partition.metadata is not the one in the metadata or in a request";
+    ["CORRUPT_MESSAGE", "CorruptRecordException"] 2 => ["damaged-file"]
+        "a batch has a wrong checksum or size";
+    ["KAFKA_STORAGE_ERROR", "KafkaStorageException"] 56 => ["damaged-file", "broker-exits"]
+        "a log directory cannot be read or written, and is offline";
+    ["AuthorizerNotReadyException"] => ["authorizer-blocks-votes"]
+        "until it has loaded the metadata, the authorizer admits only super.users, and loading needs a leader";
+    ["CLUSTER_AUTHORIZATION_FAILED", "ClusterAuthorizationException"] 31 => ["cluster-action-denied"]
+        "the principal of a node is no super user, and no ACL allows it ClusterAction";
+    ["SASL_AUTHENTICATION_FAILED", "SaslAuthenticationException"] 58
+        => ["plain-credentials-rejected", "scram-between-controllers", "unknown-scram-user"]
+        "the listener rejects the credentials; SCRAM users are unknown until there is a leader";
+    ["UNSUPPORTED_SASL_MECHANISM", "UnsupportedSaslMechanismException"] 33 => ["sasl-mechanism-not-enabled"]
+        "the sender's mechanism is not in sasl.enabled.mechanisms of the listener";
+    ["SslAuthenticationException", "InvalidReceiveException"] => ["security-protocol-mismatch"]
+        "the two sides use different security protocols, or a certificate is not trusted, which kraftsim does not check";
+    ["ClassNotFoundException"] => ["missing-class"]
+        "a property names a class that this release or its class path lacks";
+    ["ConfigException"] => ["configuration"]
+        "this release refuses a property, or misses a required one";
+    ["UnknownHostException", "could not be established"] => ["other-address", "too-few-voters"]
+        "a node is down, or is not at the address that the configuration or the stored voters name";
+    ["DUPLICATE_VOTER", "DuplicateVoterException"] 126 => ["other-directory-id"]
+        "the node id is a voter already; after a new disk, remove the voter with the old directory id first";
+    ["VOTER_NOT_FOUND", "VoterNotFoundException"] 127 => ["other-directory-id"]
+        "no voter has this node id together with this directory id";
+    ["BROKER_ID_NOT_REGISTERED", "BrokerIdNotRegisteredException"] 102 => ["broker-exits"]
+        "the controller has no registration of this broker, or refuses one in ZooKeeper mode";
+    ["STALE_BROKER_EPOCH", "StaleBrokerEpochException"] 77 => ["logs-apart", "empty-log"]
+        "the broker's registration was replaced or removed, or the controllers have lost it";
+    ["unable to register with the controller quorum"] => ["broker-exits", "too-few-voters", "other-address", "other-cluster-id"]
+        "no active controller accepted the broker within initial.broker.registration.timeout.ms; an earlier error says why";
+    ["NOT_CONTROLLER", "NotControllerException"] 41 => ["too-few-voters", "no-voter-known"]
+        "this node is not the active controller; that is normal during an election";
+    ["NOT_LEADER_OR_FOLLOWER", "NotLeaderOrFollowerException"] 6 => ["too-few-voters", "no-voter-known"]
+        "this node does not lead the partition or the metadata log; that is normal during an election";
+    ["REQUEST_TIMED_OUT", "TimeoutException"] 7 => ["too-few-voters", "no-voter-known", "other-address", "listener-starts-late"]
+        "no response came in time; if all requests to the controllers end so, they have no leader";
+    ["still don't know the high water mark"] => ["too-few-voters", "no-voter-known", "other-address", "other-cluster-id"]
+        "the node has not heard from a leader yet; that is normal for the first seconds";
+};
+
+impl Symptom {
+    /// All of them.
+    pub fn all() -> &'static [Symptom] {
+        SYMPTOMS
+    }
+
+    /// The first of its names that a text contains as whole words.
+    pub fn name_in(&self, text: &str) -> Option<&'static str> {
+        let in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+        self.names.iter().copied().find(|name| {
+            let mut places = text.match_indices(name).map(|(at, _)| at);
+            places.any(|at| {
+                !text[..at].ends_with(in_word) && !text[at + name.len()..].starts_with(in_word)
+            })
+        })
+    }
+}
