@@ -72,32 +72,34 @@ impl Plan {
 impl Journey<'_> {
     /// Changes the disks as the plan says, before the first start.
     pub(super) fn prepare(&mut self) {
-        for edit in &self.plan.edits {
-            match edit {
-                Edit::Set { .. } | Edit::KeepStopped(_) | Edit::StartLast(_) => {}
-                Edit::Put {
-                    node,
-                    file,
-                    content,
-                } => self.edit(*node, |disk| disk.put(file, content.clone())),
-                Edit::CopyLog { from, to } => self.copy_log(*from, *to),
-                Edit::Remove { node, file } => self.edit(*node, |disk| remove(disk, file)),
-                Edit::Move { node, from, to } => self.edit(*node, |disk| rename(disk, from, to)),
-                Edit::Format(format) => {
-                    let nodes =
-                        Nodes::some(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
-                    // A selector such as `all` needs no translation.
-                    let nodes = if nodes.0.len() == format.nodes.0.len() {
-                        nodes
-                    } else {
-                        format.nodes.clone()
-                    };
-                    self.cluster.act(DiskAction::Format(Format {
-                        nodes,
-                        ..format.clone()
-                    }));
-                    self.cluster.run_for(Time::ZERO);
-                }
+        self.plan.edits.iter().for_each(|edit| self.apply(edit));
+    }
+
+    pub(super) fn apply(&mut self, edit: &Edit) {
+        match edit {
+            Edit::Set { .. } | Edit::KeepStopped(_) | Edit::StartLast(_) => {}
+            Edit::Put {
+                node,
+                file,
+                content,
+            } => self.edit(*node, |disk| disk.put(file, content.clone())),
+            Edit::CopyLog { from, to } => self.copy_log(*from, *to),
+            Edit::Remove { node, file } => self.edit(*node, |disk| remove(disk, file)),
+            Edit::Move { node, from, to } => self.edit(*node, |disk| rename(disk, from, to)),
+            Edit::Format(format) => {
+                let nodes =
+                    Nodes::some(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
+                // A selector such as `all` needs no translation.
+                let nodes = if nodes.0.len() == format.nodes.0.len() {
+                    nodes
+                } else {
+                    format.nodes.clone()
+                };
+                self.cluster.act(DiskAction::Format(Format {
+                    nodes,
+                    ..format.clone()
+                }));
+                self.cluster.run_for(Time::ZERO);
             }
         }
     }

@@ -50,6 +50,8 @@ pub(super) struct Journey<'a> {
     pub(super) no_quorum_without: BTreeSet<NodeId>,
     pub(super) brokers: BrokerWatch,
     pub(super) replication: Replication,
+    /// Brokers that the metadata names, and that do not start.
+    pub(super) given_up: Vec<NodeId>,
 }
 
 impl<'a> Journey<'a> {
@@ -91,6 +93,7 @@ impl<'a> Journey<'a> {
             no_quorum_without: BTreeSet::new(),
             brokers: BrokerWatch::default(),
             replication: Replication::default(),
+            given_up: Vec::new(),
         };
         journey.plan_crash();
         journey
@@ -171,11 +174,7 @@ impl<'a> Journey<'a> {
         match step {
             Step::Restart(exchange, order) => {
                 let all = self.cluster.ids();
-                // A controlled shutdown needs the quorum.
-                let (controllers, brokers): (Vec<_>, Vec<_>) =
-                    all.iter().partition(|id| self.is_controller(**id));
-                self.stop(&brokers);
-                self.stop(&controllers);
+                self.stop_brokers_first(&all);
                 for id in &all {
                     self.exchange(*id, exchange);
                 }
@@ -183,6 +182,17 @@ impl<'a> Journey<'a> {
             }
             Step::Roll(exchange, order) => self.roll(exchange, order),
             Step::RollBrokers(release) => self.roll_brokers(&self.separate_brokers(), *release),
+            Step::UpdateFeature { feature, level, .. }
+                if !self.roll_old_brokers(feature, *level) => {}
+            Step::Kill(id) => self.kill(*id),
+            Step::Reformat(id) => self.reformat(*id),
+            _ => self.request(step),
+        }
+    }
+
+    /// Sends the request of a step, if it has one.
+    pub(super) fn request(&mut self, step: &Step) {
+        match step {
             Step::CreateTopic(name, partitions) => self.ask(ClientAction::CreateTopic {
                 name: Spanned::made(name.clone()),
                 partitions: *partitions,
@@ -191,30 +201,32 @@ impl<'a> Journey<'a> {
                 feature,
                 level,
                 change,
-            } => {
-                if !self.roll_old_brokers(feature, *level) {
-                    return;
-                }
-                self.ask_until_granted(&ClientAction::UpdateFeature {
-                    feature: Spanned::made(feature.clone()),
-                    level: Spanned::made(level.to_string()),
-                    change: *change,
-                    execution: Execution::Apply,
-                });
-            }
+            } => self.ask_until_granted(&ClientAction::UpdateFeature {
+                feature: Spanned::made(feature.clone()),
+                level: Spanned::made(level.to_string()),
+                change: *change,
+                execution: Execution::Apply,
+            }),
             // A controller that has just lost its leader counts as behind for a moment.
             Step::AddVoter(id) => self.ask_until_granted(&ClientAction::AddVoter(selector(*id))),
             Step::RemoveVoter(id) => self.ask(ClientAction::RemoveVoter {
                 node: selector(*id),
                 directory: None,
             }),
-            Step::Kill(id) => self.kill(*id),
-            Step::Reformat(id) => self.reformat(*id),
+            _ => {}
         }
     }
 
+    /// A controlled shutdown needs the quorum.
+    pub(super) fn stop_brokers_first(&mut self, ids: &[NodeId]) {
+        let (controllers, brokers): (Vec<_>, Vec<_>) =
+            ids.iter().partition(|id| self.is_controller(**id));
+        self.stop(&brokers);
+        self.stop(&controllers);
+    }
+
     /// Starts those of these nodes that are down.
-    fn start(&mut self, ids: &[NodeId], order: &StartOrder) {
+    pub(super) fn start(&mut self, ids: &[NodeId], order: &StartOrder) {
         let now = self.run().now();
         let down = ids.iter().copied().filter(|id| !self.run().is_up(*id));
         let down: Vec<NodeId> = down.collect();
@@ -278,7 +290,7 @@ impl<'a> Journey<'a> {
         }
     }
 
-    fn configure(&mut self, id: NodeId, config: &NodeConfig) {
+    pub(super) fn configure(&mut self, id: NodeId, config: &NodeConfig) {
         let before = self.run().setting().properties_of(id);
         for declaration in preamble::changed(id, &before, &config.server().lines) {
             self.cluster.note(declaration);
@@ -399,14 +411,15 @@ impl<'a> Journey<'a> {
     pub(super) fn settle(&mut self) -> bool {
         let mut quiet = Quiet::default();
         let limit = self.plan.phase_limit;
-        let plan = self.plan;
+        let given = self.plan.nodes.iter().map(|node| node.config.node_id());
+        let known: Vec<NodeId> = given.chain(self.given_up.clone()).collect();
         let mut is_quiet = false;
         // Only an active controller knows which other brokers there are.
         self.run_until(limit, |run| {
             is_quiet = quiet.is_reached(run);
-            is_quiet || !brokers_to_start(run, plan).is_empty()
+            is_quiet || !brokers_to_start(run, &known).is_empty()
         });
-        let others = brokers_to_start(self.run(), plan);
+        let others = brokers_to_start(self.run(), &known);
         if !others.is_empty() {
             for id in others {
                 self.cluster.act(ClientAction::StartBroker(id, None));

@@ -18,6 +18,7 @@ mod outcome;
 mod plan;
 mod preamble;
 mod quiet;
+pub mod recovery;
 mod rollback;
 mod run;
 mod serial;
@@ -25,6 +26,7 @@ mod timings;
 mod tools;
 mod trial;
 pub mod upgrade;
+pub mod verdict;
 mod words;
 
 pub use apart::differences;

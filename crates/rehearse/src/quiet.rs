@@ -4,7 +4,6 @@ use determinism::{Digest, Time};
 use node::{Broker, RegistrationState};
 use records::NodeId;
 
-use crate::plan::Plan;
 use engine::run::Run;
 use world::Machine;
 
@@ -75,7 +74,7 @@ impl Standing {
 }
 
 /// The brokers that only the metadata name, until they are started.
-pub(super) fn brokers_to_start(run: &Run, plan: &Plan) -> Vec<NodeId> {
+pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
     let active = run
         .active_node()
         .filter(|_| run.registered_brokers().is_empty());
@@ -86,10 +85,7 @@ pub(super) fn brokers_to_start(run: &Run, plan: &Plan) -> Vec<NodeId> {
         .into_iter()
         .flat_map(|loader| loader.image().cluster().brokers())
         .map(|broker| NodeId(broker.broker_id));
-    let is_given = |id: NodeId| {
-        run.world().machine(id).is_some()
-            || plan.nodes.iter().any(|node| node.config.node_id() == id)
-    };
+    let is_given = |id: NodeId| run.world().machine(id).is_some() || except.contains(&id);
     ids.filter(|id| !is_given(*id)).collect()
 }
 

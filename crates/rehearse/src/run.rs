@@ -30,17 +30,41 @@ pub fn rehearse(plan: &Plan) -> Rehearsal {
 
 /// Like [`rehearse`], for many runs over the same directories: their inventory is read once.
 pub fn rehearse_against(plan: &Plan, given: &Inventory) -> Rehearsal {
-    go(plan, Journey::new(plan), given)
+    go(Journey::new(plan), given, Placement::of(plan), None)
 }
 
 /// The same in a cluster that was prepared otherwise: the plan's nodes do not count.
 pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan) -> Rehearsal {
-    go(plan, Journey::over(plan, cluster), &Inventory::default())
+    go(
+        Journey::over(plan, cluster),
+        &Inventory::default(),
+        Placement::of(plan),
+        None,
+    )
 }
 
-fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
+/// Takes the place of a plan's edits, first start and steps. Returns whether it came to its end.
+type Operator<'a> = &'a dyn Fn(&mut Journey<'_>) -> bool;
+
+/// A run of one phase, in which `operator` acts.
+pub(crate) fn rehearse_by(
+    plan: &Plan,
+    given: &Inventory,
+    placement: Placement,
+    operator: Operator<'_>,
+) -> Rehearsal {
+    go(Journey::new(plan), given, placement, Some(operator))
+}
+
+fn go(
+    mut journey: Journey<'_>,
+    given: &Inventory,
+    placement: Placement,
+    operator: Option<Operator<'_>>,
+) -> Rehearsal {
+    let plan = journey.plan;
     let mut auditor = Auditor::new(given, plan);
-    journey.replication = Replication::new(given.partitions.clone(), Placement::of(plan));
+    journey.replication = Replication::new(given.partitions.clone(), placement);
     let mut went = Went::default();
     let log_end = |journey: &Journey<'_>| {
         let logs = journey.logs();
@@ -50,7 +74,8 @@ fn go(plan: &Plan, mut journey: Journey<'_>, given: &Inventory) -> Rehearsal {
         ends.max().unwrap_or(0)
     };
     let given_end = log_end(&journey);
-    let phases = (0..=plan.steps.len()).map(|at| phase(&mut journey, &mut went, &mut auditor, at));
+    let last = operator.map_or(plan.steps.len(), |_| 0);
+    let phases = (0..=last).map(|at| phase(&mut journey, &mut went, &mut auditor, at, operator));
     let phases = phases.collect();
     let run = journey.run();
     let (violations, hash) = (
@@ -90,6 +115,7 @@ fn phase(
     went: &mut Went,
     auditor: &mut Auditor<'_>,
     at: usize,
+    operator: Option<Operator<'_>>,
 ) -> PhaseOutcome {
     let before = Before {
         at: journey.run().now(),
@@ -105,7 +131,19 @@ fn phase(
     if let Some(step) = step {
         auditor.took(step);
     }
-    let mut quiet = journey.go(step);
+    let mut quiet = match operator {
+        None => journey.go(step),
+        Some(operator) => {
+            journey
+                .plan
+                .steps
+                .iter()
+                .for_each(|step| auditor.took(step));
+            let is_done = operator(journey);
+            journey.stopped_after = journey.cluster.ids().pop().filter(|_| !is_done);
+            is_done && journey.settle()
+        }
+    };
     let troubled = trouble.is_some_and(|trouble| journey.end(trouble, faults));
     if troubled {
         quiet = journey.settle();

@@ -81,6 +81,10 @@ impl Trial {
     }
 
     pub fn has_losses(&self) -> bool {
-        !self.losses.is_empty() || !self.missing.is_empty() || !self.messages.losses.is_empty()
+        self.loses_metadata() || !self.messages.losses.is_empty()
+    }
+
+    pub(crate) fn loses_metadata(&self) -> bool {
+        !self.losses.is_empty() || !self.missing.is_empty()
     }
 }

@@ -3,6 +3,7 @@
 mod args;
 mod arguments;
 mod document;
+pub(super) mod given;
 mod junit;
 mod kept;
 mod logs;
@@ -15,20 +16,18 @@ pub(super) mod summary;
 pub(super) mod text;
 pub(super) mod timings;
 pub(super) mod tool_outputs;
-pub(super) mod verdict;
 pub(super) mod words;
 
 use config::ProcessRole;
 use records::NodeId;
-use rehearse::{Inventory, catch_up};
-use releases::Rules;
+use rehearse::verdict::{ProblemKind, Verdict};
 use scenario::moment;
 
 use self::args::ReportForm;
+use self::given::Given;
 use self::steps::TypedStep;
-use self::summary::Summary;
+use self::summary::{COUNTS_NOTE, Summary};
 use self::timings::{Runner, Runs};
-use self::verdict::{COUNTS_NOTE, Given, Kind, Verdict};
 use files::given::{Subject, no_such_node};
 use files::json;
 use files::json::Secrets;
@@ -40,28 +39,31 @@ pub use self::args::{CopiesArgs, RehearseArgs};
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let given = prepare(&args.copies, &args.path.steps, console)?;
+    let given = Given::read(&args.copies, &args.path.steps, console)?;
     check_options(args, &given)?;
     let _log = args.log.begin();
-    let runner = Runner::new(&given.inventory, args.copies.jobs)?;
+    let runner = Runner::new(given.inputs.inventory(), args.copies.jobs)?;
     let runs = if args.crash_each {
-        runner.crashes(&given.plans[0])
+        runner.crashes(&given.inputs.plans()[0])
     } else {
-        runner.seeds(&given.plans, &args.copies, args.leader.map(NodeId))
+        runner.seeds(given.inputs.plans(), &args.copies, args.leader.map(NodeId))
     };
     let is_interrupted = runner.finish();
     let Some(runs) = runs else {
         return no_result(console);
     };
     let verdicts = given
-        .plans
+        .inputs
+        .plans()
         .iter()
         .zip(&runs.timings)
         .map(|(plan, timings)| {
-            let mut verdict = Verdict::of(&given, plan, timings);
+            let mut verdict = Verdict::of(&given.inputs, plan, timings);
             verdict.notes.extend(runs.note());
-            verdict.add(is_interrupted.then_some(Kind::Interrupted.into()));
-            args.require.iter().for_each(|one| verdict.require(*one));
+            verdict.add(is_interrupted.then_some(ProblemKind::Interrupted.into()));
+            args.require
+                .iter()
+                .for_each(|one| verdict.require((*one).into()));
             verdict
         });
     let mut verdicts: Vec<Verdict> = verdicts.collect();
@@ -75,14 +77,15 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let written = write(args, console, &given, &runs, &summaries[0]);
     if args.output.form() == ReportForm::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
-        let mut document = document::document(&given.subjects, &given.plans, &runs, secrets);
-        document["verdict"] = verdicts[0].json(&verdicts[0].headline());
+        let mut document =
+            document::document(&given.subjects, given.inputs.plans(), &runs, secrets);
+        document["verdict"] = serde_json::json!(verdicts[0].report());
         json::print(console, &document)?;
     } else {
         print(args, console, &given, &runs, &summaries)?;
     }
     written?;
-    Ok(verdicts[0].exit())
+    Ok(exit(&verdicts[0]))
 }
 
 /// Refuses options that would fail only after all runs.
@@ -99,7 +102,7 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
     };
     let has_brokers = nodes
         .iter()
-        .chain(&given.inventory.brokers())
+        .chain(&given.inputs.inventory().brokers())
         .any(|id| !is_controller(id));
     if !has_brokers
         && args
@@ -118,12 +121,22 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
     check_different(&[folders[0], folders[1], ("--report", &args.report)])?;
     for (option, target) in folders {
         if let Some(target) = target {
-            kept::is_outside_of_data(option, target, &args.copies.nodes.data, &given.plans)?;
+            kept::is_outside_of_data(
+                option,
+                target,
+                &args.copies.nodes.data,
+                given.inputs.plans(),
+            )?;
             check_new_folder(target, option)?;
         }
     }
     if let Some(file) = &args.report {
-        kept::is_outside_of_data("--report", file, &args.copies.nodes.data, &given.plans)?;
+        kept::is_outside_of_data(
+            "--report",
+            file,
+            &args.copies.nodes.data,
+            given.inputs.plans(),
+        )?;
         check_new_file(file, "--report")?;
     }
     Ok(())
@@ -136,7 +149,7 @@ fn write(
     runs: &Runs,
     summary: &Summary,
 ) -> Result<(), CommandError> {
-    let plans = &given.plans;
+    let plans = given.inputs.plans();
     let mut typed = console.typed.clone();
     if args.copies.nodes.now.is_none() {
         typed.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
@@ -183,7 +196,7 @@ fn print(
             if args.verbose {
                 page::print(console, &given.subjects, &runs.first)?;
             }
-            let clock = format!("clock {}", moment::shown(given.plans[0].clock_ms));
+            let clock = format!("clock {}", moment::shown(given.inputs.plans()[0].clock_ms));
             let hash = format!("hash {:016x}", runs.first.hash);
             let mut lines = note.into_iter().chain([clock.as_str(), &hash]);
             lines.try_for_each(|line| writeln!(console.out, "{}", console.paint(Tone::Faint, line)))
@@ -200,75 +213,10 @@ pub(super) fn no_result(console: &mut Console) -> Result<Exit, CommandError> {
     Ok(Exit::Interrupted)
 }
 
-/// Reads the nodes, and makes the plans of their first start and these steps.
-fn prepare(
-    copies: &CopiesArgs,
-    steps: &[TypedStep],
-    console: &mut Console,
-) -> Result<Given, CommandError> {
-    let releases = rules_named(copies, steps)?;
-    let subjects = copies.nodes.read(&releases, console)?;
-    given(copies, steps, subjects, &releases)
-}
-
-/// The same without steps, and without the nodes that are only brokers.
-pub(super) fn prepare_controllers(
-    copies: &CopiesArgs,
-    console: &mut Console,
-) -> Result<Given, CommandError> {
-    let releases = rules_named(copies, &[])?;
-    let mut subjects = copies.nodes.read(&releases, console)?;
-    let is_controller = |one: &Subject| one.server().has_role(ProcessRole::Controller);
-    let mut copies = copies.clone();
-    if subjects.iter().any(is_controller) {
-        for broker in subjects.extract_if(.., |one| !is_controller(one)) {
-            writeln!(
-                console.err,
-                "note: node {} is only a broker, so diagnose leaves it out; rehearse checks it",
-                broker.node()
-            )?;
-            copies.on.retain(|named| named.node != Some(broker.node()));
-        }
+pub(super) fn exit(verdict: &Verdict) -> Exit {
+    match verdict.exit_status() {
+        0 => Exit::Held,
+        130 => Exit::Interrupted,
+        _ => Exit::Failed,
     }
-    given(&copies, &[], subjects, &releases)
-}
-
-fn given(
-    copies: &CopiesArgs,
-    steps: &[TypedStep],
-    mut subjects: Vec<Subject>,
-    releases: &[Rules],
-) -> Result<Given, CommandError> {
-    let mut plans = plan::plans(copies, steps, &mut subjects, releases)?;
-    let inventory = Inventory::of(&plans[0]);
-    if let (true, [first, others @ ..]) = (copies.live_copies, plans.as_mut_slice()) {
-        catch_up(first, &inventory);
-        for plan in others {
-            plan.nodes.clone_from(&first.nodes);
-        }
-    }
-    Ok(Given {
-        subjects,
-        plans,
-        inventory,
-        is_live: copies.live_copies,
-    })
-}
-
-/// The rules of every release that is named, in that order.
-fn rules_named(copies: &CopiesArgs, steps: &[TypedStep]) -> Result<Vec<Rules>, Diagnosis> {
-    let quirks = copies.quirks.quirks()?;
-    let later = steps.iter().flat_map(|step| match step {
-        TypedStep::Then(releases) | TypedStep::Roll(releases) => releases.0.as_slice(),
-        _ => &[],
-    });
-    let of_brokers = steps.iter().filter_map(|step| match step {
-        TypedStep::RollBrokers(release) => Some(*release),
-        _ => None,
-    });
-    let named = copies.on.iter().chain(later).map(|named| named.release);
-    let rules = named.chain(of_brokers).map(|release| quirks.rules(release));
-    rules
-        .collect::<Result<_, _>>()
-        .map_err(|error| Diagnosis::new(error.to_string()))
 }

@@ -96,7 +96,7 @@ impl fmt::Display for Assumption {
                 "all nodes can resolve the machine names of {}, which {release} advertises instead of the voter addresses (KAFKA-20380)",
                 nodes(ids)
             ),
-            Assumption::Deployment { what } => write!(f, "this keeps no node from working: {what}"),
+            Assumption::Deployment { what } => write!(f, "this does no harm: {what}"),
         }
     }
 }

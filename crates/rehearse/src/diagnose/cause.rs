@@ -24,7 +24,7 @@ pub enum Cause {
     OtherVoters,
     ReplicaBehind,
     PartitionWithoutTopicId,
-    KnownBug,
+    ReplicasGone,
 }
 
 impl Cause {
@@ -58,7 +58,7 @@ impl Cause {
             Cause::OtherVoters,
             Cause::ReplicaBehind,
             Cause::PartitionWithoutTopicId,
-            Cause::KnownBug,
+            Cause::ReplicasGone,
         ])
     }
 
@@ -164,7 +164,7 @@ const TEXTS: [(&str, &str); 23] = [
         "a partition folder has no readable partition.metadata",
     ),
     (
-        "known-bug",
-        "the configuration triggers a known bug of this release",
+        "replicas-gone",
+        "no given replica of a partition has its records any more",
     ),
 ];

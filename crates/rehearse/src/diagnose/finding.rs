@@ -39,7 +39,7 @@ impl Finding {
     }
 
     /// `node 1 …`
-    pub(super) fn of(cause: Cause, node: NodeId, fact: &str) -> Self {
+    pub(crate) fn of(cause: Cause, node: NodeId, fact: &str) -> Self {
         Finding {
             subject: Some(node),
             about: (Some(node), ""),

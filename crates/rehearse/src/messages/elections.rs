@@ -52,12 +52,16 @@ impl Partitions {
             let origins = partition
                 .replicas()
                 .map(|id| (id, self.origin(partition, id, placement)));
-            let logs = origins
-                .filter(|(_, origin)| *origin != Origin::Unknown)
-                .map(|(id, origin)| (id, partition.log(origin)));
-            let (_, best) = logs.clone().max_by_key(|(_, log)| log.position())?;
-            let behind = logs.filter_map(|(id, log)| {
-                let lack = best.lacking_in(log);
+            // A replica that is not given may be the best one, but only a broker without any folder is surely behind it.
+            let has_empty = origins.clone().any(|(_, origin)| origin == Origin::Empty);
+            let origins = origins.filter(|(_, origin)| has_empty || *origin != Origin::Unknown);
+            let logs = origins.clone().map(|(_, origin)| partition.log(origin));
+            let best = logs.max_by_key(|log| log.position())?;
+            let behind = origins.filter_map(|(id, origin)| {
+                if placement.emptied.contains(&id) {
+                    return Some((id, false));
+                }
+                let lack = best.lacking_in(partition.log(origin));
                 let first = lack.offsets.iter().find(|offsets| best.holds(offsets));
                 let is_committed = lack.is_everything || first?.start < best.high_watermark;
                 Some((id, is_committed))
@@ -92,14 +96,20 @@ impl Partitions {
     pub(crate) fn stages(&self, placement: &Placement) -> Vec<Stage> {
         let (mut open, mut stages) = (self.at_risk(placement), Vec::new());
         let mut waiting: BTreeSet<NodeId> = placement.brokers.keys().copied().collect();
-        let mut started = BTreeSet::new();
         if open.is_empty() {
             return stages;
         }
+        // Brokers that are not given cannot be held.
+        let replicas = open.iter().flat_map(|risk| risk.partition.replicas());
+        let others: BTreeSet<NodeId> = replicas
+            .filter(|id| !waiting.contains(id) && !placement.emptied.contains(id))
+            .collect();
+        let (mut others, mut started) = (Vec::from_iter(others), BTreeSet::new());
         loop {
             let harm = |id: &NodeId| open.iter().filter(|risk| risk.is_harmed_by(*id)).count();
             let mut brokers: Vec<NodeId> =
                 waiting.iter().copied().filter(|id| harm(id) == 0).collect();
+            brokers.append(&mut others);
             if brokers.is_empty() {
                 brokers.extend(waiting.iter().copied().min_by_key(harm));
                 if brokers.is_empty() {

@@ -105,6 +105,11 @@ impl Placement {
         placement
     }
 
+    /// The id in the given configuration of the broker that starts with this id.
+    pub(crate) fn given_id(&self, id: NodeId) -> NodeId {
+        self.brokers.get(&id).map_or(id, |(given, _)| *given)
+    }
+
     /// Returns whether the broker reads other directories than before.
     pub(super) fn place(&mut self, given: NodeId, server: &config::ServerConfig) -> bool {
         let place = (

@@ -43,11 +43,7 @@ impl Replication {
     /// A node gets another configuration.
     pub(crate) fn configure(&mut self, server: &ServerConfig) {
         let id = server.node_id;
-        let given = self
-            .placement
-            .brokers
-            .get(&id)
-            .map_or(id, |(given, _)| *given);
+        let given = self.placement.given_id(id);
         if server.has_role(ProcessRole::Broker) && self.placement.place(given, server) {
             self.forget(id);
         }

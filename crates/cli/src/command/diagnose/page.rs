@@ -1,246 +1,295 @@
-//! The report as a page for people: the causes, what helps, the nodes side by side.
+//! A diagnosis for people: the state, the causes, what is at risk, and the procedures.
 
 use std::io;
 
-use engine::describe::visible;
-use records::NodeId;
-use rehearse::diagnose::{Cause, Finding, NodeFacts, Trial, majority_end};
-use rehearse::{entity_list, level_name};
+use engine::describe::{counted, visible};
+use rehearse::diagnose::{Cause, NodeFacts};
+use rehearse::level_name;
+use rehearse::recovery::{Diagnosis, Instruction, Procedure};
+use rehearse::verdict::{ProblemKind, Status};
 
-use super::remedy::Remedy;
-use super::report::Report;
-use super::script::Instruction;
-use crate::command::rehearse::verdict::{COUNTS_NOTE, Kind, Status};
-use crate::command::rehearse::words::{self, LostRange};
-use crate::command::rehearse::{summary, text, tool_outputs};
-use terminal::Console;
+use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, lines_of};
+use crate::command::rehearse::{text, tool_outputs, words};
 use terminal::console::Tone;
+use terminal::{CommandError, Console};
 
-/// So many causes and ways out are shown unless all are asked for.
-const MAX_FINDINGS: usize = 6;
-const MAX_REMEDIES: usize = 3;
+/// Without `--verbose`, the output has at most so many lines, and each part at most so many items.
+const MAX_LINES: usize = 25;
+const MAX_CAUSES: usize = 4;
+const MAX_RISKS: usize = 4;
+const MAX_CAVEATS: usize = 3;
+const MAX_PROCEDURES: usize = 3;
 
-pub(super) fn print(console: &mut Console, report: &Report, verbose: bool) -> io::Result<()> {
-    let verdict = &report.verdict;
-    headline(console, report)?;
-    let details = summary::details(verdict);
-    for line in &details {
-        text::painted(console, "  ", line)?;
-    }
-    // Damage is both a problem of the verdict and a cause.
-    let is_new = |finding: &&Finding| {
-        details
-            .iter()
-            .all(|line| line.text != visible(&finding.sentence))
-    };
-    let findings: Vec<&Finding> = report.findings.iter().filter(is_new).collect();
-    let most = |few: usize| if verbose { usize::MAX } else { few };
-    for finding in findings.iter().take(most(MAX_FINDINGS)) {
-        writeln!(console.out, "  why: {}", visible(&finding.sentence))?;
-        if let Some(place) = finding.evidence.as_ref().filter(|_| verbose) {
-            writeln!(console.out, "       see {}", visible(&place.to_string()))?;
+const WHERE_TO_RUN: &str = "# Run commands as Kafka's user, in a folder on persistent storage outside the log directories, and stop at the first error.";
+
+pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool) -> io::Result<()> {
+    let verdict = &diagnosis.verdict;
+    let at_most = |mut lines: Vec<SummaryLine>, most: usize, what: &str| {
+        if !verbose && lines.len() > most {
+            let rest = lines.split_off(most - 1).len();
+            lines.push(line(
+                Tone::Faint,
+                format!("{rest} more {what} with --verbose"),
+            ));
         }
+        lines
+            .into_iter()
+            .map(|one| line(one.tone, format!("  {}", one.text)))
+    };
+    let mut lines = vec![line(
+        summary::tone(verdict.status()),
+        visible(&diagnosis.first_line()),
+    )];
+    lines.extend(at_most(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
+    lines.extend(at_most(risks(diagnosis), MAX_RISKS, "problems"));
+    lines.extend(at_most(summary::notes(verdict), MAX_CAVEATS, "notes"));
+    let unchecked = summary::not_checked(verdict);
+    let unchecked = unchecked.chunks(if verbose { 1 } else { unchecked.len().max(1) });
+    lines.extend(
+        unchecked.map(|all| line(Tone::Faint, format!("  not checked: {}", all.join("; ")))),
+    );
+    if verdict.status() >= Status::Unhealthy || !diagnosis.procedures.is_empty() {
+        lines.extend(advice(
+            diagnosis,
+            verbose,
+            MAX_LINES.saturating_sub(lines.len() + 1),
+        ));
     }
-    hidden(console, findings.len(), most(MAX_FINDINGS), "causes")?;
-    for line in summary::notes(verdict) {
-        text::painted(console, "  ", &line)?;
-    }
-    text::not_checked(console, &summary::not_checked(verdict))?;
-    if verdict.status() >= Status::Unhealthy {
-        ways_out(console, report, verbose)?;
-    }
-    writeln!(console.out)?;
-    let mut clusters: Vec<_> = report.facts.iter().map(|facts| &facts.cluster_id).collect();
-    clusters.dedup();
-    let ids = verbose || clusters.len() > 1;
-    for facts in &report.facts {
-        node(console, facts, ids, verbose)?;
-    }
-    if report.facts.len() > 1 && report.facts.iter().any(|facts| facts.log.1 > 0) {
-        let held = match majority_end(&report.facts) {
-            0 => "no offset".to_owned(),
-            1 => "offset 0".to_owned(),
-            end => format!("offsets 0 to {}", end - 1),
-        };
-        writeln!(
-            console.out,
-            "known to be held by a majority of the voters: {held}"
-        )?;
-    }
+    lines
+        .iter()
+        .try_for_each(|one| text::painted(console, "", one))?;
     if verbose {
-        tool_outputs::print(console, &report.tools)?;
+        nodes(console, diagnosis)?;
+        tool_outputs::print(console, diagnosis.tools())?;
     }
-    if report.now.runs > 1 {
+    if diagnosis.now.runs > 1 {
         writeln!(console.out, "{}", console.paint(Tone::Faint, COUNTS_NOTE))?;
     }
     Ok(())
 }
 
-fn headline(console: &mut Console, report: &Report) -> io::Result<()> {
-    let verdict = &report.verdict;
-    let title = console.paint(verdict.status().tone(), &visible(&report.headline()));
-    if verdict.has(|kind| matches!(kind, Kind::EntryPoint(..))) {
-        return writeln!(console.out, "{title}");
+fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
+    let mut lines = Vec::new();
+    for finding in &diagnosis.findings {
+        lines.push(line(
+            Tone::Strong,
+            format!("why: {}", visible(&finding.sentence)),
+        ));
+        let place = finding.evidence.as_ref().filter(|_| verbose);
+        lines.extend(place.map(|place| {
+            line(
+                Tone::Faint,
+                format!("     see {}", visible(&place.to_string())),
+            )
+        }));
     }
-    let is_safe = verdict.is_lossless() && verdict.status() < Status::Failed;
-    let loss = if is_safe { "; nothing is lost" } else { "" };
-    writeln!(console.out, "{title}: {}{loss}", leaders(&report.now))
+    lines
 }
 
-/// `node 2 leads in 32 of 32 timings`
-fn leaders(trial: &Trial) -> String {
-    let all = trial.runs;
-    let led: usize = trial.led_by.values().sum();
-    let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
-    let mut parts = vec![match ids.split_last() {
-        None => format!("no node leads in any of {all} timings"),
-        Some((one, [])) => format!("node {one} leads in {led} of {all} timings"),
-        Some((last, others)) => format!(
-            "node {} or {last} leads in {led} of {all} timings",
-            others.join(", ")
-        ),
-    }];
-    if !trial.left_out.is_empty() && trial.always_leads() {
-        let out: Vec<_> = trial.left_out.iter().copied().collect();
-        let verb = if out.len() == 1 { "stays" } else { "stay" };
-        parts.push(format!("{} {verb} without a leader", words::nodes(&out)));
-    }
-    parts.join("; ")
-}
-
-/// What a procedure costs.
-fn cost(
-    Remedy {
-        way,
-        trial,
-        lost_brokers,
-    }: &Remedy,
-) -> (Tone, String) {
-    let mut ranges = Vec::new();
-    for loss in &trial.losses {
-        LostRange::add(&mut ranges, loss);
-    }
-    let entities = trial.missing.first().map(|_| entity_list(&trial.missing));
-    let lost: Vec<String> = entities
-        .into_iter()
-        .chain(ranges.iter().map(ToString::to_string))
-        .collect();
-    match (lost.as_slice(), &way.only_if) {
-        ([], _) if !lost_brokers.is_empty() => (
-            Tone::Warning,
-            format!(
-                "the given metadata is kept; messages that only {} had are not recovered",
-                words::nodes(lost_brokers)
-            ),
-        ),
-        ([], None) => (Tone::Good, "nothing is lost".to_owned()),
-        ([], Some(_)) => (
-            Tone::Warning,
-            "everything in the given directories is kept".to_owned(),
-        ),
-        _ => (Tone::Bad, format!("LOST: {}", lost.join("; "))),
-    }
-}
-
-const WHERE_TO_RUN: &str = "Run commands as Kafka's user, in a folder on persistent storage outside the log directories, and stop at the first error.";
-
-fn ways_out(console: &mut Console, report: &Report, verbose: bool) -> io::Result<()> {
-    if report.remedies.is_empty() {
-        let is_given = |id: &NodeId| report.facts.iter().any(|facts| facts.node == *id);
-        let why = if report.verdict.has(|kind| matches!(kind, Kind::Interrupted)) {
-            "the search for a recovery procedure was interrupted"
-        } else if report
-            .findings
-            .iter()
-            .any(|one| one.cause == Cause::Configuration)
-            || report
-                .verdict
-                .has(|kind| matches!(kind, Kind::EntryPoint(..)))
-        {
-            "what helps: change the configuration as said above, and diagnose again; that change was not tried on copies"
-        } else if report
-            .facts
-            .iter()
-            .all(|facts| facts.voter_ids().iter().all(is_given))
-        {
-            "no recovery procedure was found in the given directories"
-        } else {
-            "no recovery procedure was found: give the other voters too"
-        };
-        writeln!(console.out, "\n{why}")?;
-        if report
-            .verdict
-            .has(|kind| matches!(kind, Kind::Loss { .. } | Kind::Damage(_)))
-        {
-            writeln!(
-                console.out,
-                "Copy them before any start. Then look for a whole __cluster_metadata-0 in a backup or on a broker.\n{WHERE_TO_RUN}"
-            )?;
-            script(console, &report.backup)?;
+/// The problems that are not among the causes.
+fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
+    let is_explained = !diagnosis.findings.is_empty();
+    let has_damage = diagnosis
+        .findings
+        .iter()
+        .any(|one| one.cause == Cause::DamagedFile);
+    let problems = diagnosis.verdict.problems.iter();
+    let lines = problems.flat_map(|problem| match &problem.kind {
+        ProblemKind::Fault(_) | ProblemKind::Irregularity(_) | ProblemKind::EntryPoint(..) => {
+            Vec::new()
         }
-        return Ok(());
+        ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if is_explained => Vec::new(),
+        ProblemKind::Violation(violation) => vec![line(Tone::Bad, visible(&violation.what))],
+        ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
+            Vec::new()
+        }
+        _ => lines_of(problem).collect(),
+    });
+    lines.collect()
+}
+
+/// `room` is the number of lines that are left on the first screen.
+fn advice(diagnosis: &Diagnosis, verbose: bool, room: usize) -> Vec<SummaryLine> {
+    let (procedures, mut lines) = (&diagnosis.procedures, vec![line(Tone::Faint, "")]);
+    if procedures.is_empty() {
+        lines.push(line(Tone::Strong, without_procedure(diagnosis)));
+        let backup = script(&diagnosis.backup);
+        if verbose || lines.len() + 1 + backup.len() <= room {
+            lines.push(line(
+                Tone::Strong,
+                "back up all nodes before any start or change:",
+            ));
+            lines.extend(backup);
+        } else {
+            lines.push(line(
+                Tone::Strong,
+                "back up all nodes before any start or change: --procedure 0 prints the commands",
+            ));
+        }
+        return lines;
     }
-    writeln!(
-        console.out,
-        "\nwhat helps, as tried on copies; take one, the least destructive is first.\n{WHERE_TO_RUN}"
-    )?;
-    let most = if verbose { usize::MAX } else { MAX_REMEDIES };
-    for (remedy, instructions) in report.remedies.iter().take(most) {
-        let (tone, cost) = cost(remedy);
-        let outcome = console.paint(
-            tone,
-            &visible(&format!("{}; {cost}", leaders(&remedy.trial))),
-        );
-        let condition = remedy.way.only_if.as_ref();
-        let condition = condition.map_or_else(String::new, |what| format!("only if {what}: "));
-        writeln!(
-            console.out,
-            "  * {}{}\n    {outcome}",
-            visible(&condition),
-            visible(&remedy.way.words)
-        )?;
-        script(console, instructions)?;
+    lines.push(line(
+        Tone::Strong,
+        "recovery procedures, as tried on copies; take one, the least destructive is first:",
+    ));
+    let shown = if verbose {
+        procedures.len()
+    } else {
+        MAX_PROCEDURES.min(procedures.len())
+    };
+    for (number, procedure) in (1..).zip(&procedures[..shown]) {
+        lines.push(line(
+            Tone::Strong,
+            format!("  {number}. {}", title(procedure)),
+        ));
+        lines.push(line(
+            tone(procedure),
+            format!("     {}", visible(&procedure.outcome())),
+        ));
+        if verbose {
+            lines.extend(script(&procedure.commands));
+        }
     }
-    hidden(console, report.remedies.len(), most, "recovery procedures")
+    if !verbose {
+        let rest = (shown < procedures.len())
+            .then(|| format!("; --verbose shows all {}", procedures.len()));
+        lines.push(line(
+            Tone::Faint,
+            format!(
+                "--procedure N prints the commands{}",
+                rest.unwrap_or_default()
+            ),
+        ));
+    }
+    lines
+}
+
+fn without_procedure(diagnosis: &Diagnosis) -> String {
+    let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
+    let is_given = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
+    let hint = if verdict.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
+        return "the search for a recovery procedure was interrupted".to_owned();
+    } else if diagnosis
+        .findings
+        .iter()
+        .any(|one| one.cause == Cause::Configuration)
+        || verdict.has(|kind| matches!(kind, ProblemKind::EntryPoint(..)))
+    {
+        ": change the configuration as said above, and diagnose again"
+    } else if !facts
+        .iter()
+        .all(|facts| facts.voter_ids().iter().all(is_given))
+    {
+        ": give the other voters too"
+    } else if verdict.has(|kind| matches!(kind, ProblemKind::Loss { .. } | ProblemKind::Damage(_)))
+    {
+        ": look for a whole __cluster_metadata-0 in a backup, or on a node that is not given"
+    } else {
+        ""
+    };
+    format!("no safe recovery procedure is known{hint}")
+}
+
+fn title(procedure: &Procedure) -> String {
+    let condition = procedure
+        .only_if
+        .as_ref()
+        .map(|what| format!("only if {what}: "));
+    visible(&(condition.unwrap_or_default() + &procedure.title)).into_owned()
+}
+
+fn tone(procedure: &Procedure) -> Tone {
+    if procedure.trial.has_losses() {
+        Tone::Bad
+    } else if procedure.only_if.is_some() || procedure.trial.messages.unchecked > 0 {
+        Tone::Warning
+    } else {
+        Tone::Good
+    }
+}
+
+pub(super) fn print_procedure(
+    console: &mut Console,
+    diagnosis: &Diagnosis,
+    number: usize,
+) -> Result<(), CommandError> {
+    let lines = match number.checked_sub(1).map(|at| diagnosis.procedures.get(at)) {
+        None => script(&diagnosis.backup),
+        Some(Some(procedure)) => {
+            let mut lines = vec![
+                line(Tone::Faint, format!("# {}", title(procedure))),
+                line(
+                    tone(procedure),
+                    format!("# {}", visible(&procedure.outcome())),
+                ),
+            ];
+            let assumed = diagnosis.verdict.assumptions();
+            lines.extend(assumed.map(|one| {
+                line(
+                    Tone::Warning,
+                    format!("# It is assumed that {}.", visible(&one.to_string())),
+                )
+            }));
+            lines.extend(script(&procedure.commands));
+            lines
+        }
+        Some(None) => {
+            let error = terminal::Diagnosis::new(format!("there is no procedure {number}"))
+                .at("--procedure");
+            let error = error.found(counted(diagnosis.procedures.len() as u64, "procedure"));
+            return Err(error
+                .advice("without this option, diagnose lists them; 0 is the backup alone")
+                .into());
+        }
+    };
+    Ok(lines
+        .iter()
+        .try_for_each(|one| text::painted(console, "", one))?)
 }
 
 /// Everything but the commands is a comment of the shell.
-fn script(console: &mut Console, instructions: &[Instruction]) -> io::Result<()> {
+fn script(instructions: &[Instruction]) -> Vec<SummaryLine> {
     let is_same = |a: &Instruction, b: &Instruction| {
         a.text == b.text && (a.node == b.node || a.shell.is_none())
     };
+    let mut lines = vec![line(Tone::Faint, WHERE_TO_RUN)];
     for group in instructions.chunk_by(is_same) {
         let mut nodes: Vec<_> = group.iter().filter_map(|one| one.node).collect();
         nodes.dedup();
         let place = nodes
             .first()
             .map(|_| format!("on {}: ", words::nodes(&nodes)));
-        writeln!(
-            console.out,
-            "      # {}{}",
-            place.unwrap_or_default(),
-            visible(&group[0].text)
-        )?;
-        for shell in group.iter().filter_map(|one| one.shell.as_ref()) {
-            writeln!(
-                console.out,
-                "      {}",
-                console.paint(Tone::Strong, &visible(shell))
-            )?;
-        }
+        lines.push(line(
+            Tone::Faint,
+            format!("# {}{}", place.unwrap_or_default(), visible(&group[0].text)),
+        ));
+        let commands = group.iter().filter_map(|one| one.shell.as_ref());
+        lines.extend(commands.map(|shell| line(Tone::Strong, visible(shell))));
     }
-    Ok(())
+    lines
 }
 
-fn hidden(console: &mut Console, all: usize, shown: usize, what: &str) -> io::Result<()> {
-    match all.checked_sub(shown) {
-        None | Some(0) => Ok(()),
-        Some(rest) => writeln!(console.out, "  {rest} more {what} with --verbose"),
+fn nodes(console: &mut Console, diagnosis: &Diagnosis) -> io::Result<()> {
+    writeln!(console.out)?;
+    diagnosis
+        .facts
+        .iter()
+        .try_for_each(|facts| node(console, facts))?;
+    if diagnosis.facts.len() == 1 || diagnosis.facts.iter().all(|facts| facts.log.1 == 0) {
+        return Ok(());
     }
+    let held = match diagnosis.majority_end() {
+        0 => "no offset".to_owned(),
+        1 => "offset 0".to_owned(),
+        end => format!("offsets 0 to {}", end - 1),
+    };
+    writeln!(
+        console.out,
+        "known to be held by a majority of the voters: {held}"
+    )
 }
 
-/// A node in a line, with its ids where they tell something.
-fn node(console: &mut Console, facts: &NodeFacts, ids: bool, verbose: bool) -> io::Result<()> {
+fn node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
     let mut parts = vec![match (facts.log, facts.last_epoch) {
         ((_, 0), _) | (_, None) => "log empty".to_owned(),
         ((start, end), Some(epoch)) => {
@@ -262,15 +311,15 @@ fn node(console: &mut Console, facts: &NodeFacts, ids: bool, verbose: bool) -> i
     if let Some((key, epoch)) = &facts.vote {
         parts.push(format!("voted for {} in epoch {epoch}", key.id));
     }
-    if let Some(id) = facts.cluster_id.as_ref().filter(|_| ids) {
+    if let Some(id) = &facts.cluster_id {
         parts.push(format!("cluster {}", visible(id)));
     }
-    if let Some(id) = facts.directory_id.filter(|_| ids) {
+    if let Some(id) = facts.directory_id {
         parts.push(format!("directory {id}"));
     }
     let name = console.paint(Tone::Strong, &format!("node {}", facts.node));
     writeln!(console.out, "{name}: {}", parts.join("; "))?;
-    for (place, why) in facts.damage.iter().filter(|_| verbose) {
+    for (place, why) in &facts.damage {
         writeln!(
             console.out,
             "  {}: {}",

@@ -11,6 +11,8 @@ use crate::log_args::LogArgs;
 use crate::release_args::QuirkArgs;
 use campaign::jobs::MAX_JOBS;
 use files::given::NodesArgs;
+use rehearse::diagnose::Assumption;
+use rehearse::verdict;
 
 /// So many seeds are tried at most.
 const MAX_SEEDS: u64 = 10_000;
@@ -53,6 +55,9 @@ pub struct CopiesArgs {
     /// The directories were copied from running nodes at different moments: shorter logs catch up with the longest first
     #[arg(long)]
     pub live_copies: bool,
+    /// Confirm the assumptions of this kind that the verdict names
+    #[arg(long, value_name = "KIND", value_parser = clap::builder::PossibleValuesParser::new(Assumption::NAMES))]
+    pub assume: Vec<String>,
     /// How many runs happen at once; as many as there are processors, unless given
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
@@ -188,6 +193,21 @@ pub enum Requirement {
     Healthy,
     /// No partition is ever offline or below min.insync.replicas
     Available,
+    /// The same as no-loss, and the messages of every partition were checked
+    Messages,
+}
+
+impl From<Requirement> for verdict::Requirement {
+    fn from(requirement: Requirement) -> Self {
+        match requirement {
+            Requirement::Active => Self::Active,
+            Requirement::NoLoss => Self::NoLoss,
+            Requirement::WayBack => Self::Rollback,
+            Requirement::Healthy => Self::Healthy,
+            Requirement::Available => Self::Available,
+            Requirement::Messages => Self::Messages,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::io;
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
 use super::summary::Summary;
-use super::verdict::Status;
+use rehearse::verdict::Status;
 use terminal::Console;
 
 /// Prints the report as XML.

@@ -5,16 +5,20 @@ use std::collections::BTreeMap;
 use engine::describe::visible;
 use records::NodeId;
 
-use config::ProcessRole;
 use rehearse::diagnose::gathered;
 use rehearse::{Ending, PhaseOutcome, PhaseVerdict, Rehearsal, Timings};
 
+use super::given::Given;
 use super::timings::Runs;
-use super::verdict::{Given, Kind, Problem, Status, Verdict, named_brokers};
 use super::words;
 use files::given::standing::StandingFile;
 use files::given::subject::Subject;
+use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, unit};
 use terminal::console::Tone;
+
+/// Printed once below all counts.
+pub(in crate::command) const COUNTS_NOTE: &str =
+    "counts are possibilities, not probabilities: real timing differs";
 
 /// So many damaged files are listed on the first screen.
 const MAX_DAMAGED_FILES: usize = 8;
@@ -51,7 +55,15 @@ pub(super) struct PhaseSummary {
     pub(super) failure: Option<String>,
 }
 
-fn line(tone: Tone, text: impl Into<String>) -> SummaryLine {
+pub(in crate::command) fn tone(status: Status) -> Tone {
+    match status {
+        Status::Passed => Tone::Good,
+        Status::Warning | Status::Incomplete => Tone::Warning,
+        _ => Tone::Bad,
+    }
+}
+
+pub(in crate::command) fn line(tone: Tone, text: impl Into<String>) -> SummaryLine {
     SummaryLine {
         tone,
         text: text.into(),
@@ -64,7 +76,7 @@ impl Summary {
         let timings = verdict.timings;
         let phases = (0..timings.active.len()).map(|at| PhaseSummary::of(verdict, runs, at));
         let mut details = details(verdict);
-        let found = given.inventory.differences().into_iter();
+        let found = given.inputs.inventory().differences().into_iter();
         let found = found.filter(|_| !given.is_live || !verdict.is_lossless());
         details.extend(found.map(|text| line(Tone::Warning, format!("before the start, {text}"))));
         if verdict.is_lossless() {
@@ -73,7 +85,7 @@ impl Summary {
         details.extend(notes(verdict));
         Summary {
             status: verdict.status(),
-            headline: line(verdict.status().tone(), visible(&verdict.headline())),
+            headline: line(tone(verdict.status()), visible(&verdict.headline())),
             details,
             not_checked: not_checked(verdict),
             phases: phases.collect(),
@@ -87,7 +99,7 @@ impl Summary {
         let status = match self.status {
             Status::Passed => viewer::Status::Passed,
             Status::Warning | Status::Incomplete => viewer::Status::Warning,
-            Status::Unhealthy | Status::Failed => viewer::Status::Failed,
+            _ => viewer::Status::Failed,
         };
         let phases = (1..).zip(&self.phases).flat_map(|(number, phase)| {
             let lines = phase.lines.iter().map(|line| format!("   {}", line.text));
@@ -108,33 +120,46 @@ impl Summary {
                 details
                     .chain(phases)
                     .chain(advice)
-                    .chain([super::verdict::COUNTS_NOTE.to_owned()]),
+                    .chain([COUNTS_NOTE.to_owned()]),
             )
             .not_checked(self.not_checked.clone())
     }
 }
 
-fn lines_of(problem: &Problem) -> impl Iterator<Item = SummaryLine> {
-    let tone = match problem.kind.status() {
+pub(in crate::command) fn lines_of(problem: &Problem) -> impl Iterator<Item = SummaryLine> {
+    let color = match problem.kind.status() {
         Status::Passed => Tone::Faint,
-        status => status.tone(),
+        status => tone(status),
     };
     problem
         .kind
         .details()
         .into_iter()
-        .map(move |text| line(tone, visible(&text)))
+        .map(move |text| line(color, visible(&text)))
 }
 
-/// The lines below the headline. Where records are lost, that is why invariants do not hold, and their names are enough.
-pub(in crate::command) fn details(verdict: &Verdict) -> Vec<SummaryLine> {
-    let has_loss = verdict.has(|kind| matches!(kind, Kind::Loss { .. }));
-    let (mut lines, mut violated, mut damaged) = (Vec::new(), Vec::new(), 0);
-    for problem in verdict.problems.iter().filter(|one| one.kind.is_on_top()) {
-        damaged += usize::from(matches!(problem.kind, Kind::Damage(_)));
+/// The lines below the headline: the faults, then what follows from them. A broken guarantee is shown only if nothing explains it.
+fn details(verdict: &Verdict) -> Vec<SummaryLine> {
+    let is_fault =
+        |kind: &ProblemKind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::Irregularity(_));
+    let is_explained = verdict.has(|kind| kind.is_loss() || matches!(kind, ProblemKind::Fault(_)));
+    let mut problems: Vec<&Problem> = verdict
+        .problems
+        .iter()
+        .filter(|one| one.kind.is_on_top())
+        .collect();
+    problems.sort_by_key(|one| !is_fault(&one.kind));
+    let (mut lines, mut damaged) = (Vec::new(), 0);
+    for problem in problems {
+        damaged += usize::from(matches!(problem.kind, ProblemKind::Damage(_)));
         match &problem.kind {
-            Kind::Violation(violation) if has_loss => violated.push(violation.id),
-            Kind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
+            ProblemKind::Violation(_) if is_explained => {}
+            ProblemKind::Violation(violation) => {
+                lines.push(line(Tone::Bad, visible(&violation.what)))
+            }
+            ProblemKind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
+            kind if is_fault(kind) => lines
+                .extend(lines_of(problem).map(|one| line(one.tone, format!("why: {}", one.text)))),
             _ => lines.extend(lines_of(problem)),
         }
     }
@@ -142,12 +167,6 @@ pub(in crate::command) fn details(verdict: &Verdict) -> Vec<SummaryLine> {
         lines.push(line(
             Tone::Bad,
             format!("{damaged} files are damaged in all; --json lists them"),
-        ));
-    }
-    if !violated.is_empty() {
-        lines.push(line(
-            Tone::Faint,
-            format!("so these invariants do not hold: {}", violated.join(", ")),
         ));
     }
     lines
@@ -228,10 +247,21 @@ impl PhaseSummary {
                 .filter(|one| !one.kind.is_on_top())
                 .flat_map(lines_of),
         );
-        if at > 0 && problems().any(|one| matches!(one.kind, Kind::Loss { .. })) {
-            lines.push(line(Tone::Bad, "this step loses metadata: see above"));
+        if at > 0 && problems().any(|one| one.kind.is_loss()) {
+            lines.push(line(Tone::Bad, "this step loses data: see above"));
         }
-        lines.extend(ways_back(&runs.first.phases[at]));
+        // The runs keep the directories that a new container would not have.
+        if !verdict.has(|kind| {
+            matches!(
+                kind,
+                ProblemKind::NoVolume {
+                    is_replaced: true,
+                    ..
+                }
+            )
+        }) {
+            lines.extend(ways_back(&runs.first.phases[at]));
+        }
         let failure = problems().find(|one| one.kind.status() >= Status::Unhealthy);
         let implied = timings.endings.iter().find_map(|ending| {
             let audit = &ending.example.phases[at].audit;
@@ -323,7 +353,7 @@ fn ways_back(phase: &PhaseOutcome) -> Vec<SummaryLine> {
 
 /// `node 2 is active`, or who is active how often, the most frequent first.
 fn who(active: &BTreeMap<Option<NodeId>, usize>, timings: &Timings) -> String {
-    let (all, unit) = (timings.count(), words::unit(timings));
+    let (all, unit) = (timings.count(), unit(timings));
     let name = |id: Option<NodeId>| match id {
         Some(id) => format!("node {id}"),
         None => "no controller".to_owned(),
@@ -384,23 +414,11 @@ fn how(run: &Rehearsal) -> &'static str {
 fn advice(verdict: &Verdict) -> Vec<String> {
     let mut advice = Vec::new();
     let is_harm = |one: &&Problem| {
-        matches!(one.kind, Kind::Loss { .. } | Kind::Damage(_))
-            && one.kind.status() == Status::Failed
+        one.kind.is_loss()
+            || matches!(one.kind, ProblemKind::Damage(_)) && one.kind.status() == Status::Failed
     };
-    // `diagnose` leaves out the nodes that are only brokers.
-    let is_controller = |id: &NodeId| {
-        verdict.plan.nodes.iter().any(|node| {
-            node.config.node_id() == *id && node.config.server().has_role(ProcessRole::Controller)
-        })
-    };
-    let is_of_quorum = |kind: &Kind| match kind {
-        Kind::BrokersDown(_) => false,
-        Kind::NodesDown(ids) => ids.iter().any(is_controller),
-        _ => true,
-    };
-    let is_sick = |one: &Problem| {
-        one.step == Some(0) && one.kind.status() == Status::Unhealthy && is_of_quorum(&one.kind)
-    };
+    let is_sick =
+        |one: &Problem| one.step.unwrap_or(0) == 0 && one.kind.status() == Status::Unhealthy;
     match verdict.problems.iter().filter(is_harm).map(|one| one.step.unwrap_or(0)).min() {
         Some(0) => advice.push("copy every node's directories before any start; `kraftsim diagnose` looks for a recovery procedure".to_owned()),
         Some(at) => advice.push(format!("do not take step {} unless you can do without what it loses; copy every node's directories before it", at + 1)),
@@ -410,7 +428,7 @@ fn advice(verdict: &Verdict) -> Vec<String> {
     let barred = verdict
         .problems
         .iter()
-        .find(|one| matches!(one.kind, Kind::NoRollback(_)));
+        .find(|one| matches!(one.kind, ProblemKind::NoRollback(_)));
     if let Some(at) = barred.and_then(|one| one.step) {
         advice.push(format!(
             "copy every node's directories before step {}: there is no other way back from it",

@@ -103,14 +103,6 @@ impl<'a> Runner<'a> {
         self.run(&[(plan, keys.collect())], None)
     }
 
-    /// Runs a recovery procedure under `count` seeds; `None` after Ctrl-C, because a part of them does not show that it works.
-    pub(in crate::command) fn trial(&self, plan: &Plan, count: u64) -> Option<Timings> {
-        self.bar.inc_length(count);
-        let mut timings = Timings::default();
-        self.fold(plan, &first_seeds(plan, count), &mut timings);
-        (!self.jobs.interrupted()).then_some(timings)
-    }
-
     /// The very first run happens on this thread, whose log may be heard, and tries the rollbacks.
     fn run(&self, groups: &[(&Plan, Vec<RunKey>)], max_records: Option<u64>) -> Option<Runs> {
         self.bar
@@ -178,6 +170,19 @@ impl<'a> Runner<'a> {
         } else {
             won
         }
+    }
+}
+
+impl rehearse::recovery::Runner for Runner<'_> {
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings> {
+        self.bar.inc_length(count);
+        let mut timings = Timings::default();
+        for portion in Vec::from_iter(0..count).chunks(self.jobs.count()) {
+            let runs = self.jobs.each(portion.to_vec(), run);
+            runs.into_iter().flatten().for_each(|run| timings.add(run));
+            self.bar.inc(portion.len() as u64);
+        }
+        (!self.jobs.interrupted()).then_some(timings)
     }
 }
 

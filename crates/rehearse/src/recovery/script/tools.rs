@@ -2,22 +2,25 @@
 
 use records::NodeId;
 use records::feature::METADATA_VERSION;
-use rehearse::diagnose::new_directory_id;
-use rehearse::{Step, level_name};
 use scenario::action::{Format, FormatVoters};
 
-use super::{Action, Script, operand, quoted};
+use super::{Action, Script, Syntax, operand, quoted};
+use crate::diagnose::voter_directory;
+use crate::{Step, level_name};
 
 /// The shell refuses the command until the operator has set the variable.
 pub(super) const CLUSTER_ID_VARIABLE: &str =
     "\"${CLUSTER_ID:?set it to the cluster.id of a broker}\"";
+const BROKER_VARIABLE: &str = "\"${BOOTSTRAP_SERVER:?set it to a running broker}\"";
 const PROPERTIES_VARIABLE: &str =
     "\"${SERVER_PROPERTIES:?set it to the file that Kafka starts with}\"";
 
 impl Script<'_> {
     fn properties(&self, id: NodeId) -> String {
-        let setting = self.subject(id).map(|subject| subject.setting("node.id"));
-        let file = setting.filter(files::given::Setting::is_property);
+        let file = self
+            .deployment
+            .setting(id, "node.id")
+            .filter(|one| one.syntax != Syntax::Other);
         file.map_or_else(
             || PROPERTIES_VARIABLE.to_owned(),
             |setting| operand(&setting.file),
@@ -50,17 +53,7 @@ impl Script<'_> {
         );
         words.extend(format.voters.map(|voters| match voters {
             FormatVoters::Standalone => "--standalone".to_owned(),
-            FormatVoters::NoInitialControllers => "--no-initial-controllers".to_owned(),
-            FormatVoters::InitialControllers => {
-                let each = self
-                    .started()
-                    .into_iter()
-                    .map(|id| format!("{id}@{}:{}", self.address(id), new_directory_id(id)));
-                format!(
-                    "--initial-controllers {}",
-                    quoted(&each.collect::<Vec<_>>().join(","))
-                )
-            }
+            _ => "--no-initial-controllers".to_owned(),
         }));
         self.add(
             Some(id),
@@ -72,7 +65,8 @@ impl Script<'_> {
 
     /// A request to the running quorum.
     pub(super) fn request(&mut self, step: &Step) {
-        let started = self.started();
+        let mut started: Vec<NodeId> = self.releases.keys().copied().collect();
+        started.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
         let addresses: Vec<String> = started.iter().map(|id| self.address(*id)).collect();
         let to = format!("--bootstrap-controller {}", quoted(&addresses.join(",")));
         let (node, shell) = match step {
@@ -97,7 +91,7 @@ impl Script<'_> {
                 )),
             ),
             Step::RemoveVoter(id) => {
-                let directory = rehearse::diagnose::voter_directory(self.facts, *id);
+                let directory = voter_directory(self.facts, *id);
                 let remove = |directory| {
                     format!(
                         "kafka-metadata-quorum.sh {to} remove-controller --controller-id {id} --controller-directory-id={directory}"
@@ -108,13 +102,56 @@ impl Script<'_> {
             _ => (started[0], None),
         };
         self.add(Some(node), Action::Admin, step.to_string(), shell);
-        if matches!(step, Step::UpdateFeature { feature, .. } if feature == METADATA_VERSION) {
-            self.add(
-                None,
-                Action::Wait,
-                "wait until each node has a new checkpoint",
-                None,
-            );
-        }
     }
+
+    /// The tool finds the controller through a broker, so it runs on the host of one that serves.
+    pub(super) fn elect(&mut self, partitions: &[(String, i32)]) {
+        let broker = self
+            .serving
+            .iter()
+            .copied()
+            .find(|id| self.releases.contains_key(id));
+        let address = broker.and_then(|id| client_address(&self.server(id)));
+        let address = address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address));
+        // A legal topic name needs no escaping in JSON.
+        let each = partitions
+            .iter()
+            .map(|(topic, number)| format!(r#"{{"topic":{topic:?},"partition":{number}}}"#));
+        let list = quoted(&format!(
+            r#"{{"partitions":[{}]}}"#,
+            each.collect::<Vec<_>>().join(",")
+        ));
+        let file = format!("elect-{:08x}-{}.json", self.tag, self.instructions.len());
+        let shell = format!(
+            "printf '%s\\n' {list} > {file} && kafka-leader-election.sh --bootstrap-server {address} --election-type unclean --path-to-json-file {file}"
+        );
+        let node = broker.or(self.releases.keys().next().copied());
+        self.add(
+            node,
+            Action::Admin,
+            "elect a running replica where a partition has no leader",
+            Some(shell),
+        );
+    }
+}
+
+/// The first listener of a broker that needs no credentials, or else its first.
+fn client_address(server: &config::ServerConfig) -> Option<String> {
+    let all = server
+        .advertised_listeners
+        .as_ref()
+        .unwrap_or(&server.listeners)
+        .iter();
+    let all = all.filter(|listener| !server.controller_listener_names.contains(&listener.name));
+    let listener = all.min_by_key(|listener| listener.security_protocol != "PLAINTEXT")?;
+    Some(
+        match listener
+            .host
+            .as_deref()
+            .filter(|_| !listener.binds_everywhere())
+        {
+            Some(host) if host.contains(':') => format!("[{host}]:{}", listener.port),
+            host => format!("{}:{}", host.unwrap_or("localhost"), listener.port),
+        },
+    )
 }

@@ -5,12 +5,11 @@ use disk::{Disk, path};
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
 use raft_log::{legacy, quorum_state};
 use records::NodeId;
-use rehearse::diagnose::{CreatedNode, UNKNOWN_CLUSTER_ID};
 
 use super::tools::CLUSTER_ID_VARIABLE;
-use super::{Action, Script, operand, quoted};
-use files::config_file::read_named;
-use files::given::Subject;
+use super::{Action, Script, Setting, Syntax, operand, quoted};
+use crate::diagnose::{CreatedNode, UNKNOWN_CLUSTER_ID};
+use crate::recovery::step::BackupScope;
 
 impl Script<'_> {
     /// It must lie outside the log directories: a broker does not start with an unknown folder in one.
@@ -19,18 +18,21 @@ impl Script<'_> {
     }
 
     fn on_host(&self, id: NodeId, path: &str) -> String {
-        operand(
-            self.subject(id)
-                .map_or_else(|| path.to_owned(), |subject| subject.host_path(path)),
-        )
+        operand(self.deployment.host_path(id, path))
     }
 
     fn exists(&self, id: NodeId, path: &str) -> bool {
-        let changed = [path, path::parent(path)]
-            .into_iter()
-            .find_map(|path| self.changed.get(&(id, path.to_owned())));
-        changed.copied().unwrap_or_else(|| {
-            let disk = self.subject(id).map(|subject| &subject.loaded.disk);
+        let changed = |path: &str| self.changed.get(&(id, path.to_owned())).copied();
+        // A directory that was created is empty, but a log that was unpacked has all its files.
+        let parent = path::parent(path);
+        let of_parent = changed(parent).filter(|exists| !exists || path::file_name(parent) == LOG);
+        changed(path).or(of_parent).unwrap_or_else(|| {
+            let is_real = self
+                .inputs
+                .nodes
+                .get(&id)
+                .is_none_or(|node| !node.is_formatted_in_memory);
+            let disk = self.given(id).filter(|_| is_real).map(|node| &node.disk);
             disk.is_some_and(|disk| disk.look(path).is_some() || disk.clone().list(path).is_ok())
         })
     }
@@ -39,16 +41,24 @@ impl Script<'_> {
         self.add(Some(id), Action::Edit, text, Some(shell));
     }
 
-    /// If metadata is lost, a broker gives up the partitions that it does not know, so they are copied too.
-    pub(super) fn back_up(&mut self, subject: &Subject, with_partitions: bool) {
-        let (id, backup) = (subject.node(), self.backup(subject.node()));
-        let config = operand(&subject.setting("node.id").file);
-        let mut commands = vec![format!("mkdir -m 700 {backup} && cp -p {config} {backup}/")];
-        let dirs = [
-            subject.server().all_directories(),
-            subject.other_directories.clone(),
-        ]
-        .concat();
+    pub(super) fn back_up(&mut self, id: NodeId, scope: BackupScope) {
+        let (backup, with_partitions) = (self.backup(id), scope == BackupScope::WholeDirectories);
+        let config = self.deployment.setting(id, "node.id");
+        let config = config.map(|setting| format!(" && cp -p {} {backup}/", operand(setting.file)));
+        let mut commands = vec![format!(
+            "mkdir -m 700 {backup}{}",
+            config.unwrap_or_default()
+        )];
+        let mut dirs = self
+            .given(id)
+            .map_or(Vec::new(), |node| node.config.server().all_directories());
+        dirs.extend(
+            self.inputs
+                .nodes
+                .get(&id)
+                .into_iter()
+                .flat_map(|node| node.other_directories.clone()),
+        );
         for (number, dir) in (1..).zip(&dirs) {
             let files = [META, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
             let files = files.iter().filter(|file| self.exists(id, file));
@@ -80,16 +90,18 @@ impl Script<'_> {
     }
 
     pub(super) fn set(&mut self, id: NodeId, key: &str, value: Option<&str>) {
-        let Some(setting) = self.subject(id).map(|subject| subject.setting(key)) else {
-            return;
-        };
+        let setting = self.deployment.setting(id, key);
+        let (name, place) = setting
+            .as_ref()
+            .map_or((key, key), |one| (&one.name, &one.words));
         let text = match value {
-            Some(value) => format!("set {} ({setting})", setting.assignment(value)),
-            None => format!("remove {setting}"),
+            Some(value) if setting.is_none() => format!("set {name}={value}"),
+            Some(value) => format!("set {name}={value} ({place})"),
+            None => format!("remove {place}"),
         };
         let shell = setting
-            .is_property()
-            .then(|| set_property(&setting.file, key, value));
+            .filter(|one| one.syntax != Syntax::Other)
+            .map(|one| set_property(&one, key, value));
         self.add(Some(id), Action::Edit, text, shell);
     }
 
@@ -124,8 +136,17 @@ impl Script<'_> {
         }
     }
 
+    fn create_dir(&mut self, id: NodeId, dir: &str) {
+        if !self.exists(id, dir) {
+            let shell = format!("mkdir -p {}", self.on_host(id, dir));
+            self.edit(id, "create the directory".to_owned(), shell);
+            self.changed.insert((id, dir.to_owned()), true);
+        }
+    }
+
     pub(super) fn put(&mut self, id: NodeId, file: &str, content: &[u8]) {
         self.move_aside(id, file);
+        self.create_dir(id, path::parent(file));
         let content = String::from_utf8_lossy(content);
         let lines = content.lines().filter(|line| !line.starts_with('#'));
         let lines = lines.map(|line| match line.split_once('=') {
@@ -162,6 +183,7 @@ impl Script<'_> {
         let folder = path::join(&target, LOG);
         let has_votes = self.exists(to, &path::join(&folder, votes));
         let aside = self.move_aside(to, &folder);
+        self.create_dir(to, &target);
         let shell = format!("tar -xf {archive} -C {}", self.on_host(to, &target));
         self.edit(to, "unpack the metadata log".to_owned(), shell);
         if let Some(aside) = aside.filter(|_| has_votes) {
@@ -186,23 +208,15 @@ impl Script<'_> {
         );
         self.add(Some(*node), Action::Edit, text, None);
         let dir = self.server(*node).metadata_log_dir;
-        self.edit(
-            *node,
-            "create the directory".to_owned(),
-            format!("mkdir -p {}", operand(&dir)),
-        );
+        self.stopped.insert(*node);
         let meta = MetaProperties::v1(&created.cluster_id, *node, created.directory);
         self.put(*node, &path::join(&dir, META), &meta.to_bytes(""));
     }
 }
 
 /// Removes every line of a property, and appends the new one. `-i` with a suffix is the form that GNU and BSD sed share.
-fn set_property(file: &str, key: &str, value: Option<&str>) -> String {
-    let content = read_named(file).unwrap_or_default();
-    let continues = content
-        .windows(2)
-        .any(|pair| matches!(pair, [b'\\', b'\n' | b'\r']));
-    let join = if continues {
+fn set_property(setting: &Setting, key: &str, value: Option<&str>) -> String {
+    let join = if setting.syntax == Syntax::PropertiesWithContinuations {
         r" -e :a -e '/^[^#!]*\\[[:cntrl:]]\{0,1\}$/{N;ba' -e '}'"
     } else {
         ""
@@ -213,7 +227,7 @@ fn set_property(file: &str, key: &str, value: Option<&str>) -> String {
             ".",
         )
         .replace('.', "[.]");
-    let file = operand(file);
+    let file = operand(&setting.file);
     // `sed -i` would replace a symbolic link, or a file that is mounted into a container.
     let remove = format!(
         "cp -p {file} {file}.bak && sed{join} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}.bak > {file}"

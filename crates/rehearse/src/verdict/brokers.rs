@@ -1,16 +1,16 @@
 //! The problems of brokers and partitions, in words.
 
+use crate::{Availability, OldBroker, level_name, sequence};
 use records::NodeId;
-use rehearse::{Availability, OldBroker, level_name, sequence};
 
 /// Partitions that clients cannot fully use.
-#[derive(PartialEq)]
-pub(in crate::command) struct Unavailable {
+#[derive(Clone, Debug, PartialEq)]
+pub struct Unavailable {
     pub(super) partitions: Availability,
     pub(super) when: When,
 }
 
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum When {
     /// While all nodes are down, as the user asked.
     Downtime,
@@ -58,7 +58,7 @@ impl Unavailable {
 }
 
 /// `broker 11`, `brokers 11, 12`
-pub(in crate::command) fn named(ids: &[NodeId]) -> String {
+pub fn named(ids: &[NodeId]) -> String {
     format!(
         "broker{} {}",
         if ids.len() == 1 { "" } else { "s" },

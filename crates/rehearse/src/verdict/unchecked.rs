@@ -3,19 +3,20 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use crate::{Messages, Step, Timings, sequence};
+use config::ServerConfig;
+use engine::describe::{counted, nodes};
 use records::NodeId;
-use rehearse::{Step, Timings, sequence};
 
-use super::super::words;
-use super::given::Given;
+use super::inputs::Inputs;
 
 /// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;
 
 /// A part of the real cluster that can fail although the simulation passes.
-pub(in crate::command) struct Unchecked {
-    /// Its kind in JSON.
-    pub(super) name: &'static str,
+#[derive(Clone, Debug)]
+pub struct Unchecked {
+    name: &'static str,
     what: String,
     /// Empty for a matter of the whole cluster.
     nodes: BTreeSet<NodeId>,
@@ -26,12 +27,23 @@ impl fmt::Display for Unchecked {
         f.write_str(&self.what)?;
         match self.nodes.iter().copied().collect::<Vec<_>>().as_slice() {
             [] => Ok(()),
-            nodes => write!(f, " ({})", words::nodes(nodes)),
+            ids => write!(f, " ({})", nodes(ids)),
         }
     }
 }
 
-pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
+impl Unchecked {
+    /// Its kind in `--json`.
+    pub fn name(&self) -> &'static str {
+        self.name
+    }
+}
+
+fn servers(given: &Inputs) -> impl Iterator<Item = &ServerConfig> {
+    given.plans[0].nodes.iter().map(|node| node.config.server())
+}
+
+pub(super) fn all(given: &Inputs, timings: &Timings, messages: &Messages) -> Vec<Unchecked> {
     let mut all: Vec<Unchecked> = Vec::new();
     let mut add = |name: &'static str, what: String, node: Option<NodeId>| match all
         .iter_mut()
@@ -61,12 +73,12 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
             add(one.name(), one.to_string(), Some(config.node_id()));
         }
     }
-    for subject in &given.subjects {
-        for one in &subject.not_checked {
-            add(one.name(), one.to_string(), Some(subject.node()));
+    for (id, node) in &given.nodes {
+        for (name, what) in &node.not_checked {
+            add(name, what.clone(), Some(*id));
         }
     }
-    let is_absent = |id: &NodeId| given.subjects.iter().all(|subject| subject.node() != *id);
+    let is_absent = |id: &NodeId| !given.has_node(*id);
     let phases = timings
         .endings
         .iter()
@@ -74,10 +86,7 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
     let voters = phases
         .flat_map(|phase| &phase.facts)
         .flat_map(|facts| facts.voters.clone());
-    let listed = given
-        .subjects
-        .iter()
-        .flat_map(|subject| &subject.server().quorum_voters);
+    let listed = servers(given).flat_map(|server| &server.quorum_voters);
     for id in voters.chain(listed.map(|(id, _)| *id)).filter(is_absent) {
         add(
             "voters-not-given",
@@ -86,6 +95,13 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
         );
     }
     add_brokers(given, &mut add);
+    if messages.unchecked > 0 {
+        let what = format!(
+            "the messages of {}: that needs a leader, and the segments and leader epochs of every replica",
+            counted(messages.unchecked as u64, "partition")
+        );
+        add("messages", what, None);
+    }
     for id in given.inventory.nodes_with_strays() {
         let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
         add("stray-partitions", what.to_owned(), Some(id));
@@ -96,7 +112,8 @@ pub(super) fn all(given: &Given, timings: &Timings) -> Vec<Unchecked> {
     }
     add(
         "environment",
-        "topic data, clients, DNS, firewalls, file permissions and the Java version".to_owned(),
+        "message contents, clients, DNS, firewalls, file permissions and the Java version"
+            .to_owned(),
         None,
     );
     all
@@ -120,20 +137,19 @@ fn of_brokers(brokers: &[NodeId]) -> Option<String> {
 }
 
 /// The simulation matches an address by its port if a listener has no host.
-fn with_other_voters(given: &Given) -> impl Iterator<Item = NodeId> {
-    let servers = || given.subjects.iter().map(files::given::Subject::server);
+fn with_other_voters(given: &Inputs) -> impl Iterator<Item = NodeId> {
     let is_listed = move |voter| {
-        servers().any(|server| {
+        servers(given).any(|server| {
             server.has_role(config::ProcessRole::Controller) && server.quorum_voters.contains(voter)
         })
     };
-    servers()
+    servers(given)
         .filter(move |server| !server.quorum_voters.iter().all(is_listed))
         .map(|server| server.node_id)
 }
 
-fn add_brokers(given: &Given, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
-    let is_absent = |id: &NodeId| given.subjects.iter().all(|subject| subject.node() != *id);
+fn add_brokers(given: &Inputs, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
+    let is_absent = |id: &NodeId| !given.has_node(*id);
     let brokers: Vec<NodeId> = given
         .inventory
         .brokers()
@@ -144,7 +160,9 @@ fn add_brokers(given: &Given, add: &mut impl FnMut(&'static str, String, Option<
         add("brokers", what, None);
     }
     let mut given_brokers = given.inventory.brokers();
-    given_brokers.retain(|id| !is_absent(id) && given.inventory.lacks_partitions(*id));
+    given_brokers.retain(|id| {
+        given.inventory.partitions.not_copied.contains(id) && given.inventory.lacks_partitions(*id)
+    });
     for id in given_brokers {
         let what = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
         add("no-partitions", what.to_owned(), Some(id));

@@ -1,0 +1,42 @@
+//! The user's files, as the commands of a procedure name them.
+
+use files::config_file::read_named;
+use files::given::Subject;
+use records::NodeId;
+use rehearse::recovery::{Deployment, Setting, Syntax};
+
+pub(super) struct Files<'a>(pub(super) &'a [Subject]);
+
+impl Files<'_> {
+    fn subject(&self, id: NodeId) -> Option<&Subject> {
+        self.0.iter().find(|subject| subject.node() == id)
+    }
+}
+
+impl Deployment for Files<'_> {
+    fn setting(&self, node: NodeId, key: &str) -> Option<Setting> {
+        let setting = self.subject(node)?.setting(key);
+        let content = || read_named(&setting.file).unwrap_or_default();
+        let syntax = if !setting.is_property() {
+            Syntax::Other
+        } else if content()
+            .windows(2)
+            .any(|pair| matches!(pair, [b'\\', b'\n' | b'\r']))
+        {
+            Syntax::PropertiesWithContinuations
+        } else {
+            Syntax::Properties
+        };
+        Some(Setting::new(
+            &setting.name,
+            &setting.file,
+            setting.to_string(),
+            syntax,
+        ))
+    }
+
+    fn host_path(&self, node: NodeId, path: &str) -> String {
+        self.subject(node)
+            .map_or_else(|| path.to_owned(), |subject| subject.host_path(path))
+    }
+}

@@ -1,0 +1,109 @@
+//! From the arguments and the user's files to the inputs of a verdict.
+
+use files::given::standing::StandingFile;
+use files::given::{EntryPointExit, NotChecked, Subject};
+use rehearse::diagnose::Cause;
+use rehearse::verdict::{EarlyExit, Inputs, NodeInput};
+use releases::Rules;
+use terminal::{CommandError, Console, Diagnosis};
+
+use super::args::CopiesArgs;
+use super::plan::plans;
+use super::steps::TypedStep;
+
+/// The input of a command, read once.
+pub(in crate::command) struct Given {
+    pub(in crate::command) subjects: Vec<Subject>,
+    pub(in crate::command) inputs: Inputs,
+    pub(super) is_live: bool,
+}
+
+impl Given {
+    /// Reads the nodes, and makes the plans of their first start and these steps.
+    pub(super) fn read(
+        copies: &CopiesArgs,
+        steps: &[TypedStep],
+        console: &mut Console,
+    ) -> Result<Self, CommandError> {
+        let releases = rules_named(copies, steps)?;
+        let mut subjects = copies.nodes.read(&releases, console)?;
+        let plans = plans(copies, steps, &mut subjects, &releases)?;
+        let nodes = subjects
+            .iter_mut()
+            .map(|one| (one.node(), node_input(one)))
+            .collect();
+        let mut inputs = if copies.live_copies {
+            Inputs::of_running(plans, nodes)
+        } else {
+            Inputs::of_stopped(plans, nodes)
+        };
+        copies.assume.iter().for_each(|name| inputs.confirm(name));
+        Ok(Given {
+            subjects,
+            inputs,
+            is_live: copies.live_copies,
+        })
+    }
+
+    pub(in crate::command) fn without_steps(
+        copies: &CopiesArgs,
+        console: &mut Console,
+    ) -> Result<Self, CommandError> {
+        Self::read(copies, &[], console)
+    }
+}
+
+fn node_input(subject: &mut Subject) -> NodeInput {
+    let mut node = NodeInput::default();
+    node.segments = std::mem::take(&mut subject.segments);
+    node.notes = [subject.notes.as_slice(), &subject.loaded.notes].concat();
+    for one in &subject.not_checked {
+        node.not_checked.push((one.name(), one.to_string()));
+        node.assumed
+            .extend(one.is_assumption().then(|| one.to_string()));
+        if let NotChecked::NoVolume { dir } = one {
+            node.without_volume.push(dir.clone());
+        }
+    }
+    node.exit = subject
+        .exit
+        .as_ref()
+        .map(|exit| EarlyExit::new(cause(exit), format!("{exit}; {}", exit.advice())));
+    node.is_container = subject.setting("node.id").service.is_some();
+    let found = subject
+        .found
+        .iter()
+        .filter(|file| StandingFile::is_meta_properties(file));
+    let files = subject.loaded.disk.files_in("");
+    let now =
+        files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
+    node.is_formatted_in_memory = now.count() > found.count() + subject.other_directories.len();
+    node.other_directories
+        .clone_from(&subject.other_directories);
+    node
+}
+
+fn cause(exit: &EntryPointExit) -> Cause {
+    match exit.name() {
+        "script-has-other-cluster-id" | "image-has-other-cluster-id" => Cause::OtherClusterId,
+        _ => Cause::Configuration,
+    }
+}
+
+/// The rules of every release that is named, in that order.
+fn rules_named(copies: &CopiesArgs, steps: &[TypedStep]) -> Result<Vec<Rules>, Diagnosis> {
+    let quirks = copies.quirks.quirks()?;
+    let later = steps.iter().flat_map(|step| match step {
+        TypedStep::Then(releases) | TypedStep::Roll(releases) => releases.0.as_slice(),
+        _ => &[],
+    });
+    let of_brokers = steps.iter().filter_map(|step| match step {
+        TypedStep::RollBrokers(release) => Some(*release),
+        _ => None,
+    });
+    let named = copies.on.iter().chain(later).map(|named| named.release);
+    let rules = named.chain(of_brokers).map(|release| quirks.rules(release));
+    rules
+        .collect::<Result<_, _>>()
+        .map_err(|error| Diagnosis::new(error.to_string()))
+}

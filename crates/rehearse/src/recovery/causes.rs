@@ -1,0 +1,108 @@
+//! Everything that is wrong with the nodes as they are, the root causes first.
+
+use std::collections::BTreeSet;
+
+use engine::describe::{counted, nodes};
+use records::NodeId;
+
+use super::search::findings_of;
+use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
+use crate::verdict::{Inputs, Status, Verdict};
+use crate::words::first_of;
+
+/// The findings, and whether all nodes have the same undamaged log.
+pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Finding>, bool) {
+    let (plan, inventory) = (verdict.plan, &inputs.inventory);
+    let exits = inputs.nodes.iter().filter_map(|(id, node)| {
+        let exit = node.exit.as_ref()?;
+        Some(Finding::of(
+            exit.cause,
+            *id,
+            &format!("exits before Kafka starts: {}", exit.text),
+        ))
+    });
+    let mut found: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
+    found.extend(findings_of(verdict.timings).cloned());
+    let before = diagnose::before_start(plan, inventory);
+    let logs_agree = before.is_empty() && inventory.differences().is_empty();
+    found.extend(before);
+    found.extend(inputs.check.warnings.clone());
+    // Without a leader no run shows a loss, but a procedure that brings one back can cause it.
+    if now.loses_metadata()
+        || (!logs_agree && verdict.status() >= Status::Unhealthy && !inventory.is_new_cluster())
+    {
+        found.extend(diagnose::causes_of_loss(plan, inventory));
+    }
+    found.extend(fenced_brokers(verdict, now));
+    found.extend(lost_messages(now, &found));
+    found.sort_by_key(|finding| {
+        matches!(
+            finding.cause,
+            Cause::TooFewVoters | Cause::ReplicaBehind | Cause::ReplicasGone
+        )
+    });
+    (found, logs_agree)
+}
+
+fn fenced_brokers(verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
+    let phases = verdict
+        .timings
+        .endings
+        .iter()
+        .map(|ending| &ending.example.phases[0]);
+    let fenced = phases
+        .filter(|_| now.always_leads())
+        .flat_map(|phase| &phase.audit.brokers.not_serving);
+    fenced
+        .map(|(id, why)| {
+            Finding::of(
+                Cause::BrokerExits,
+                *id,
+                &format!("serves no clients: its broker is {why}"),
+            )
+        })
+        .collect()
+}
+
+fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {
+    let (gone, held): (Vec<_>, Vec<_>) = now
+        .messages
+        .losses
+        .iter()
+        .partition(|loss| loss.held_by.is_empty());
+    let named = |losses: &[&crate::MessageLoss]| {
+        let mut names: Vec<String> = losses.iter().map(|loss| loss.partition.clone()).collect();
+        names.dedup();
+        format!(
+            "{} ({})",
+            counted(names.len() as u64, "partition"),
+            first_of(&names)
+        )
+    };
+    let mut findings = Vec::new();
+    let is_explained = known.iter().any(|one| {
+        matches!(
+            one.cause,
+            Cause::ReplicaBehind | Cause::PartitionWithoutTopicId
+        )
+    });
+    if !held.is_empty() && !is_explained {
+        let holders: BTreeSet<NodeId> = held.iter().flat_map(|loss| loss.held_by.clone()).collect();
+        let sentence = format!(
+            "the leaders of {} lack records that are on {}",
+            named(&held),
+            nodes(&Vec::from_iter(holders))
+        );
+        findings.push(
+            Finding::new(Cause::ReplicaBehind, sentence).ways([RecoveryProcedure::default()]),
+        );
+    }
+    if !gone.is_empty() {
+        let sentence = format!(
+            "the folders or segments of {} are missing on every replica",
+            named(&gone)
+        );
+        findings.push(Finding::new(Cause::ReplicasGone, sentence));
+    }
+    findings
+}

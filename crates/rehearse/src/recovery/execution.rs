@@ -1,0 +1,195 @@
+//! Executes the steps of a procedure in the simulator.
+
+use std::collections::BTreeMap;
+
+use config::ServerConfig;
+use determinism::Time;
+use engine::run::Run;
+use node::{Advertised, NodeConfig};
+use quorum_controller::request::ElectionKind;
+use raft_log::checkpoint::parse_name;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{ClientAction, MetadataRequest};
+
+use super::step::{Condition, ProcedureStep};
+use crate::facts::is_led;
+use crate::journey::Journey;
+use crate::plan::{Edit, Plan, StartOrder};
+use crate::quiet::time_to_register;
+
+/// An operator at work on a cluster.
+struct Execution<'a, 'b> {
+    journey: &'a mut Journey<'b>,
+    plan: &'b Plan,
+    /// The configuration file of each node.
+    lines: BTreeMap<NodeId, BTreeMap<String, String>>,
+    /// The plan's order is that of the first start.
+    order: StartOrder,
+    elected: Vec<(String, i32)>,
+    /// The end of each node's newest checkpoint at the last request.
+    checkpoints: BTreeMap<NodeId, i64>,
+}
+
+/// Starts the nodes that are `running` before the procedure, and takes the steps up to the first that fails. Returns whether none did.
+pub(super) fn execute(
+    journey: &mut Journey<'_>,
+    running: &[NodeId],
+    steps: &[ProcedureStep],
+) -> bool {
+    let plan = journey.plan;
+    if !running.is_empty() {
+        journey.start(running, &StartOrder::default());
+        journey.settle();
+    }
+    let lines = plan
+        .nodes
+        .iter()
+        .map(|node| (node.config.node_id(), node.config.server().lines.clone()));
+    let mut execution = Execution {
+        journey,
+        plan,
+        lines: lines.collect(),
+        order: plan.order.clone(),
+        elected: Vec::new(),
+        checkpoints: BTreeMap::new(),
+    };
+    steps.iter().all(|step| execution.take(step))
+}
+
+impl Execution<'_, '_> {
+    fn renumbered(&self, ids: &[NodeId]) -> Vec<NodeId> {
+        ids.iter().map(|id| self.plan.renumbered(*id)).collect()
+    }
+
+    fn take(&mut self, step: &ProcedureStep) -> bool {
+        match step {
+            ProcedureStep::Stop(ids) => self.journey.stop_brokers_first(&self.renumbered(ids)),
+            // The plan has the created nodes with their disks.
+            ProcedureStep::Backup(..) | ProcedureStep::Create(_) => {}
+            ProcedureStep::GiveUp(ids) => self.journey.given_up.extend(ids),
+            ProcedureStep::Edit(Edit::Set { node, key, value }) => {
+                let lines = self.lines.entry(*node).or_default();
+                match value {
+                    Some(value) => lines.insert(key.clone(), value.clone()),
+                    None => lines.remove(key),
+                };
+            }
+            ProcedureStep::Edit(edit) => self.journey.apply(edit),
+            ProcedureStep::Start(releases) => return self.start(releases).is_some(),
+            ProcedureStep::Wait(condition, ids) => {
+                return self.wait(*condition, &self.renumbered(ids));
+            }
+            ProcedureStep::Elect(partitions) => self.elect(partitions),
+            ProcedureStep::Request(step) => {
+                let run = self.journey.run();
+                self.checkpoints = self
+                    .journey
+                    .cluster
+                    .ids()
+                    .into_iter()
+                    .map(|id| (id, checkpoint_end(run, id)))
+                    .collect();
+                self.journey.request(step);
+                let is_granted = self.journey.run().is_granted();
+                self.journey.settle();
+                return is_granted;
+            }
+        }
+        true
+    }
+
+    /// `None` if a release refuses an edited configuration.
+    fn start(&mut self, releases: &BTreeMap<NodeId, Release>) -> Option<()> {
+        let mut ids = Vec::new();
+        for (given, release) in releases {
+            let (id, lines) = (self.plan.renumbered(*given), &self.lines[given]);
+            if self.journey.cluster.machine(id).config().server().lines != *lines {
+                let server =
+                    ServerConfig::parse(&self.plan.quirks.rules(*release).ok()?, lines.clone())
+                        .ok()?;
+                self.journey.configure(
+                    id,
+                    &NodeConfig::new(server).with_advertised(Advertised::AlsoMapped),
+                );
+            }
+            self.journey.cluster.director.next_runs(id, *release);
+            ids.push(id);
+        }
+        self.journey.start(&ids, &std::mem::take(&mut self.order));
+        Some(())
+    }
+
+    fn elect(&mut self, partitions: &[(String, i32)]) {
+        let mut open = partitions.to_vec();
+        open.retain(|partition| !has_leader(self.journey.run(), partition));
+        let mut requests = open.into_iter().map(|(topic, partition)| {
+            ClientAction::Metadata(MetadataRequest::ElectLeader {
+                topic,
+                partition,
+                kind: ElectionKind::Unclean,
+            })
+        });
+        if let Some(last) = requests.next_back() {
+            requests.for_each(|request| self.journey.cluster.act(request));
+            self.journey.ask(last);
+        }
+        self.elected.extend_from_slice(partitions);
+    }
+
+    fn wait(&mut self, condition: Condition, ids: &[NodeId]) -> bool {
+        let (elected, checkpoints) = (std::mem::take(&mut self.elected), &self.checkpoints);
+        let holds = |run: &Run| {
+            let Some(image) = run.active_node().map(node::Node::image) else {
+                return false;
+            };
+            let is_met = |id: &NodeId| match condition {
+                Condition::Leader => run
+                    .world()
+                    .machine(*id)
+                    .and_then(world::Machine::node)
+                    .is_some_and(|node| is_led(run.world(), node)),
+                Condition::Unfenced => run
+                    .brokers()
+                    .any(|broker| broker.id() == *id && run.why_fenced(broker).is_none()),
+                Condition::Fenced => image
+                    .cluster()
+                    .broker(*id)
+                    .is_none_or(|broker| broker.fenced),
+                Condition::Checkpoint => checkpoints
+                    .get(id)
+                    .is_some_and(|old| checkpoint_end(run, *id) > *old),
+                Condition::PartitionLeaders => true,
+            };
+            ids.iter().all(is_met) && elected.iter().all(|partition| has_leader(run, partition))
+        };
+        if matches!(condition, Condition::Leader | Condition::Unfenced) {
+            self.journey.settle();
+            return holds(self.journey.run());
+        }
+        let session = time_to_register(self.journey.run()).unwrap_or(Time::ZERO);
+        self.journey
+            .run_until(self.plan.phase_limit + session, holds)
+    }
+}
+
+fn has_leader(run: &Run, (topic, partition): &(String, i32)) -> bool {
+    let topic = run
+        .active_node()
+        .and_then(|node| node.image().topics().named(topic));
+    topic
+        .and_then(|topic| topic.partition(*partition))
+        .is_some_and(|record| record.leader >= 0)
+}
+
+fn checkpoint_end(run: &Run, id: NodeId) -> i64 {
+    let ends = run.world().machine(id).and_then(|machine| {
+        let folder = disk::path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
+        let files = machine.disk().files_in(&folder);
+        files
+            .filter_map(|file| Some(parse_name(file.name).ok()??.id.offset))
+            .max()
+    });
+    ends.unwrap_or(0)
+}

@@ -1,0 +1,253 @@
+//! Why a cluster does not work, and the procedures that repair it.
+//!
+//! Reading order: [`Diagnosis`], `causes`, [`ProcedureStep`], `schedule` (from a proposal to steps), `execution` (the steps in the
+//! simulator), `search` (which procedures are offered), `script` (the steps as commands), `report` (the JSON).
+
+mod causes;
+mod execution;
+mod known_ids;
+mod report;
+mod schedule;
+mod script;
+mod search;
+mod step;
+
+use engine::describe::nodes;
+use records::NodeId;
+
+use self::known_ids::KnownIds;
+pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
+use self::search::{Remedy, Search, is_healthy};
+pub use self::search::{Runner, Sequential};
+pub use self::step::{BackupScope, Condition, ProcedureStep};
+use crate::diagnose::{Finding, NodeFacts, ProcedureKind, Trial, gathered, majority_end};
+use crate::verdict::{Inputs, LostRange, ProblemKind, Status, Verdict, kept, message_losses};
+use crate::{Timings, ToolOutput, entity_list};
+
+/// What `kraftsim diagnose` prints. It serializes to the document of `--json`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Diagnosis<'a> {
+    pub verdict: Verdict<'a>,
+    /// The nodes as they were found.
+    pub facts: Vec<NodeFacts>,
+    /// What they do as they are.
+    pub now: Trial,
+    /// The root causes first.
+    pub findings: Vec<Finding>,
+    /// The least destructive first.
+    pub procedures: Vec<Procedure>,
+    /// A stop and a backup of everything, for a cluster without a procedure.
+    pub backup: Vec<Instruction>,
+}
+
+/// A recovery procedure after which all given nodes were healthy in every seed.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Procedure {
+    pub kind: ProcedureKind,
+    pub title: String,
+    /// What the operator has to check first, because the files do not show it.
+    pub only_if: Option<String>,
+    /// What was simulated.
+    pub steps: Vec<ProcedureStep>,
+    /// The same, to be typed.
+    pub commands: Vec<Instruction>,
+    pub trial: Trial,
+    /// The brokers whose replicas are all gone.
+    pub lost_brokers: Vec<NodeId>,
+}
+
+impl<'a> Diagnosis<'a> {
+    /// `timings` are runs of the first plan of `inputs`, which must have no steps. Each procedure is tried with as many seeds.
+    pub fn of(
+        inputs: &'a Inputs,
+        timings: &'a Timings,
+        deployment: &dyn Deployment,
+        runner: &dyn Runner,
+    ) -> Self {
+        let (plan, now) = (&inputs.plans[0], Trial::of(timings));
+        let mut verdict = Verdict::of(inputs, plan, timings);
+        verdict.fails_from = Status::Unhealthy;
+        let facts: Vec<NodeFacts> = plan.nodes.iter().map(NodeFacts::of_planned).collect();
+        let (found, logs_agree) = causes::of(inputs, &verdict, &now);
+        let search = Search {
+            runner,
+            inputs,
+            known_ids: KnownIds::of(inputs, &facts),
+            now: &now,
+            works_now: is_healthy(timings)
+                && inputs.check.faults.is_empty()
+                && inputs.inventory.damage().is_empty(),
+            seeds: timings.count() as u64,
+            logs_agree,
+        };
+        let commands = |plan, steps: &[ProcedureStep]| {
+            script::instructions(inputs, deployment, &facts, plan, steps)
+        };
+        // No edit of Kafka's files helps a node that exits before Kafka starts.
+        let can_start =
+            inputs.nodes_with(|node| node.exit.is_some()).is_empty() && timings.count() > 0;
+        let remedies = search.remedies(if can_start { &found } else { &[] });
+        let procedures = remedies.iter().map(|remedy| {
+            let Remedy {
+                way,
+                schedule,
+                trial,
+            } = remedy;
+            let steps = [search.preparation(remedy), schedule.steps.clone()].concat();
+            let words = Some(way.words.clone()).filter(|words| !words.is_empty());
+            Procedure {
+                kind: remedy.kind(),
+                title: words
+                    .into_iter()
+                    .chain(schedule.elections())
+                    .collect::<Vec<_>>()
+                    .join("; "),
+                only_if: way.only_if.clone(),
+                commands: commands(&schedule.plan, &steps),
+                steps,
+                trial: trial.clone(),
+                lost_brokers: inputs
+                    .inventory
+                    .partitions
+                    .empty_brokers(&schedule.placement),
+            }
+        });
+        let procedures = procedures.filter(|one| !one.title.is_empty()).collect();
+        let all: Vec<NodeId> = facts.iter().map(|facts| facts.node).collect();
+        let mut steps = vec![ProcedureStep::Stop(all.clone())];
+        steps.extend(
+            all.iter()
+                .map(|id| ProcedureStep::Backup(*id, BackupScope::WholeDirectories)),
+        );
+        Diagnosis {
+            backup: commands(plan, &steps),
+            findings: gathered(&found),
+            procedures,
+            verdict,
+            now,
+            facts,
+        }
+    }
+
+    /// The state in a few words.
+    pub fn headline(&self) -> String {
+        self.verdict.with_assumptions(self.state())
+    }
+
+    /// The same, with who leads and what is kept, as far as the runs can tell.
+    pub fn first_line(&self) -> String {
+        let mut line = self.state();
+        let is_contradicted = self
+            .verdict
+            .has(|kind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::EntryPoint(..)));
+        if !is_contradicted && self.verdict.status() < Status::Failed {
+            line = format!("{line}: {}", leaders(&self.now));
+            if self.verdict.is_lossless() {
+                line = format!("{line}; {}", kept(&self.verdict.messages));
+            }
+        }
+        self.verdict.with_assumptions(line)
+    }
+
+    fn state(&self) -> String {
+        let Some(worst) = self.verdict.worst() else {
+            let is_assumed = self.verdict.assumptions().next().is_some();
+            return if is_assumed {
+                "the quorum works"
+            } else {
+                "no problem found"
+            }
+            .to_owned();
+        };
+        let words = worst.headline(self.verdict.timings);
+        match worst.kind {
+            ProblemKind::NoController if self.now.led_by.is_empty() => {
+                "there is no leader".to_owned()
+            }
+            ProblemKind::NoController => "there is not always a leader".to_owned(),
+            ProblemKind::NodesDown(_) => {
+                "there is a leader, but not every node follows it".to_owned()
+            }
+            _ if worst.kind.status() == Status::Warning => format!("the quorum works, but {words}"),
+            _ => words,
+        }
+    }
+
+    /// The end of the metadata that a majority of the voters is known to hold.
+    pub fn majority_end(&self) -> i64 {
+        let nodes = self.verdict.plan.nodes.iter().zip(&self.facts);
+        let controllers = nodes.filter(|(node, _)| {
+            node.config
+                .server()
+                .has_role(config::ProcessRole::Controller)
+        });
+        majority_end(
+            &controllers
+                .map(|(_, facts)| facts.clone())
+                .collect::<Vec<_>>(),
+        )
+    }
+
+    /// What Kafka's tools would print of the nodes as they are, if a run has tried that.
+    pub fn tools(&self) -> &[ToolOutput] {
+        let mut all = self
+            .verdict
+            .timings
+            .endings
+            .iter()
+            .map(|ending| ending.example.phases[0].tools.as_slice());
+        all.find(|tools| !tools.is_empty()).unwrap_or_default()
+    }
+}
+
+impl Procedure {
+    /// Who leads after it, and what it keeps or loses.
+    pub fn outcome(&self) -> String {
+        let (trial, mut ranges) = (&self.trial, Vec::new());
+        trial
+            .losses
+            .iter()
+            .for_each(|loss| LostRange::add(&mut ranges, loss));
+        let entities = trial.missing.first().map(|_| entity_list(&trial.missing));
+        let lost: Vec<String> = entities
+            .into_iter()
+            .chain(ranges.iter().map(ToString::to_string))
+            .collect();
+        let mut parts = vec![leaders(trial)];
+        if !lost.is_empty() {
+            parts.push(format!("LOST: {}", lost.join("; ")));
+        } else if trial.has_losses() {
+            parts.push("the metadata is kept".to_owned());
+        } else if (self.only_if.is_some() || !self.lost_brokers.is_empty())
+            && trial.messages.unchecked == 0
+        {
+            parts.push("everything in the given directories is kept".to_owned());
+        } else {
+            parts.push(kept(&trial.messages).to_owned());
+        }
+        parts.extend(message_losses(&trial.messages.losses));
+        if !self.lost_brokers.is_empty() {
+            parts.push(format!(
+                "messages that only {} had are not recovered",
+                nodes(&self.lost_brokers)
+            ));
+        }
+        parts.join("; ")
+    }
+}
+
+/// `node 2 leads in 32 of 32 timings`
+fn leaders(trial: &Trial) -> String {
+    let (all, led) = (trial.runs, trial.led_by.values().sum::<usize>());
+    let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
+    match ids.split_last() {
+        None => format!("no node leads in any of {all} timings"),
+        Some((one, [])) => format!("node {one} leads in {led} of {all} timings"),
+        Some((last, others)) => format!(
+            "node {} or {last} leads in {led} of {all} timings",
+            others.join(", ")
+        ),
+    }
+}

@@ -1,0 +1,165 @@
+//! A diagnosis as `--json` has it.
+
+use std::collections::BTreeMap;
+
+use serde::{Serialize, Serializer};
+
+use super::{Diagnosis, Instruction, Procedure};
+use crate::diagnose::{NodeFacts, Trial};
+use crate::verdict::{EntityReport, MessagesReport, VerdictReport};
+
+#[derive(Serialize)]
+struct Report<'a> {
+    verdict: VerdictReport,
+    now: TrialReport,
+    findings: Vec<FindingReport<'a>>,
+    ways_out: Vec<ProcedureReport<'a>>,
+    backup: &'a [Instruction],
+    nodes: Vec<NodeReport<'a>>,
+    majority_holds_up_to: i64,
+    tools: BTreeMap<&'static str, &'a [String]>,
+}
+
+#[derive(Serialize)]
+struct FindingReport<'a> {
+    cause: &'static str,
+    sentence: &'a str,
+    evidence: Option<String>,
+}
+
+#[derive(Serialize)]
+struct ProcedureReport<'a> {
+    r#do: &'a str,
+    only_if: Option<&'a str>,
+    then: TrialReport,
+    kind: &'static str,
+    lossless: bool,
+    lost_brokers: Vec<i32>,
+    commands: &'a [Instruction],
+}
+
+#[derive(Serialize)]
+struct TrialReport {
+    runs: usize,
+    led_by: BTreeMap<String, usize>,
+    left_out: Vec<i32>,
+    without_metadata_version: usize,
+    missing: Vec<EntityReport>,
+    losses: Vec<LossReport>,
+    messages: MessagesReport,
+}
+
+#[derive(Serialize)]
+struct LossReport {
+    held_by: Vec<i32>,
+    first_offset: i64,
+    last_offset: i64,
+    epoch: i32,
+}
+
+#[derive(Serialize)]
+struct NodeReport<'a> {
+    node: i32,
+    cluster_id: Option<&'a str>,
+    directory_id: Option<String>,
+    kraft_version: i16,
+    voters: Vec<i32>,
+    log_start: i64,
+    log_end: i64,
+    last_epoch: Option<i32>,
+    voted_for: Option<VoteReport>,
+    metadata_version: Option<i16>,
+    damage: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct VoteReport {
+    node: i32,
+    epoch: i32,
+}
+
+impl Serialize for Diagnosis<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let findings = self.findings.iter().map(|finding| FindingReport {
+            cause: finding.cause.name(),
+            sentence: &finding.sentence,
+            evidence: finding.evidence.as_ref().map(ToString::to_string),
+        });
+        let report = Report {
+            verdict: self.verdict.report_under(self.headline()),
+            now: trial(&self.now),
+            findings: findings.collect(),
+            ways_out: self.procedures.iter().map(procedure).collect(),
+            backup: &self.backup,
+            nodes: self.facts.iter().map(node).collect(),
+            majority_holds_up_to: self.majority_end(),
+            tools: self
+                .tools()
+                .iter()
+                .map(|tool| (tool.command, tool.lines.as_slice()))
+                .collect(),
+        };
+        report.serialize(serializer)
+    }
+}
+
+fn numbers<'a>(ids: impl IntoIterator<Item = &'a records::NodeId>) -> Vec<i32> {
+    ids.into_iter().map(|id| id.0).collect()
+}
+
+fn procedure(one: &Procedure) -> ProcedureReport<'_> {
+    ProcedureReport {
+        r#do: &one.title,
+        only_if: one.only_if.as_deref(),
+        then: trial(&one.trial),
+        kind: one.kind.name(),
+        lossless: !one.trial.has_losses(),
+        lost_brokers: numbers(&one.lost_brokers),
+        commands: &one.commands,
+    }
+}
+
+fn trial(trial: &Trial) -> TrialReport {
+    let losses = trial.losses.iter().map(|loss| LossReport {
+        held_by: numbers(&loss.held_by),
+        first_offset: loss.offsets.0,
+        last_offset: loss.offsets.1,
+        epoch: loss.epoch,
+    });
+    TrialReport {
+        runs: trial.runs,
+        led_by: trial
+            .led_by
+            .iter()
+            .map(|(id, count)| (id.to_string(), *count))
+            .collect(),
+        left_out: numbers(&trial.left_out),
+        without_metadata_version: trial.without_version,
+        missing: trial.missing.iter().map(EntityReport::of).collect(),
+        losses: losses.collect(),
+        messages: MessagesReport::of(&trial.messages),
+    }
+}
+
+fn node(facts: &NodeFacts) -> NodeReport<'_> {
+    NodeReport {
+        node: facts.node.0,
+        cluster_id: facts.cluster_id.as_deref(),
+        directory_id: facts.directory_id.map(|id| id.to_string()),
+        kraft_version: facts.kraft_version,
+        voters: numbers(&facts.voter_ids()),
+        log_start: facts.log.0,
+        log_end: facts.log.1,
+        last_epoch: facts.last_epoch,
+        voted_for: facts.vote.map(|(key, epoch)| VoteReport {
+            node: key.id.0,
+            epoch,
+        }),
+        metadata_version: facts.finalized().map(|(_, level)| level).copied(),
+        damage: facts
+            .damage
+            .iter()
+            .map(|(place, why)| format!("{place}: {why}"))
+            .collect(),
+    }
+}

@@ -1,0 +1,329 @@
+//! Turns the changes that a finding proposes into steps, with an order of starts that endangers no replica.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use config::{ProcessRole, ServerConfig};
+use engine::describe::counted;
+use records::NodeId;
+use records::feature::METADATA_VERSION;
+use releases::Release;
+
+use super::step::{Condition, ProcedureStep};
+use crate::diagnose::{ProcedureKind, RecoveryProcedure};
+use crate::messages::{Placement, Stage};
+use crate::plan::{Edit, Exchange, Plan, Step};
+use crate::verdict::{Inputs, named_brokers};
+
+/// The list of one election fits into a command line.
+const MAX_ELECTED: usize = 500;
+
+/// How a combined node waits until its broker may start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Hold {
+    Stopped,
+    /// For a quorum that needs its vote or its log.
+    AsController,
+}
+
+/// A procedure from its first edit on.
+#[derive(Clone, Debug)]
+pub(super) struct Schedule {
+    /// With the edits and the created nodes.
+    pub(super) plan: Plan,
+    pub(super) placement: Placement,
+    pub(super) steps: Vec<ProcedureStep>,
+    /// Those of the brokers that wait.
+    stages: Vec<Stage>,
+    given_up: Vec<NodeId>,
+    /// After the edits.
+    servers: BTreeMap<NodeId, ServerConfig>,
+    releases: BTreeMap<NodeId, Release>,
+}
+
+impl Schedule {
+    /// `None` if the procedure contradicts itself, leaves a given node stopped, or has no node to hold in this way.
+    pub(super) fn of(inputs: &Inputs, way: &RecoveryProcedure, hold: Hold) -> Option<Self> {
+        let given = &inputs.plans[0];
+        let keeps_stopped = way
+            .edits
+            .iter()
+            .any(|edit| matches!(edit, Edit::KeepStopped(_)));
+        if keeps_stopped || !way.is_possible_on(given) {
+            return None;
+        }
+        let plan = way.tried_on(given);
+        let (mut placement, given_up) = (Placement::of(&plan), given_up(inputs, way));
+        placement.emptied.extend(&given_up);
+        let mut stages = match way.kind() {
+            ProcedureKind::Reformat => Vec::new(),
+            _ => inputs.inventory.partitions.stages(&placement),
+        };
+        for id in stages.iter_mut().flat_map(|stage| &mut stage.brokers) {
+            *id = placement.given_id(*id);
+        }
+        let (mut servers, mut releases) = (BTreeMap::new(), BTreeMap::new());
+        for node in &plan.nodes {
+            servers.insert(
+                node.config.node_id(),
+                plan.edited_config(node)?.server().clone(),
+            );
+            releases.insert(node.config.node_id(), node.release);
+        }
+        let mut schedule = Schedule {
+            plan,
+            placement,
+            steps: Vec::new(),
+            stages,
+            given_up,
+            servers,
+            releases,
+        };
+        schedule.edit(way);
+        schedule.start_all(way, hold)?;
+        way.steps
+            .iter()
+            .for_each(|step| schedule.request(way, step));
+        schedule.end_with_brokers();
+        Some(schedule)
+    }
+
+    /// The elections and the order of the brokers, in words.
+    pub(super) fn elections(&self) -> Option<String> {
+        let count: usize = self.stages.iter().map(|stage| stage.elect.len()).sum();
+        let held = self.held(0);
+        let elect = (count > 0).then(|| {
+            format!(
+                "elect the best replicas of {}",
+                counted(count as u64, "partition")
+            )
+        });
+        let start =
+            (!held.is_empty()).then(|| format!("start {} after the others", named_brokers(&held)));
+        match (elect, start) {
+            (Some(elect), Some(_)) => {
+                Some(format!("{elect} before starting {}", named_brokers(&held)))
+            }
+            (elect, start) => elect.or(start),
+        }
+    }
+
+    /// The brokers of the stages after this one.
+    fn held(&self, stage: usize) -> Vec<NodeId> {
+        let later = self.stages.iter().skip(stage + 1);
+        later.flat_map(|stage| stage.brokers.clone()).collect()
+    }
+
+    fn has_role(&self, id: NodeId, role: ProcessRole) -> bool {
+        self.servers
+            .get(&id)
+            .is_some_and(|server| server.has_role(role))
+    }
+
+    fn edit(&mut self, way: &RecoveryProcedure) {
+        if !self.given_up.is_empty() {
+            self.steps
+                .push(ProcedureStep::GiveUp(self.given_up.clone()));
+        }
+        self.steps
+            .extend(way.created.iter().cloned().map(ProcedureStep::Create));
+        // The storage tool reads the edited configuration.
+        let edits = way
+            .edits
+            .iter()
+            .filter(|edit| !matches!(edit, Edit::StartLast(_)));
+        let (sets, others): (Vec<_>, Vec<_>) = edits
+            .cloned()
+            .partition(|edit| matches!(edit, Edit::Set { .. }));
+        self.steps
+            .extend(sets.into_iter().chain(others).map(ProcedureStep::Edit));
+    }
+
+    fn start_all(&mut self, way: &RecoveryProcedure, hold: Hold) -> Option<()> {
+        let (held, is_last) = (self.held(0), |id: &NodeId| {
+            way.edits.contains(&Edit::StartLast(*id))
+        });
+        let mut voting = held.clone();
+        voting.retain(|id| {
+            hold == Hold::AsController
+                && self.has_role(*id, ProcessRole::Controller)
+                && !is_last(id)
+        });
+        if hold == Hold::AsController && voting.is_empty() {
+            return None;
+        }
+        voting.iter().for_each(|id| self.set_roles(*id, false));
+        let early = self
+            .releases
+            .keys()
+            .copied()
+            .filter(|id| !held.contains(id) || voting.contains(id));
+        let (last, first): (Vec<NodeId>, Vec<NodeId>) = early.partition(is_last);
+        self.start(first);
+        self.start(last);
+        for (at, stage) in self.stages.clone().into_iter().enumerate() {
+            if at > 0 {
+                for id in stage.brokers.iter().filter(|id| voting.contains(id)) {
+                    self.steps.push(ProcedureStep::Stop(vec![*id]));
+                    self.set_roles(*id, true);
+                    self.start(vec![*id]);
+                }
+                self.start(
+                    stage
+                        .brokers
+                        .iter()
+                        .copied()
+                        .filter(|id| !voting.contains(id))
+                        .collect(),
+                );
+            }
+            let absent = [self.held(at), self.given_up.clone()].concat();
+            if !absent.is_empty() {
+                self.wait_for_brokers(stage.brokers);
+                self.steps
+                    .push(ProcedureStep::Wait(Condition::Fenced, absent));
+            }
+            for partitions in stage.elect.chunks(MAX_ELECTED) {
+                self.steps.push(ProcedureStep::Elect(partitions.to_vec()));
+            }
+            if !stage.elect.is_empty() {
+                self.steps
+                    .push(ProcedureStep::Wait(Condition::PartitionLeaders, Vec::new()));
+            }
+        }
+        Some(())
+    }
+
+    fn start(&mut self, ids: Vec<NodeId>) {
+        if !ids.is_empty() {
+            let releases = ids.iter().map(|id| (*id, self.releases[id])).collect();
+            self.steps.extend([
+                ProcedureStep::Start(releases),
+                ProcedureStep::Wait(Condition::Leader, ids),
+            ]);
+        }
+    }
+
+    /// An unfenced broker implies a leader, so this wait replaces the one before it.
+    fn wait_for_brokers(&mut self, brokers: Vec<NodeId>) {
+        if !brokers.is_empty() {
+            let is_implied = |ids: &[NodeId]| ids.iter().all(|id| brokers.contains(id));
+            self.steps.pop_if(|step| matches!(step, ProcedureStep::Wait(Condition::Leader, ids) if is_implied(ids)));
+            self.steps
+                .push(ProcedureStep::Wait(Condition::Unfenced, brokers));
+        }
+    }
+
+    fn end_with_brokers(&mut self) {
+        if matches!(
+            self.steps.last(),
+            Some(ProcedureStep::Wait(Condition::Leader, _))
+        ) {
+            let all = self.servers.keys().copied();
+            self.wait_for_brokers(
+                all.filter(|id| self.has_role(*id, ProcessRole::Broker))
+                    .collect(),
+            );
+        }
+    }
+
+    /// Takes the broker and its listeners from a combined node, or gives them back.
+    fn set_roles(&mut self, node: NodeId, with_broker: bool) {
+        let server = &self.servers[&node];
+        let is_of_controller = |listener: &&str| {
+            let name = listener.split_once("://").map(|(name, _)| name);
+            let mut names = server.controller_listener_names.iter();
+            names.any(|own| name.is_some_and(|name| own.eq_ignore_ascii_case(name)))
+        };
+        for key in ["process.roles", "listeners", "advertised.listeners"] {
+            let Some(old) = server.lines.get(key) else {
+                continue;
+            };
+            let kept: Vec<&str> = old
+                .split(',')
+                .map(str::trim)
+                .filter(|one| *one == "controller" || is_of_controller(one))
+                .collect();
+            let value = if with_broker {
+                old.clone()
+            } else {
+                kept.join(",")
+            };
+            let (key, value) = (
+                key.to_owned(),
+                Some(value).filter(|value| !value.is_empty()),
+            );
+            self.steps
+                .push(ProcedureStep::Edit(Edit::Set { node, key, value }));
+        }
+    }
+
+    fn request(&mut self, way: &RecoveryProcedure, step: &Step) {
+        if let Step::Restart(exchange, _) = step {
+            return self.restart(way, exchange);
+        }
+        self.steps.push(ProcedureStep::Request(step.clone()));
+        if matches!(step, Step::UpdateFeature { feature, .. } if feature == METADATA_VERSION) {
+            let all = self.releases.keys().copied().collect();
+            self.steps
+                .push(ProcedureStep::Wait(Condition::Checkpoint, all));
+        }
+    }
+
+    /// Undoes the settings that the procedure needed only for a while.
+    fn restart(&mut self, way: &RecoveryProcedure, exchange: &Exchange) {
+        let all: Vec<NodeId> = self.releases.keys().copied().collect();
+        self.steps.push(ProcedureStep::Stop(all.clone()));
+        for edit in &way.edits {
+            if let Edit::Set { node, key, value } = edit
+                && let Some(config) = exchange.configs.get(node)
+                && config.server().lines.get(key) != value.as_ref()
+            {
+                let (node, key, value) =
+                    (*node, key.clone(), config.server().lines.get(key).cloned());
+                self.steps
+                    .push(ProcedureStep::Edit(Edit::Set { node, key, value }));
+            }
+        }
+        self.releases.extend(&exchange.releases);
+        self.start(all);
+    }
+
+    /// The given nodes that must not run while the procedure changes or copies their files, or that it starts in a certain order.
+    pub(super) fn touched(&self, given: &Plan) -> BTreeSet<NodeId> {
+        let mut touched = BTreeSet::new();
+        for edit in &self.plan.edits {
+            touched.extend(edit.nodes());
+            if let Edit::CopyLog { from, .. } = edit {
+                touched.insert(*from);
+            }
+        }
+        touched.extend(self.held(0));
+        let is_restarted = self
+            .plan
+            .steps
+            .iter()
+            .any(|step| matches!(step, Step::Restart(..)));
+        let nodes = given.nodes.iter().zip(&self.plan.nodes);
+        let nodes = nodes.filter(|(old, new)| {
+            is_restarted || old.release != new.release || touched.contains(&old.config.node_id())
+        });
+        nodes.map(|(node, _)| node.config.node_id()).collect()
+    }
+}
+
+/// The combined nodes that a smaller quorum does without.
+fn given_up(inputs: &Inputs, way: &RecoveryProcedure) -> Vec<NodeId> {
+    let servers = || {
+        inputs.plans[0]
+            .nodes
+            .iter()
+            .map(|node| node.config.server())
+    };
+    let mut brokers = inputs.inventory.brokers();
+    brokers.retain(|id| {
+        way.kind() == ProcedureKind::ShrinkQuorum
+            && !inputs.has_node(*id)
+            && servers().any(|server| server.quorum_voter(*id).is_some())
+    });
+    brokers
+}

@@ -1,0 +1,263 @@
+//! The steps of a procedure as the commands that an operator types.
+//!
+//! No command deletes a file. What is in the way goes into the backup folder.
+
+mod deployment;
+mod file_edits;
+mod tools;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use config::ServerConfig;
+use determinism::Digest;
+use engine::describe::nodes;
+use engine::describe::shell::{path as operand, word as quoted};
+use records::NodeId;
+use releases::Release;
+use serde::Serialize;
+
+pub use self::deployment::{Deployment, Setting, Syntax};
+use super::step::{Condition, ProcedureStep};
+use crate::diagnose::NodeFacts;
+use crate::plan::{Edit, Plan, PlannedNode};
+use crate::serial;
+use crate::verdict::{Inputs, named_brokers};
+
+/// What an instruction does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Action {
+    Stop,
+    Backup,
+    Edit,
+    Transfer,
+    Start,
+    Wait,
+    Admin,
+}
+
+/// One command of a procedure.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Instruction {
+    /// On whose host it happens, by the id in the given configuration; `None` for the whole cluster.
+    #[serde(serialize_with = "serial::optional_id")]
+    pub node: Option<NodeId>,
+    pub action: Action,
+    pub text: String,
+    /// `None` where it depends on how Kafka is deployed.
+    pub shell: Option<String>,
+    /// The release that the node runs, and whose tools are meant.
+    #[serde(serialize_with = "serial::optional_release")]
+    pub release: Option<Release>,
+    /// The condition of a wait.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub until: Option<Condition>,
+    /// The nodes of that condition.
+    #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "serial::ids")]
+    pub nodes: Vec<NodeId>,
+}
+
+/// The instructions so far.
+struct Script<'a> {
+    inputs: &'a Inputs,
+    deployment: &'a dyn Deployment,
+    facts: &'a [NodeFacts],
+    /// With the procedure's edits and created nodes.
+    plan: &'a Plan,
+    /// Tells this backup from those of other procedures and of earlier attempts.
+    tag: u32,
+    releases: BTreeMap<NodeId, Release>,
+    /// The nodes that an instruction has stopped or created.
+    stopped: BTreeSet<NodeId>,
+    /// The brokers that the last wait has seen unfenced.
+    serving: Vec<NodeId>,
+    /// Paths that earlier instructions made (true) or moved away (false).
+    changed: BTreeMap<(NodeId, String), bool>,
+    packed: BTreeSet<NodeId>,
+    instructions: Vec<Instruction>,
+}
+
+/// `plan` has the edits of the steps.
+pub(super) fn instructions(
+    inputs: &Inputs,
+    deployment: &dyn Deployment,
+    facts: &[NodeFacts],
+    plan: &Plan,
+    steps: &[ProcedureStep],
+) -> Vec<Instruction> {
+    let mut digest = Digest::new();
+    digest.write_u64(steps.len() as u64);
+    for node in &inputs.plans[0].nodes {
+        let config = node
+            .config
+            .server()
+            .lines
+            .iter()
+            .filter(|(key, _)| !releases::may_be_secret(key));
+        config.for_each(|(_, value)| digest.write_bytes(value.as_bytes()));
+        node.disk
+            .files_in("")
+            .for_each(|file| digest.write_bytes(file.name.as_bytes()));
+    }
+    facts.iter().for_each(|facts| digest.write_i64(facts.log.1));
+    let mut script = Script {
+        inputs,
+        deployment,
+        facts,
+        plan,
+        tag: digest.value() as u32,
+        releases: plan
+            .nodes
+            .iter()
+            .map(|node| (node.config.node_id(), node.release))
+            .collect(),
+        stopped: BTreeSet::new(),
+        serving: Vec::new(),
+        changed: BTreeMap::new(),
+        packed: BTreeSet::new(),
+        instructions: Vec::new(),
+    };
+    steps.iter().for_each(|step| script.step(step));
+    script.instructions
+}
+
+impl<'a> Script<'a> {
+    fn add(
+        &mut self,
+        node: Option<NodeId>,
+        action: Action,
+        text: impl Into<String>,
+        shell: Option<String>,
+    ) {
+        let release = node.and_then(|id| self.releases.get(&id).copied());
+        let (text, until, nodes) = (text.into(), None, Vec::new());
+        self.instructions.push(Instruction {
+            node,
+            action,
+            text,
+            shell,
+            release,
+            until,
+            nodes,
+        });
+    }
+
+    /// `None` for a node that the procedure creates.
+    fn given(&self, id: NodeId) -> Option<&'a PlannedNode> {
+        self.inputs.plans[0]
+            .nodes
+            .iter()
+            .find(|node| node.config.node_id() == id)
+    }
+
+    /// A node's configuration after the edits.
+    fn config(&self, id: NodeId) -> node::NodeConfig {
+        let node = self
+            .plan
+            .nodes
+            .iter()
+            .find(|node| node.config.node_id() == id);
+        let config = node.and_then(|node| self.plan.edited_config(node));
+        config.expect("a procedure that was tried has a valid configuration for each of its nodes")
+    }
+
+    fn server(&self, id: NodeId) -> ServerConfig {
+        self.config(id).server().clone()
+    }
+
+    fn step(&mut self, step: &ProcedureStep) {
+        match step {
+            ProcedureStep::Stop(ids) => self.stop(ids),
+            ProcedureStep::Backup(id, scope) => self.back_up(*id, *scope),
+            ProcedureStep::GiveUp(ids) => {
+                let text = format!("keep {} stopped for good", nodes(ids));
+                self.add(None, Action::Stop, text, None);
+            }
+            ProcedureStep::Create(created) => self.create(created),
+            ProcedureStep::Edit(edit) => self.edit_step(edit),
+            ProcedureStep::Start(releases) => {
+                self.releases.extend(releases);
+                for (id, release) in releases {
+                    let unless = if self.stopped.remove(id) {
+                        ""
+                    } else {
+                        ", unless it runs"
+                    };
+                    self.add(
+                        Some(*id),
+                        Action::Start,
+                        format!("start Kafka {release}{unless}"),
+                        None,
+                    );
+                }
+            }
+            ProcedureStep::Wait(condition, ids) => self.wait(*condition, ids),
+            ProcedureStep::Elect(partitions) => self.elect(partitions),
+            ProcedureStep::Request(step) => self.request(step),
+        }
+    }
+
+    fn stop(&mut self, ids: &[NodeId]) {
+        self.stopped.extend(ids);
+        let all = &self.inputs.plans[0].nodes;
+        if all.iter().all(|node| ids.contains(&node.config.node_id())) {
+            let text =
+                "stop all given nodes cleanly, brokers first, and disable automatic restarts";
+            return self.add(None, Action::Stop, text, None);
+        }
+        for id in ids {
+            self.add(
+                Some(*id),
+                Action::Stop,
+                "stop Kafka cleanly, and disable automatic restarts",
+                None,
+            );
+        }
+    }
+
+    fn edit_step(&mut self, edit: &Edit) {
+        match edit {
+            Edit::Set { node, key, value } => self.set(*node, key, value.as_deref()),
+            Edit::Put {
+                node,
+                file,
+                content,
+            } => self.put(*node, file, content),
+            Edit::CopyLog { from, to } => self.copy_log(*from, *to),
+            Edit::Remove { node, file } => _ = self.move_aside(*node, file),
+            Edit::Move { node, from, to } => self.rename(*node, from, to),
+            Edit::Format(format) => edit
+                .nodes()
+                .into_iter()
+                .for_each(|id| self.format(id, format)),
+            Edit::StartLast(_) | Edit::KeepStopped(_) => {}
+        }
+    }
+
+    fn wait(&mut self, condition: Condition, ids: &[NodeId]) {
+        let (is, has) = if ids.len() == 1 {
+            ("is", "has")
+        } else {
+            ("are", "have")
+        };
+        let text = match condition {
+            Condition::Leader => format!("{} {has} a leader", nodes(ids)),
+            Condition::Unfenced => {
+                self.serving.extend(ids);
+                format!("{} {is} unfenced", named_brokers(ids))
+            }
+            Condition::Fenced => format!(
+                "{} {is} fenced: one broker.session.timeout.ms after a controller became active",
+                named_brokers(ids)
+            ),
+            Condition::PartitionLeaders => "these partitions have leaders".to_owned(),
+            Condition::Checkpoint => "each node has a new checkpoint".to_owned(),
+        };
+        self.add(None, Action::Wait, format!("wait until {text}"), None);
+        if let Some(last) = self.instructions.last_mut() {
+            (last.until, last.nodes) = (Some(condition), ids.to_vec());
+        }
+    }
+}

@@ -1,0 +1,404 @@
+//! Tries the procedures that the findings propose, alone and combined.
+
+use std::collections::BTreeSet;
+
+use records::NodeId;
+
+use super::execution::execute;
+use super::known_ids::KnownIds;
+use super::schedule::{Hold, Schedule};
+use super::step::{BackupScope, ProcedureStep};
+use crate::diagnose::{Cause, Finding, ProcedureKind, RecoveryProcedure, Trial};
+use crate::run::rehearse_by;
+use crate::verdict::Inputs;
+use crate::{Edit, MessageState, PhaseOutcome, Plan, Rehearsal, Timings};
+
+/// A procedure for several faults has at most so many parts.
+const MAX_PARTS: usize = 12;
+/// So many runs tell whether a part of a procedure helps.
+const FEW_SEEDS: u64 = 4;
+
+/// Runs seeds. A program can run several at once, show its progress, and stop early.
+pub trait Runner {
+    /// Gathers `run(0)` to `run(count - 1)`; `None` if it was stopped, because a part of them does not show that a procedure works.
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings>;
+}
+
+/// Runs one seed after the other.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Sequential;
+
+impl Runner for Sequential {
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings> {
+        Some(Timings::of((0..count).map(run)))
+    }
+}
+
+/// A procedure after which all nodes are healthy in every run.
+pub(super) struct Remedy {
+    pub(super) way: RecoveryProcedure,
+    pub(super) schedule: Schedule,
+    pub(super) trial: Trial,
+}
+
+impl Remedy {
+    pub(super) fn kind(&self) -> ProcedureKind {
+        if self.way == RecoveryProcedure::default() {
+            ProcedureKind::ElectLeaders
+        } else {
+            self.way.kind()
+        }
+    }
+}
+
+/// What a trial destroys of the given directories: entities, metadata records, and partitions with messages.
+fn cost(trial: &Trial) -> (usize, bool, usize) {
+    (
+        trial.missing.len(),
+        !trial.losses.is_empty(),
+        trial.messages.destroyed(),
+    )
+}
+
+fn is_harmless(trial: &Trial) -> bool {
+    cost(trial) == (0, false, 0)
+}
+
+fn last_phases(timings: &Timings) -> impl Iterator<Item = &PhaseOutcome> {
+    timings
+        .endings
+        .iter()
+        .filter_map(|ending| ending.example.phases.last())
+}
+
+/// What is wrong at the end of any run.
+pub(super) fn findings_of(timings: &Timings) -> impl Iterator<Item = &Finding> {
+    last_phases(timings).flat_map(|phase| &phase.findings)
+}
+
+pub(super) fn is_healthy(timings: &Timings) -> bool {
+    last_phases(timings).all(|phase| {
+        let has_version = phase
+            .facts
+            .as_ref()
+            .is_some_and(|facts| facts.metadata_version.is_some());
+        let is_whole = phase.stopped_after.is_none() && phase.audit.is_compared;
+        is_whole && has_version && phase.unhealthy().next().is_none() && phase.findings.is_empty()
+    })
+}
+
+/// The search for the procedures of one cluster.
+pub(super) struct Search<'a> {
+    pub(super) runner: &'a dyn Runner,
+    pub(super) inputs: &'a Inputs,
+    pub(super) known_ids: KnownIds,
+    /// The cluster without any procedure.
+    pub(super) now: &'a Trial,
+    /// Whether its nodes are healthy, and its facts agree.
+    pub(super) works_now: bool,
+    pub(super) seeds: u64,
+    /// Whether all nodes have the same undamaged log, so that it does not matter which of them elect the leader.
+    pub(super) logs_agree: bool,
+}
+
+impl Search<'_> {
+    fn plan(&self) -> &Plan {
+        &self.inputs.plans[0]
+    }
+
+    /// The least destructive first. Where one destroys nothing, no other is returned.
+    pub(super) fn remedies(&self, findings: &[Finding]) -> Vec<Remedy> {
+        let singles = distinct(findings.iter().flat_map(|finding| &finding.ways_out));
+        let mut remedies: Vec<Remedy> = Vec::new();
+        for kind in singles
+            .iter()
+            .map(RecoveryProcedure::kind)
+            .collect::<BTreeSet<_>>()
+        {
+            // Several nodes can have the same fault, and then one procedure should repair all of them.
+            let each = findings
+                .iter()
+                .filter_map(|finding| finding.ways_out.iter().find(|way| way.kind() == kind));
+            let each = distinct(each);
+            let touched: Vec<_> = each
+                .iter()
+                .flat_map(|way| way.touched(self.plan()))
+                .collect();
+            let are_disjoint = touched.iter().collect::<BTreeSet<_>>().len() == touched.len();
+            let is_joined = each.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
+            if let Some(remedy) = is_joined.then(|| self.tried(&joined(&each))).flatten() {
+                remedies.push(remedy);
+            } else {
+                let own = singles.iter().filter(|way| way.kind() == kind);
+                remedies.extend(own.filter_map(|way| self.tried(way)));
+            }
+        }
+        let is_mild =
+            |one: &Remedy| is_harmless(&one.trial) && one.way.kind() < ProcedureKind::ShrinkQuorum;
+        if !singles.is_empty() && !remedies.iter().any(is_mild) {
+            // A rare fault can escape the few seeds, and then fail the whole procedure.
+            let all_seeds = (self.seeds > FEW_SEEDS).then_some(self.seeds);
+            let mut ways = [FEW_SEEDS]
+                .into_iter()
+                .chain(all_seeds)
+                .map_while(|seeds| self.step_by_step(findings, seeds));
+            let new = ways.find_map(|way| self.tried(&way));
+            remedies.extend(new.filter(|new| remedies.iter().all(|one| one.way != new.way)));
+        }
+        prefer(&mut remedies, |one| is_harmless(&one.trial));
+        prefer(&mut remedies, |one| {
+            one.way.kind() != ProcedureKind::Reformat
+        });
+        prefer(&mut remedies, |one| !one.trial.has_losses());
+        remedies.sort_by_key(|one| (cost(&one.trial), one.kind()));
+        remedies
+    }
+
+    /// What comes of a procedure, if it helps.
+    fn tried(&self, way: &RecoveryProcedure) -> Option<Remedy> {
+        let remedy = self.works(way, self.seeds)?;
+        let (before, after) = (cost(self.now), cost(&remedy.trial));
+        // A cluster that has a leader is not helped by losing more.
+        let is_worse = self.now.always_leads() && self.now.without_version == 0 && after > before;
+        let helps = !self.works_now || after < before || !remedy.trial.has_losses();
+        (helps && !is_worse).then_some(remedy)
+    }
+
+    /// The contradictions that remain after the edits. The schedule deals with replicas that are behind.
+    fn faults_after(&self, plan: &Plan) -> Option<Vec<Finding>> {
+        let mut check = self.inputs.cross_check(plan);
+        check
+            .faults
+            .retain(|fault| fault.cause != Cause::ReplicaBehind);
+        let known = &self.inputs.check.assumptions;
+        let is_known =
+            |new: &crate::diagnose::Assumption| known.iter().any(|old| new.follows_from(old));
+        check
+            .assumptions
+            .iter()
+            .all(is_known)
+            .then_some(check.faults)
+    }
+
+    fn schedule(&self, way: &RecoveryProcedure, hold: Hold) -> Option<Schedule> {
+        Schedule::of(self.inputs, way, hold).filter(|_| self.known_ids.suffice_for(way))
+    }
+
+    /// The better of the two ways to hold a broker, if all nodes are healthy after it.
+    fn works(&self, way: &RecoveryProcedure, seeds: u64) -> Option<Remedy> {
+        let mut best: Option<Remedy> = None;
+        for hold in [Hold::Stopped, Hold::AsController] {
+            let Some(schedule) = self.schedule(way, hold) else {
+                break;
+            };
+            if best.as_ref().is_some_and(|best| is_harmless(&best.trial))
+                || !self.faults_after(&schedule.plan)?.is_empty()
+            {
+                break;
+            }
+            let trial = self.trial(way, &schedule, seeds);
+            if let Some(trial) = trial.filter(|new| {
+                best.as_ref()
+                    .is_none_or(|best| cost(new) < cost(&best.trial))
+            }) {
+                best = Some(Remedy {
+                    way: way.clone(),
+                    schedule,
+                    trial,
+                });
+            }
+        }
+        best
+    }
+
+    fn trial(&self, way: &RecoveryProcedure, schedule: &Schedule, seeds: u64) -> Option<Trial> {
+        // A single run sorts out most procedures that do not work.
+        let mut timings = self
+            .run(schedule, &schedule.plan, &[], 1)
+            .filter(is_healthy)?;
+        if seeds.min(self.seeds) > 1 {
+            timings = self
+                .run(schedule, &schedule.plan, &[], seeds)
+                .filter(is_healthy)?;
+        }
+        let mut trial = Trial::of(&timings);
+        if !self.logs_agree && !trial.loses_metadata() {
+            for plan in way.with_each_majority_first(self.plan()) {
+                let worst = Trial::of(&self.run(schedule, &plan, &[], 1)?);
+                trial.losses.extend(worst.losses);
+                trial.missing.extend(worst.missing);
+            }
+            // A log with a higher epoch wins in the end, but until then such a majority is a second cluster.
+            let voters = &timings.endings[0].example.phases[0].facts.as_ref()?.voters;
+            let mut behind = self.inputs.behind(voters);
+            behind.retain(|id| way.lets_vote_as_it_is(*id));
+            if behind.len() > voters.len() / 2 && !trial.loses_metadata() {
+                return None;
+            }
+        }
+        Some(trial)
+    }
+
+    fn run(
+        &self,
+        schedule: &Schedule,
+        plan: &Plan,
+        running: &[NodeId],
+        seeds: u64,
+    ) -> Option<Timings> {
+        let inventory = &self.inputs.inventory;
+        self.runner.run(seeds.min(self.seeds), &|at| {
+            let plan = Plan {
+                seed: plan.seed.wrapping_add(at),
+                ..plan.clone()
+            };
+            rehearse_by(&plan, inventory, schedule.placement.clone(), &|journey| {
+                execute(journey, running, &schedule.steps)
+            })
+        })
+    }
+
+    /// The stop and the backup that precede a remedy. Other nodes may keep running if that is shown to do no harm, and if the
+    /// procedure can destroy nothing on them.
+    pub(super) fn preparation(
+        &self,
+        Remedy {
+            way,
+            schedule,
+            trial,
+        }: &Remedy,
+    ) -> Vec<ProcedureStep> {
+        let (touched, plan) = (schedule.touched(self.plan()), self.plan());
+        let all = || plan.nodes.iter().map(|node| node.config.node_id());
+        let is_safe = is_harmless(trial) && schedule.elections().is_none();
+        let others: Vec<NodeId> = all().filter(|id| !touched.contains(id)).collect();
+        let may_run = |timings: Timings| is_healthy(&timings) && is_harmless(&Trial::of(&timings));
+        let is_partial = is_safe
+            && !others.is_empty()
+            && self
+                .run(schedule, &schedule.plan, &others, self.seeds)
+                .is_some_and(may_run);
+        let stopped: Vec<NodeId> = all()
+            .filter(|id| !is_partial || touched.contains(id))
+            .collect();
+        // What a broker does with its partitions after such a change is known only if their logs are.
+        let is_unknown = trial.messages.state() != MessageState::Kept
+            && way.kind() >= ProcedureKind::MoveDirectory;
+        let writes_partition = |edit: &Edit| matches!(edit, Edit::Put { file, .. } if file.ends_with(raft_log::partition_metadata::FILE_NAME));
+        let scope = |id: &NodeId| {
+            let is_broker = !self.inputs.inventory.partition_dirs(*id).is_empty();
+            if !is_safe || (is_broker && (is_unknown || way.edits.iter().any(writes_partition))) {
+                BackupScope::WholeDirectories
+            } else {
+                BackupScope::Metadata
+            }
+        };
+        let backups: Vec<_> = stopped
+            .iter()
+            .map(|id| ProcedureStep::Backup(*id, scope(id)))
+            .collect();
+        let stop = (!stopped.is_empty()).then_some(ProcedureStep::Stop(stopped));
+        stop.into_iter().chain(backups).collect()
+    }
+
+    /// Repairs one fault after the other, because a node shows only the first of its faults. Then drops the parts that are not needed.
+    fn step_by_step(&self, findings: &[Finding], seeds: u64) -> Option<RecoveryProcedure> {
+        let (mut parts, mut open) = (Vec::new(), findings.to_vec());
+        let cost_of = |parts: &[RecoveryProcedure]| {
+            self.works(&joined(parts), seeds)
+                .map(|one| cost(&one.trial))
+        };
+        let mut best: Option<(_, Vec<RecoveryProcedure>)> = None;
+        while parts.len() < MAX_PARTS
+            && best
+                .as_ref()
+                .is_none_or(|(least, _)| *least != (0, false, 0))
+        {
+            let Some((way, left)) = self.next_part(&parts, &open) else {
+                break;
+            };
+            open.retain(|finding| !finding.ways_out.contains(&way) && findings.contains(finding));
+            open.extend(left);
+            parts.push(way);
+            if let Some(cost) =
+                cost_of(&parts).filter(|cost| best.as_ref().is_none_or(|(least, _)| cost < least))
+            {
+                best = Some((cost, parts.clone()));
+            }
+        }
+        let (least, mut parts) = best?;
+        for at in (0..parts.len()).rev() {
+            let fewer = [&parts[..at], &parts[at + 1..]].concat();
+            if !fewer.is_empty() && cost_of(&fewer).is_some_and(|cost| cost <= least) {
+                parts = fewer;
+            }
+        }
+        Some(joined(&parts))
+    }
+
+    /// The least destructive procedure that removes its own finding, and the findings after it.
+    fn next_part(
+        &self,
+        parts: &[RecoveryProcedure],
+        open: &[Finding],
+    ) -> Option<(RecoveryProcedure, Vec<Finding>)> {
+        let candidates = open
+            .iter()
+            .flat_map(|finding| finding.ways_out.iter().map(move |way| (finding, way)));
+        let mut candidates: Vec<_> = candidates
+            .filter(|(_, way)| {
+                !parts.contains(way)
+                    && !way.words.is_empty()
+                    && way.kind() != ProcedureKind::Reformat
+            })
+            .collect();
+        candidates.sort_by_key(|(_, way)| way.kind());
+        candidates.dedup();
+        candidates.into_iter().find_map(|(finding, way)| {
+            let all = joined(&[parts, std::slice::from_ref(way)].concat());
+            // All nodes start, in any order, so that each shows its next fault.
+            let plan = self.schedule(&all, Hold::Stopped)?.plan;
+            let mut left = self.faults_after(&plan)?;
+            let inventory = &self.inputs.inventory;
+            let timings = self
+                .runner
+                .run(1, &|_| crate::rehearse_against(&plan, inventory))?;
+            left.extend(findings_of(&timings).cloned());
+            // A node that waits for a leader in vain never shows its fault.
+            let waits = way
+                .edits
+                .iter()
+                .any(|edit| matches!(edit, Edit::StartLast(_)));
+            let is_gone = !left.iter().any(|one| one.is_same(finding))
+                && (!waits || Trial::of(&timings).always_leads());
+            is_gone.then(|| (way.clone(), left))
+        })
+    }
+}
+
+/// Keeps only the better remedies, if there are any.
+fn prefer(remedies: &mut Vec<Remedy>, is_better: impl Fn(&Remedy) -> bool) {
+    if remedies.iter().any(&is_better) {
+        remedies.retain(is_better);
+    }
+}
+
+fn distinct<'a>(ways: impl Iterator<Item = &'a RecoveryProcedure>) -> Vec<RecoveryProcedure> {
+    let mut distinct: Vec<RecoveryProcedure> = Vec::new();
+    for way in ways {
+        let is_same = |known: &RecoveryProcedure| {
+            (&known.edits, known.first, &known.steps) == (&way.edits, way.first, &way.steps)
+        };
+        if !distinct.iter().any(is_same) {
+            distinct.push(way.clone());
+        }
+    }
+    distinct
+}
+
+/// The procedure without any change, which only orders the starts, is a part of every other.
+fn joined(ways: &[RecoveryProcedure]) -> RecoveryProcedure {
+    let ways = ways.iter().filter(|way| !way.words.is_empty()).cloned();
+    ways.reduce(|all, way| all.and(&way)).unwrap_or_default()
+}

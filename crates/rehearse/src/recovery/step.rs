@@ -1,0 +1,56 @@
+//! The steps of a procedure. The simulator executes them, and the commands are rendered from them.
+
+use std::collections::BTreeMap;
+
+use records::NodeId;
+use releases::Release;
+
+use crate::diagnose::CreatedNode;
+use crate::plan::{Edit, Step};
+
+/// One thing that an operator does. A node has the id of its given configuration, even if a step changes `node.id`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ProcedureStep {
+    /// A clean shutdown of those nodes that run.
+    Stop(Vec<NodeId>),
+    Backup(NodeId, BackupScope),
+    /// These brokers are not given, and never start again.
+    GiveUp(Vec<NodeId>),
+    Create(CreatedNode),
+    /// A change to the configuration or the disk of a stopped node.
+    Edit(Edit),
+    /// Starts those nodes that do not run yet.
+    Start(BTreeMap<NodeId, Release>),
+    /// The procedure fails if the condition does not come true for these nodes.
+    Wait(Condition, Vec<NodeId>),
+    /// An unclean election for those of these partitions that have no leader.
+    Elect(Vec<(String, i32)>),
+    /// A change of a feature or of the voters. The procedure fails if it is refused.
+    Request(Step),
+}
+
+/// What is copied besides the configuration.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum BackupScope {
+    Metadata,
+    WholeDirectories,
+}
+
+/// What an operator waits for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Condition {
+    /// The nodes follow an active controller.
+    Leader,
+    /// A controller is active, and the brokers serve clients.
+    Unfenced,
+    /// The controller has fenced the brokers.
+    Fenced,
+    /// The partitions of the preceding elections have leaders.
+    PartitionLeaders,
+    /// The nodes have written a checkpoint since the last request.
+    Checkpoint,
+}

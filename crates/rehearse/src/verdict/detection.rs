@@ -1,0 +1,267 @@
+//! Finds the problems of an input and of its runs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use config::preflight::{RemovedProperty, removed_properties};
+use invariants::Violation;
+use node::NodeConfig;
+use records::NodeId;
+use releases::Release;
+
+use super::brokers::{Unavailable, When};
+use super::inputs::Inputs;
+use super::problem::{Problem, ProblemKind};
+use super::words::LostRange;
+use crate::diagnose::gathered;
+use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, StartOrder, Step, Timings};
+
+pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
+    let damage = given.inventory.damage().iter();
+    let damage = damage.filter(|one| !given.is_live || one.kind != DamageKind::TornTail);
+    let exits = given
+        .nodes
+        .iter()
+        .filter_map(|(id, node)| Some(ProblemKind::EntryPoint(*id, node.exit.clone()?)));
+    let check = &given.check;
+    let assumed = check
+        .assumptions
+        .iter()
+        .filter(|one| !given.is_confirmed(one));
+    let kinds = damage
+        .cloned()
+        .map(ProblemKind::Damage)
+        .chain(exits)
+        .chain(gathered(&check.faults).into_iter().map(ProblemKind::Fault))
+        .chain(
+            gathered(&check.warnings)
+                .into_iter()
+                .map(ProblemKind::Irregularity),
+        )
+        .chain(assumed.cloned().map(ProblemKind::Assumption))
+        .chain(
+            ignored_properties(plan)
+                .into_iter()
+                .map(ProblemKind::IgnoredProperty),
+        );
+    let volumes = plan
+        .nodes
+        .iter()
+        .filter_map(|node| without_volume(given, plan, node));
+    kinds.map(Problem::from).chain(volumes).collect()
+}
+
+fn without_volume(given: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {
+    let id = node.config.node_id();
+    let input = given.nodes.get(&id)?;
+    let dir = input.without_volume.first()?.clone();
+    let changes = |(config, release): (&NodeConfig, Release)| {
+        release != node.release || config.server().lines != node.config.server().lines
+    };
+    let step = starts(plan, node)
+        .position(changes)
+        .filter(|_| !input.is_formatted_in_memory);
+    let is_replaced = step.is_some();
+    Some(Problem {
+        step,
+        ..ProblemKind::NoVolume {
+            node: id,
+            dir,
+            is_replaced,
+        }
+        .into()
+    })
+}
+
+/// The configuration and the release of a node in each phase.
+fn starts<'a>(
+    plan: &'a Plan,
+    node: &'a PlannedNode,
+) -> impl Iterator<Item = (&'a NodeConfig, Release)> {
+    let (id, mut config, mut release) = (node.config.node_id(), &node.config, node.release);
+    std::iter::once(None)
+        .chain(plan.steps.iter().map(Some))
+        .map(move |step| {
+            if let Some(Step::Restart(exchange, _) | Step::Roll(exchange, _)) = step {
+                config = exchange.configs.get(&id).unwrap_or(config);
+                release = exchange.releases.get(&id).copied().unwrap_or(release);
+            }
+            if let Some(Step::RollBrokers(new)) = step
+                && !config.server().has_role(config::ProcessRole::Controller)
+            {
+                release = *new;
+            }
+            (config, release)
+        })
+}
+
+/// The properties that a node has at some start, and that the release of this start has dropped.
+fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
+    let mut ignored = BTreeSet::new();
+    for (config, release) in plan.nodes.iter().flat_map(|node| starts(plan, node)) {
+        let read = config.server().read_by(&release.rules());
+        ignored.extend(read.iter().flat_map(removed_properties));
+    }
+    ignored
+}
+
+/// With `--start-order`, the user has chosen the majority.
+pub(super) fn majority_behind(given: &Inputs, timings: &Timings) -> Option<ProblemKind> {
+    let facts = timings.endings.first()?.example.phases[0].facts.as_ref()?;
+    let behind = given.behind(&facts.voters);
+    let is_open =
+        given.plans[0].order == StartOrder::ByChance && behind.len() > facts.voters.len() / 2;
+    is_open.then_some(ProblemKind::MajorityBehind(behind))
+}
+
+pub(super) fn of_runs(plan: &Plan, timings: &Timings) -> Vec<Problem> {
+    let mut problems: Vec<Problem> = Vec::new();
+    let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
+    for (at, step) in steps.enumerate() {
+        problems.extend(loss(timings, at));
+        problems.extend(message_loss(timings, at));
+        for ending in &timings.endings {
+            for kind in of_phase(step, &ending.example.phases[at]) {
+                let (step, runs) = (Some(at), ending.runs.len());
+                match problems
+                    .iter_mut()
+                    .find(|one| one.step == step && one.kind == kind)
+                {
+                    Some(known) => *known.runs.get_or_insert(0) += runs,
+                    None => problems.push(Problem {
+                        kind,
+                        step,
+                        runs: Some(runs),
+                    }),
+                }
+            }
+        }
+    }
+    let endings = timings.endings.iter().rev();
+    let violations = endings.flat_map(|ending| &ending.example.violations);
+    let violations: BTreeMap<&str, &Violation> = violations.map(|one| (one.id, one)).collect();
+    problems.extend(violations.into_iter().map(|(id, violation)| Problem {
+        runs: Some(timings.count_where(|run| run.violations.iter().any(|one| one.id == id))),
+        ..ProblemKind::Violation(violation.clone()).into()
+    }));
+    problems
+}
+
+/// Everything that any run loses in a phase.
+fn loss(timings: &Timings, at: usize) -> Option<Problem> {
+    let runs = timings.count_where(|run| run.phases[at].loses_metadata());
+    let phases = || {
+        timings
+            .endings
+            .iter()
+            .map(|ending| &ending.example.phases[at])
+    };
+    let mut ranges = Vec::new();
+    // Runs that end alike can have different leaders, which only `timings.losses` has kept.
+    for loss in &timings.losses {
+        let mut own = phases().flat_map(|phase| &phase.losses);
+        if own.any(|own| (own.offsets, &own.held_by) == (loss.offsets, &loss.held_by)) {
+            LostRange::add(&mut ranges, loss);
+        }
+    }
+    let missing = phases()
+        .flat_map(|phase| &phase.audit.missing)
+        .cloned()
+        .collect();
+    (runs > 0).then_some(Problem {
+        kind: ProblemKind::Loss { missing, ranges },
+        step: Some(at),
+        runs: Some(runs),
+    })
+}
+
+fn message_loss(timings: &Timings, at: usize) -> Option<Problem> {
+    let phases = timings
+        .endings
+        .iter()
+        .map(|ending| &ending.example.phases[at]);
+    let losses: BTreeSet<_> = phases
+        .flat_map(|phase| phase.audit.messages.losses.clone())
+        .collect();
+    let worst = losses.iter().map(|loss| loss.certain).max()?;
+    let runs = timings.count_where(|run| {
+        run.phases[at]
+            .audit
+            .messages
+            .losses
+            .iter()
+            .any(|loss| loss.certain == worst)
+    });
+    Some(Problem {
+        kind: ProblemKind::Messages(losses),
+        step: Some(at),
+        runs: Some(runs),
+    })
+}
+
+fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
+    let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
+    let down: Vec<NodeId> = phase
+        .unhealthy()
+        .filter(|id| phase.nodes[id].leader.is_none() || !brokers.not_serving.contains_key(id))
+        .collect();
+    let has_version = phase
+        .facts
+        .as_ref()
+        .is_some_and(|facts| facts.metadata_version.is_some());
+    let mut kinds = Vec::new();
+    if phase.leader.is_none() {
+        kinds.push(ProblemKind::NoController);
+    } else {
+        kinds.extend((!has_version).then_some(ProblemKind::NoMetadataVersion));
+        kinds.extend((!audit.is_compared).then_some(ProblemKind::NotCompared));
+        if down.is_empty() {
+            kinds.extend(
+                phase
+                    .findings
+                    .first()
+                    .map(|one| ProblemKind::Degraded(one.cause)),
+            );
+        } else {
+            kinds.push(ProblemKind::NodesDown(down));
+        }
+        if !brokers.not_serving.is_empty() {
+            kinds.push(ProblemKind::BrokersDown(
+                brokers.not_serving.clone().into_iter().collect(),
+            ));
+        }
+        kinds.extend(Unavailable::of(&brokers.at_end, When::AtEnd).map(ProblemKind::Partitions));
+    }
+    let when = if matches!(step, Some(Step::Restart(..))) {
+        When::Downtime
+    } else {
+        When::BrokerIsDown
+    };
+    kinds.extend(Unavailable::of(&brokers.during, when).map(ProblemKind::Partitions));
+    if !brokers.warnings.is_empty() {
+        kinds.push(ProblemKind::BrokerWarnings(
+            brokers.warnings.iter().cloned().collect(),
+        ));
+    }
+    kinds.extend(phase.stopped_after.map(|_| ProblemKind::RollStopped));
+    let refusal = phase
+        .codes
+        .last()
+        .filter(|code| **code != engine::observer::ResponseCode::NONE);
+    kinds.extend(refusal.map(|_| ProblemKind::Refused));
+    match step {
+        Some(Step::UpdateFeature { feature, .. }) if !audit.old_brokers.is_empty() => {
+            kinds.push(ProblemKind::OldBrokers {
+                feature: feature.clone(),
+                brokers: audit.old_brokers.iter().copied().collect(),
+            });
+        }
+        _ if audit.no_quorum_without.is_empty() => {}
+        Some(Step::Restart(..)) => kinds.push(ProblemKind::Downtime),
+        _ => kinds.push(ProblemKind::Outage(
+            audit.no_quorum_without.iter().copied().collect(),
+        )),
+    }
+    let barred = phase.way_back.iter().filter(|way| way.barred_by.is_some());
+    kinds.extend(barred.map(|way| ProblemKind::NoRollback(way.release)));
+    kinds
+}

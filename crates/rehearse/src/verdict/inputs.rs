@@ -1,0 +1,166 @@
+//! What a verdict is about.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use engine::describe::nodes;
+use records::NodeId;
+
+use crate::diagnose::{Assumption, Cause, CrossCheck, Finding};
+use crate::{Inventory, Plan, catch_up};
+
+/// What is known of a node besides its configuration and its disk.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct NodeInput {
+    /// For the path of each partition folder, the offsets from its first segment to its last batch. Messages count as checked only
+    /// with these.
+    pub segments: BTreeMap<String, Range<i64>>,
+    /// How its files were understood.
+    pub notes: Vec<String>,
+    /// What was given and not used: a name for `--json`, and the words.
+    pub not_checked: Vec<(&'static str, String)>,
+    /// Parts of its deployment that are not simulated, and that could keep it from working.
+    pub assumed: Vec<String>,
+    /// Set if its container or start script exits before Kafka starts.
+    pub exit: Option<EarlyExit>,
+    /// Whether it is a service of a Compose project.
+    pub is_container: bool,
+    /// Log directories that a new container would not have.
+    pub without_volume: Vec<String>,
+    /// Whether its disk was formatted in memory, so that the real node does not have these files.
+    pub is_formatted_in_memory: bool,
+    /// The variable that gives its image a cluster id, if the image has drawn one instead.
+    pub unset_cluster_id: Option<&'static str>,
+    /// Directories on its disk that its configuration lacks.
+    pub other_directories: Vec<String>,
+}
+
+/// Why a node does not get as far as starting Kafka.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct EarlyExit {
+    pub cause: Cause,
+    /// The reason, and what to do.
+    pub text: String,
+}
+
+impl EarlyExit {
+    pub fn new(cause: Cause, text: String) -> Self {
+        EarlyExit { cause, text }
+    }
+}
+
+/// The given nodes, read and cross-checked once.
+#[derive(Clone, Debug)]
+pub struct Inputs {
+    pub(crate) plans: Vec<Plan>,
+    pub(crate) inventory: Inventory,
+    pub(crate) nodes: BTreeMap<NodeId, NodeInput>,
+    pub(crate) is_live: bool,
+    pub(crate) check: CrossCheck,
+    confirmed: Vec<String>,
+}
+
+impl Inputs {
+    /// Copies of stopped nodes. All plans have the same nodes, and `nodes` may leave some out.
+    ///
+    /// # Panics
+    /// If there is no plan.
+    pub fn of_stopped(plans: Vec<Plan>, nodes: BTreeMap<NodeId, NodeInput>) -> Self {
+        Self::new(plans, nodes, false)
+    }
+
+    /// Copies of running nodes, taken at different moments: shorter logs first catch up with the longest.
+    ///
+    /// # Panics
+    /// If there is no plan.
+    pub fn of_running(plans: Vec<Plan>, nodes: BTreeMap<NodeId, NodeInput>) -> Self {
+        Self::new(plans, nodes, true)
+    }
+
+    fn new(mut plans: Vec<Plan>, mut nodes: BTreeMap<NodeId, NodeInput>, is_live: bool) -> Self {
+        let segments = nodes
+            .iter_mut()
+            .map(|(id, node)| (*id, std::mem::take(&mut node.segments)));
+        let mut inventory = Inventory::with_segments(&plans[0], &segments.collect());
+        if let (true, [first, others @ ..]) = (is_live, plans.as_mut_slice()) {
+            catch_up(first, &inventory);
+            inventory.catch_up_replicas();
+            for plan in others {
+                plan.nodes.clone_from(&first.nodes);
+            }
+        }
+        let mut inputs = Inputs {
+            plans,
+            inventory,
+            nodes,
+            is_live,
+            check: CrossCheck::default(),
+            confirmed: Vec::new(),
+        };
+        inputs.check = inputs.cross_check(&inputs.plans[0]);
+        inputs
+    }
+
+    /// The operator knows that the assumptions with this name of [`Assumption::NAMES`] are true.
+    pub fn confirm(&mut self, name: &str) {
+        self.confirmed.push(name.to_owned());
+    }
+
+    /// The plans to run. Copies of running nodes have caught up in them.
+    pub fn plans(&self) -> &[Plan] {
+        &self.plans
+    }
+
+    pub fn inventory(&self) -> &Inventory {
+        &self.inventory
+    }
+
+    pub(crate) fn is_confirmed(&self, assumption: &Assumption) -> bool {
+        self.confirmed.iter().any(|name| name == assumption.name())
+    }
+
+    pub(crate) fn has_node(&self, id: NodeId) -> bool {
+        self.plans[0]
+            .nodes
+            .iter()
+            .any(|node| node.config.node_id() == id)
+    }
+
+    pub(crate) fn nodes_with(&self, has: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {
+        let found = self.nodes.iter().filter(|(_, node)| has(node));
+        found.map(|(id, _)| *id).collect()
+    }
+
+    pub(crate) fn cross_check(&self, plan: &Plan) -> CrossCheck {
+        let containers = self.nodes_with(|node| node.is_container);
+        let mut check = CrossCheck::of(plan, &self.inventory, &containers);
+        for what in self.nodes.values().flat_map(|node| node.assumed.clone()) {
+            let assumption = Assumption::Deployment { what };
+            if !check.assumptions.contains(&assumption) {
+                check.assumptions.push(assumption);
+            }
+        }
+        let variable = self.nodes.values().find_map(|node| node.unset_cluster_id);
+        if let Some(variable) = variable.filter(|_| plan.nodes.len() > 1) {
+            let sentence = format!(
+                "the image draws a cluster id of its own for {}: set one {variable} for all services",
+                nodes(&self.nodes_with(|node| node.unset_cluster_id.is_some()))
+            );
+            check
+                .faults
+                .insert(0, Finding::new(Cause::OtherClusterId, sentence));
+        }
+        check
+    }
+
+    /// The voters that start without records of another node. A majority of them can elect a leader that lacks those.
+    pub(crate) fn behind(&self, voters: &[NodeId]) -> Vec<NodeId> {
+        let skew = self.inventory.skew().filter(|_| self.is_live);
+        let caught_up = skew.map(|skew| skew.behind).unwrap_or_default();
+        let mut behind = self.inventory.behind();
+        behind.retain(|id| voters.contains(id) && !caught_up.contains(id));
+        behind
+    }
+}

@@ -1,0 +1,247 @@
+//! The one verdict of `rehearse` and `diagnose`. Text, JSON, `JUnit`, Markdown, the HTML report and the exit status show it.
+//!
+//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, [`Verdict`], [`VerdictReport`] (its JSON).
+
+mod brokers;
+mod detection;
+mod inputs;
+mod problem;
+mod report;
+mod status;
+mod unchecked;
+mod words;
+
+use std::cmp::Reverse;
+
+use engine::describe::nodes;
+
+pub use self::brokers::{Unavailable, named as named_brokers};
+pub use self::inputs::{EarlyExit, Inputs, NodeInput};
+pub use self::problem::{Problem, ProblemKind};
+pub use self::report::VerdictReport;
+pub(crate) use self::report::{EntityReport, MessagesReport};
+pub use self::status::{Requirement, Status};
+pub use self::unchecked::Unchecked;
+pub(crate) use self::words::message_losses;
+pub use self::words::{LostRange, unit};
+use crate::diagnose::{Assumption, Cause, Trial};
+use crate::{MessageState, Messages, Plan, Timings};
+
+/// What the runs of one plan come to.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Verdict<'a> {
+    pub plan: &'a Plan,
+    pub timings: &'a Timings,
+    /// The worst first.
+    pub problems: Vec<Problem>,
+    /// What becomes of the messages of topics, in the worst run.
+    pub messages: Messages,
+    pub not_checked: Vec<Unchecked>,
+    /// How the input was understood.
+    pub notes: Vec<String>,
+    /// From this status on, the exit status is 1.
+    pub fails_from: Status,
+}
+
+impl<'a> Verdict<'a> {
+    /// `timings` are the runs of one of the plans of `given`.
+    pub fn of(given: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
+        let messages = Trial::of(timings).messages;
+        let mut verdict = Verdict {
+            plan,
+            timings,
+            problems: Vec::new(),
+            not_checked: unchecked::all(given, timings, &messages),
+            messages,
+            notes: notes(given),
+            fails_from: Status::Failed,
+        };
+        verdict.add(detection::of_runs(plan, timings));
+        verdict.add(detection::of_input(given, plan));
+        if verdict.is_lossless() {
+            verdict.add(detection::majority_behind(given, timings).map(Problem::from));
+        }
+        verdict.add((timings.count() == 0).then_some(ProblemKind::Interrupted.into()));
+        verdict
+    }
+
+    pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>) {
+        self.problems.extend(problems);
+        self.problems
+            .sort_by_key(|one| (Reverse(one.kind.status()), one.kind.rank()));
+    }
+
+    /// Adds a problem if the requirement is not met.
+    pub fn require(&mut self, requirement: Requirement) {
+        use ProblemKind as Kind;
+        let breaks = |one: &&Problem| match (requirement, &one.kind) {
+            (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
+            (_, Kind::Unmet(..)) => false,
+            // The runs do not show what such a node does.
+            (_, Kind::Fault(finding)) if finding.cause == Cause::OtherAddress => true,
+            (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
+            // Without a controller at the end, nobody can say that nothing is lost.
+            (Requirement::NoLoss | Requirement::Messages, kind) => {
+                kind.is_loss() || self.hides_loss(one)
+            }
+            (Requirement::Rollback, kind) => {
+                matches!(kind, Kind::NoRollback(_) | Kind::NoController)
+            }
+            (Requirement::Available, kind) => matches!(
+                kind,
+                Kind::Partitions(_) | Kind::NoController | Kind::NotCompared | Kind::RollStopped
+            ),
+            (Requirement::Healthy, kind) => kind.status() >= Status::Unhealthy,
+        };
+        let unmet = self.problems.iter().find(breaks).map(|one| Problem {
+            kind: Kind::Unmet(requirement, one.headline(self.timings)),
+            ..*one
+        });
+        let is_unchecked =
+            requirement == Requirement::Messages && self.messages.state() != MessageState::Kept;
+        let unchecked = is_unchecked
+            .then(|| Kind::Unmet(requirement, "messages were not checked".to_owned()).into());
+        self.add(unmet.or(unchecked));
+    }
+
+    fn hides_loss(&self, problem: &Problem) -> bool {
+        match &problem.kind {
+            ProblemKind::NoController | ProblemKind::NotCompared => {
+                problem.step == Some(self.plan.steps.len())
+            }
+            ProblemKind::MajorityBehind(_) => true,
+            ProblemKind::Fault(finding) => {
+                matches!(finding.cause, Cause::ReplicaBehind | Cause::OtherVoters)
+            }
+            _ => false,
+        }
+    }
+
+    pub fn status(&self) -> Status {
+        self.problems
+            .first()
+            .map_or(Status::Passed, |one| one.kind.status())
+    }
+
+    pub fn has(&self, is_meant: impl Fn(&ProblemKind) -> bool) -> bool {
+        self.problems.iter().any(|one| is_meant(&one.kind))
+    }
+
+    /// Whether every run was made and compared with the input, and no loss was found. Messages may be unchecked.
+    pub fn is_lossless(&self) -> bool {
+        !self.has(|kind| {
+            kind.is_loss() || matches!(kind, ProblemKind::Interrupted | ProblemKind::EntryPoint(..))
+        }) && !self.problems.iter().any(|one| self.hides_loss(one))
+    }
+
+    /// 1, 130 after an interruption, or 0.
+    pub fn exit_status(&self) -> u8 {
+        if self.status() >= self.fails_from {
+            1
+        } else if self.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
+            130
+        } else {
+            0
+        }
+    }
+
+    /// Those that nobody has confirmed.
+    pub fn assumptions(&self) -> impl Iterator<Item = &Assumption> {
+        self.problems.iter().filter_map(|one| match &one.kind {
+            ProblemKind::Assumption(assumption) => Some(assumption),
+            _ => None,
+        })
+    }
+
+    /// The problem that the first line names. An unmet requirement is explained by the problem behind it, and so is a broken
+    /// guarantee.
+    pub fn worst(&self) -> Option<&Problem> {
+        use ProblemKind as Kind;
+        let all = || {
+            self.problems
+                .iter()
+                .filter(|one| !matches!(one.kind, Kind::Assumption(_)))
+        };
+        let is_cause = |one: &&Problem| {
+            one.kind.status() >= Status::Unhealthy && !matches!(one.kind, Kind::Unmet(..))
+        };
+        let worst = all().find(is_cause).or(all().next())?;
+        let instead = match &worst.kind {
+            Kind::Violation(_) => all().find(|one| matches!(one.kind, Kind::Fault(_))),
+            kind if kind.status() == Status::Unhealthy && !kind.is_loss() => {
+                all().find(|one| self.hides_loss(one))
+            }
+            _ => None,
+        };
+        Some(instead.unwrap_or(worst)).filter(|one| one.kind.status() > Status::Passed)
+    }
+
+    /// The first line of `rehearse`.
+    pub fn headline(&self) -> String {
+        let times = words::times(self.timings.count(), self.timings);
+        let well = format!(
+            "a controller is active at the end{times}, and {}",
+            kept(&self.messages)
+        );
+        self.with_assumptions(match self.worst() {
+            None => well,
+            Some(one) if one.kind.status() == Status::Warning => {
+                format!("{well}; but {}", one.headline(self.timings))
+            }
+            Some(one) => one.headline(self.timings),
+        })
+    }
+
+    pub(crate) fn with_assumptions(&self, headline: String) -> String {
+        let assumed: Vec<String> = self.assumptions().map(ToString::to_string).collect();
+        match assumed.join(", and that ") {
+            all if all.is_empty() => headline,
+            all if self.status() > Status::Warning => {
+                format!("{headline}; it is assumed that {all}")
+            }
+            all => format!("assuming that {all}: {headline}"),
+        }
+    }
+}
+
+/// What can be claimed if no loss was found.
+pub(crate) fn kept(messages: &Messages) -> &'static str {
+    match messages.state() {
+        MessageState::Kept => "nothing is lost",
+        _ => "the metadata is kept; messages were not checked",
+    }
+}
+
+fn notes(given: &Inputs) -> Vec<String> {
+    let skew = given.inventory.skew();
+    let skew = skew.filter(|_| given.is_live || !given.inventory.differences().is_empty());
+    let mut notes: Vec<String> = Vec::new();
+    notes.extend(skew.map(|skew| match nodes(&skew.behind) {
+        behind if given.is_live => format!(
+            "{skew}: --live-copies lets {behind} catch up with node {} first",
+            skew.ahead
+        ),
+        _ => format!(
+            "{skew}: if they were copied from running nodes one after the other, add --live-copies"
+        ),
+    }));
+    if given.is_live && notes.is_empty() {
+        notes.push(
+            "--live-copies changes nothing: no undamaged log is a shorter prefix of the others"
+                .to_owned(),
+        );
+    }
+    let confirmed = given
+        .check
+        .assumptions
+        .iter()
+        .filter(|one| given.is_confirmed(one));
+    notes.extend(confirmed.map(|one| format!("you have confirmed that {one}")));
+    for note in given.nodes.values().flat_map(|node| &node.notes) {
+        if !notes.contains(note) {
+            notes.push(note.clone());
+        }
+    }
+    notes
+}

@@ -1,0 +1,341 @@
+//! What can be wrong with a rehearsal.
+
+use std::collections::BTreeSet;
+
+use config::preflight::RemovedProperty;
+use engine::describe::{counted, nodes};
+use invariants::Violation;
+use records::NodeId;
+use releases::Release;
+
+use super::brokers::{self, Unavailable, When, old_brokers};
+use super::inputs::EarlyExit;
+use super::status::{Requirement, Status};
+use super::words::{self, LostRange};
+use crate::diagnose::{Assumption, Cause, Finding};
+use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, Timings, entity_list};
+
+/// Something that is wrong in the input, or in some of the runs.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Problem {
+    pub kind: ProblemKind,
+    /// The index of its phase; `None` for a problem of the input or of whole runs.
+    pub step: Option<usize>,
+    /// In how many runs it shows; `None` if runs do not matter.
+    pub runs: Option<usize>,
+}
+
+/// What is wrong.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub enum ProblemKind {
+    Loss {
+        missing: BTreeSet<Entity>,
+        ranges: Vec<LostRange>,
+    },
+    Messages(BTreeSet<MessageLoss>),
+    /// A log directory lies in a container, on no volume.
+    NoVolume {
+        node: NodeId,
+        dir: String,
+        /// Whether a step replaces the container, and with it the given data.
+        is_replaced: bool,
+    },
+    Damage(FileDamage),
+    /// Given facts contradict each other, whatever the runs show.
+    Fault(Finding),
+    /// A finding that harms only if a run shows it.
+    Irregularity(Finding),
+    Assumption(Assumption),
+    /// A start script exits before Kafka runs. The simulation does not know of it.
+    EntryPoint(NodeId, EarlyExit),
+    Violation(Violation),
+    /// With the headline of the problem that breaks it.
+    Unmet(Requirement, String),
+    NoController,
+    /// No run lost anything, but other timings can.
+    MajorityBehind(Vec<NodeId>),
+    NoMetadataVersion,
+    RollStopped,
+    NodesDown(Vec<NodeId>),
+    /// A controller is active, but has not loaded its metadata.
+    NotCompared,
+    Refused,
+    /// Every node follows the leader in spite of a finding.
+    Degraded(Cause),
+    Interrupted,
+    OldBrokers {
+        feature: String,
+        brokers: Vec<OldBroker>,
+    },
+    BrokersDown(Vec<(NodeId, String)>),
+    BrokerWarnings(Vec<(NodeId, String)>),
+    Partitions(Unavailable),
+    Outage(Vec<NodeId>),
+    IgnoredProperty(RemovedProperty),
+    /// A step that stops all nodes, as the user asked.
+    Downtime,
+    NoRollback(Release),
+}
+
+impl From<ProblemKind> for Problem {
+    fn from(kind: ProblemKind) -> Self {
+        Problem {
+            kind,
+            step: None,
+            runs: None,
+        }
+    }
+}
+
+impl ProblemKind {
+    /// The name in JSON, the status, and the place among problems of this status.
+    fn row(&self) -> (&'static str, Status, u8) {
+        match self {
+            ProblemKind::Loss { .. } => ("loss", Status::Failed, 0),
+            ProblemKind::Messages(losses) if losses.iter().any(|loss| loss.certain) => {
+                ("messages-lost", Status::Failed, 0)
+            }
+            ProblemKind::Messages(_) => ("messages-possibly-lost", Status::Unhealthy, 0),
+            ProblemKind::NoVolume {
+                is_replaced: true, ..
+            } => ("no-volume", Status::Failed, 0),
+            ProblemKind::NoVolume { .. } => ("no-volume", Status::Warning, 3),
+            ProblemKind::Fault(_) => ("fault", Status::Unhealthy, 4),
+            ProblemKind::Irregularity(_) => ("irregularity", Status::Warning, 0),
+            ProblemKind::Assumption(_) => ("assumption", Status::Warning, 4),
+            ProblemKind::Damage(one) if one.kind == DamageKind::TornTail => {
+                ("torn-tail", Status::Warning, 0)
+            }
+            ProblemKind::Damage(_) => ("damage", Status::Failed, 1),
+            ProblemKind::EntryPoint(..) => ("entry-point-exits", Status::Failed, 1),
+            ProblemKind::Violation(_) => ("violation", Status::Failed, 2),
+            ProblemKind::Unmet(..) => ("unmet-requirement", Status::Failed, 3),
+            ProblemKind::NoController => ("no-controller", Status::Unhealthy, 0),
+            ProblemKind::MajorityBehind(_) => ("majority-behind", Status::Unhealthy, 0),
+            ProblemKind::NoMetadataVersion => ("no-metadata-version", Status::Unhealthy, 1),
+            ProblemKind::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
+            ProblemKind::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
+            ProblemKind::BrokersDown(_) => ("brokers-down", Status::Unhealthy, 3),
+            ProblemKind::Partitions(one) if one.when == When::Downtime => {
+                ("partitions-unavailable", Status::Passed, 0)
+            }
+            ProblemKind::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
+            ProblemKind::BrokerWarnings(_) => ("broker-error", Status::Warning, 3),
+            ProblemKind::NotCompared => ("not-compared", Status::Unhealthy, 4),
+            ProblemKind::Refused => ("refused", Status::Unhealthy, 5),
+            ProblemKind::Degraded(_) => ("degraded", Status::Unhealthy, 6),
+            ProblemKind::Interrupted => ("interrupted", Status::Incomplete, 0),
+            ProblemKind::OldBrokers { .. } => ("old-brokers", Status::Warning, 1),
+            ProblemKind::Outage(_) => ("quorum-unavailable", Status::Warning, 2),
+            ProblemKind::IgnoredProperty(_) => ("ignored-property", Status::Warning, 3),
+            ProblemKind::Downtime => ("downtime", Status::Passed, 0),
+            ProblemKind::NoRollback(_) => ("no-rollback", Status::Passed, 1),
+        }
+    }
+
+    pub fn name(&self) -> &'static str {
+        self.row().0
+    }
+
+    pub fn status(&self) -> Status {
+        self.row().1
+    }
+
+    pub(super) fn rank(&self) -> u8 {
+        self.row().2
+    }
+
+    /// Whether data is lost, or may be.
+    pub fn is_loss(&self) -> bool {
+        matches!(
+            self,
+            ProblemKind::Loss { .. }
+                | ProblemKind::Messages(_)
+                | ProblemKind::NoVolume {
+                    is_replaced: true,
+                    ..
+                }
+        )
+    }
+
+    /// Whether its details stand below the headline, and not with a step.
+    pub fn is_on_top(&self) -> bool {
+        !matches!(
+            self,
+            ProblemKind::OldBrokers { .. }
+                | ProblemKind::Outage(_)
+                | ProblemKind::Downtime
+                | ProblemKind::BrokersDown(_)
+                | ProblemKind::BrokerWarnings(_)
+                | ProblemKind::Partitions(_)
+        )
+    }
+
+    /// The lines that explain it, where the findings and responses of its step do not.
+    pub fn details(&self) -> Vec<String> {
+        match self {
+            ProblemKind::Loss { missing, ranges } => {
+                let entities = missing
+                    .first()
+                    .map(|_| format!("lost: {}", entity_list(missing)));
+                entities
+                    .into_iter()
+                    .chain(ranges.iter().map(ToString::to_string))
+                    .collect()
+            }
+            ProblemKind::Messages(losses) => words::message_losses(losses),
+            ProblemKind::NoVolume { node, dir, .. } => vec![format!(
+                "node {node}: {dir} is on no volume, and another image or environment means a new container: mount a volume there, and copy the data into it first"
+            )],
+            ProblemKind::Fault(finding) | ProblemKind::Irregularity(finding) => {
+                vec![finding.to_string()]
+            }
+            ProblemKind::Assumption(one) => vec![format!(
+                "assumed: {one}; if so, add --assume {}",
+                one.name()
+            )],
+            ProblemKind::Damage(damage) => vec![damage.to_string()],
+            ProblemKind::EntryPoint(id, exit) => vec![
+                format!("node {id}: {}", exit.text),
+                format!("the rest shows what Kafka would do if node {id} got that far"),
+            ],
+            ProblemKind::IgnoredProperty(property) => vec![property.to_string()],
+            ProblemKind::Violation(violation) => vec![violation.to_string()],
+            ProblemKind::Unmet(requirement, why) => vec![format!("{}: {why}", unmet(*requirement))],
+            ProblemKind::Interrupted => {
+                vec!["the result is partial: the runs that were not made may end worse".to_owned()]
+            }
+            ProblemKind::OldBrokers { feature, brokers } => {
+                let groups = brokers.chunk_by(|a, b| a.max_level == b.max_level);
+                groups.map(|group| old_brokers(feature, group)).collect()
+            }
+            ProblemKind::Outage(ids) => {
+                let who = if ids.len() == 1 { "" } else { "any one of " };
+                vec![format!(
+                    "there is no quorum while {who}{} is down: the other voters are no majority",
+                    nodes(ids)
+                )]
+            }
+            ProblemKind::BrokersDown(all) | ProblemKind::BrokerWarnings(all) => {
+                brokers::by_text(all)
+            }
+            ProblemKind::Partitions(one) => one.details(),
+            ProblemKind::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
+            _ => Vec::new(),
+        }
+    }
+}
+
+fn unmet(requirement: Requirement) -> String {
+    format!("--require {} is not met", requirement.name())
+}
+
+impl Problem {
+    /// The problem in a few words.
+    pub fn headline(&self, timings: &Timings) -> String {
+        let times = self
+            .runs
+            .map_or_else(String::new, |runs| words::times(runs, timings));
+        let step = self.step.map_or(0, |at| at + 1);
+        let when = if step == timings.active.len() {
+            "at the end".to_owned()
+        } else {
+            format!("after step {step}")
+        };
+        match &self.kind {
+            ProblemKind::Loss { .. } => format!(
+                "LOSS{}",
+                words::times(
+                    timings.count_where(|run| run
+                        .phases
+                        .iter()
+                        .any(crate::PhaseOutcome::loses_metadata)),
+                    timings
+                )
+            ),
+            ProblemKind::Messages(losses) => {
+                let is_certain = self.kind.status() == Status::Failed;
+                let meant = losses.iter().filter(|loss| loss.certain == is_certain);
+                let names: BTreeSet<&str> = meant.map(|loss| loss.partition.as_str()).collect();
+                let what = if is_certain {
+                    "LOSS of messages"
+                } else {
+                    "messages are possibly lost"
+                };
+                format!(
+                    "{what} in {}{times}",
+                    counted(names.len() as u64, "partition")
+                )
+            }
+            ProblemKind::NoVolume {
+                node,
+                is_replaced: true,
+                ..
+            } => format!(
+                "LOSS: step {step} replaces the container of node {node}, and its data with it"
+            ),
+            ProblemKind::NoVolume { node, .. } => {
+                format!("node {node} keeps its data only as long as its container")
+            }
+            ProblemKind::Fault(finding) | ProblemKind::Irregularity(finding) => {
+                finding.cause.meaning().to_owned()
+            }
+            ProblemKind::Assumption(one) => format!("it is assumed that {one}"),
+            ProblemKind::Damage(one) if one.kind == DamageKind::TornTail => {
+                format!("the log of node {} ends in an incomplete batch", one.node)
+            }
+            ProblemKind::Damage(one) => format!("DAMAGE in the files of node {}", one.node),
+            ProblemKind::EntryPoint(id, _) => {
+                format!("node {id} exits before Kafka starts")
+            }
+            ProblemKind::IgnoredProperty(property) => {
+                format!("Kafka ignores {} since {}", property.key, property.since)
+            }
+            ProblemKind::Violation(_) => format!("a guarantee of Kafka is broken{times}"),
+            ProblemKind::Unmet(requirement, _) => unmet(*requirement),
+            ProblemKind::NoController => format!("no controller is active {when}{times}"),
+            ProblemKind::NoMetadataVersion => {
+                format!("the leader knows no metadata.version {when}{times}")
+            }
+            ProblemKind::MajorityBehind(ids) => format!(
+                "loss is possible: {} can elect a leader without another node's records",
+                nodes(ids)
+            ),
+            ProblemKind::RollStopped => format!("a rolling restart stops halfway{times}"),
+            ProblemKind::NodesDown(ids) => {
+                let verb = if ids.len() == 1 { "is" } else { "are" };
+                format!(
+                    "{} {verb} down or without a leader {when}{times}",
+                    nodes(ids)
+                )
+            }
+            ProblemKind::NotCompared => {
+                format!("the active controller has not loaded its metadata {when}{times}")
+            }
+            ProblemKind::Refused => format!("what was asked for is refused{times}"),
+            ProblemKind::Degraded(cause) => {
+                format!("the quorum is degraded {when}{times}: {}", cause.meaning())
+            }
+            ProblemKind::Interrupted => format!(
+                "interrupted after {} of the {}",
+                timings.count(),
+                words::unit(timings)
+            ),
+            ProblemKind::BrokersDown(all) => format!(
+                "no client is served by {} {when}{times}",
+                brokers::named(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
+            ),
+            ProblemKind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
+            ProblemKind::Partitions(one) => one.headline(step),
+            ProblemKind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
+            ProblemKind::Outage(_) | ProblemKind::Downtime => {
+                format!("the quorum is unavailable during step {step}")
+            }
+            ProblemKind::NoRollback(release) => {
+                format!("there is no rollback to {release} after step {step}")
+            }
+        }
+    }
+}

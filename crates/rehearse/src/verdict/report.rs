@@ -1,0 +1,127 @@
+//! A verdict as the key `verdict` of `--json` has it.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use super::{ProblemKind, Status, Verdict};
+use crate::{Entity, MessageLoss, MessageState, Messages};
+
+/// The serializable form of a [`Verdict`].
+#[derive(Clone, Debug, Serialize)]
+pub struct VerdictReport {
+    status: Status,
+    exit_status: u8,
+    headline: String,
+    runs: usize,
+    lossless: bool,
+    missing: Vec<EntityReport>,
+    messages: MessagesReport,
+    assumptions: Vec<AssumptionReport>,
+    problems: Vec<ProblemReport>,
+    not_checked: Vec<UncheckedReport>,
+    notes: Vec<String>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct EntityReport {
+    kind: &'static str,
+    name: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct MessagesReport {
+    state: MessageState,
+    unchecked_partitions: usize,
+    losses: BTreeSet<MessageLoss>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct AssumptionReport {
+    kind: &'static str,
+    text: String,
+    decides_leader: bool,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct ProblemReport {
+    kind: &'static str,
+    status: Status,
+    step: Option<usize>,
+    runs: Option<usize>,
+    text: String,
+    details: Vec<String>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct UncheckedReport {
+    kind: &'static str,
+    text: String,
+}
+
+impl EntityReport {
+    pub(crate) fn of(entity: &Entity) -> Self {
+        EntityReport {
+            kind: entity.kind(),
+            name: entity.name(),
+        }
+    }
+}
+
+impl MessagesReport {
+    pub(crate) fn of(messages: &Messages) -> Self {
+        MessagesReport {
+            state: messages.state(),
+            unchecked_partitions: messages.unchecked,
+            losses: messages.losses.clone(),
+        }
+    }
+}
+
+impl Verdict<'_> {
+    /// What `rehearse --json` prints as `verdict`.
+    pub fn report(&self) -> VerdictReport {
+        self.report_under(self.headline())
+    }
+
+    pub(crate) fn report_under(&self, headline: String) -> VerdictReport {
+        let problems = self
+            .problems
+            .iter()
+            .filter(|one| one.kind.status() > Status::Passed);
+        let problems = problems.map(|one| ProblemReport {
+            kind: one.kind.name(),
+            status: one.kind.status(),
+            step: one.step.map(|at| at + 1),
+            runs: one.runs,
+            text: one.headline(self.timings),
+            details: one.kind.details(),
+        });
+        let missing = self.problems.iter().filter_map(|one| match &one.kind {
+            ProblemKind::Loss { missing, .. } => Some(missing),
+            _ => None,
+        });
+        let assumptions = self.assumptions().map(|one| AssumptionReport {
+            kind: one.name(),
+            text: one.to_string(),
+            decides_leader: one.decides_leader(),
+        });
+        let not_checked = self.not_checked.iter().map(|one| UncheckedReport {
+            kind: one.name(),
+            text: one.to_string(),
+        });
+        VerdictReport {
+            status: self.status(),
+            exit_status: self.exit_status(),
+            headline,
+            runs: self.timings.count(),
+            lossless: self.is_lossless(),
+            missing: missing.flatten().map(EntityReport::of).collect(),
+            messages: MessagesReport::of(&self.messages),
+            assumptions: assumptions.collect(),
+            problems: problems.collect(),
+            not_checked: not_checked.collect(),
+            notes: self.notes.clone(),
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Losses and numbers of runs in words.
+
+use std::fmt;
+
+use engine::describe::{counted, nodes};
+use records::NodeId;
+
+use crate::{Loss, LossCause, MessageLoss, Timings};
+
+/// A line about messages names at most so many losses.
+const MAX_NAMED_LOSSES: usize = 8;
+
+/// ` in each of 32 timings`, ` in 7 of 32 timings`, or nothing for a single run.
+pub(super) fn times(count: usize, timings: &Timings) -> String {
+    match timings.count() {
+        1 => String::new(),
+        all if count == all => format!(" in each of {all} {}", unit(timings)),
+        all => format!(" in {count} of {all} {}", unit(timings)),
+    }
+}
+
+/// What the runs of a plan differ in.
+pub fn unit(timings: &Timings) -> &'static str {
+    let mut runs = timings.endings.iter().flat_map(|ending| &ending.runs);
+    if runs.any(|run| run.crash.is_some()) {
+        "runs"
+    } else {
+        "timings"
+    }
+}
+
+/// Records that are gone in some run, with all who lead without them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LostRange {
+    offsets: (i64, i64),
+    epoch: i32,
+    held_by: Vec<NodeId>,
+    leaders: Vec<NodeId>,
+}
+
+impl LostRange {
+    /// Adds a loss to those that are known.
+    pub(crate) fn add(ranges: &mut Vec<LostRange>, loss: &Loss) {
+        let same = |range: &&mut LostRange| {
+            (range.offsets, range.epoch, &range.held_by)
+                == (loss.offsets, loss.epoch, &loss.held_by)
+        };
+        if ranges.iter_mut().find(same).is_none() {
+            ranges.push(LostRange {
+                offsets: loss.offsets,
+                epoch: loss.epoch,
+                held_by: loss.held_by.clone(),
+                leaders: Vec::new(),
+            });
+        }
+        let range = ranges.iter_mut().find(same).expect("it was just added");
+        if let LossCause::NotOnLeader(leader) = loss.cause
+            && !range.leaders.contains(&leader)
+        {
+            range.leaders.push(leader);
+            range.leaders.sort_unstable();
+        }
+    }
+}
+
+impl fmt::Display for LostRange {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (from, to) = self.offsets;
+        let (offsets, verb, them) = if from == to {
+            (format!("offset {from}"), "is", "it")
+        } else {
+            (format!("offsets {from} to {to}"), "are", "them")
+        };
+        let holders = nodes(&self.held_by);
+        write!(
+            f,
+            "{holders}'s {offsets} of epoch {} {verb} gone: ",
+            self.epoch
+        )?;
+        match self.leaders.as_slice() {
+            [] => f.write_str("the log was cut, and nobody leads"),
+            leaders => {
+                let names: Vec<String> = leaders.iter().map(ToString::to_string).collect();
+                write!(f, "node {} leads without {them}", names.join(" or "))
+            }
+        }
+    }
+}
+
+/// One line for the messages that are lost, and one for those that may be.
+pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLoss>) -> Vec<String> {
+    let (certain, possible): (Vec<_>, Vec<_>) = losses.into_iter().partition(|loss| loss.certain);
+    let lists = [
+        ("lost messages", certain),
+        (
+            "possibly lost, above the checkpointed high watermark",
+            possible,
+        ),
+    ];
+    let lines = lists.into_iter().filter(|(_, list)| !list.is_empty());
+    let lines = lines.map(|(what, list)| {
+        let mut named: Vec<String> = list
+            .iter()
+            .take(MAX_NAMED_LOSSES)
+            .map(ToString::to_string)
+            .collect();
+        if let Some(rest @ 1..) = list.len().checked_sub(MAX_NAMED_LOSSES) {
+            named.push(format!("{} in --json", counted(rest as u64, "more range")));
+        }
+        format!("{what}: {}", named.join("; "))
+    });
+    lines.collect()
+}
