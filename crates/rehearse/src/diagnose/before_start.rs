@@ -106,7 +106,7 @@ fn strangers(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> Optio
     Some(
         Finding::new(Cause::OtherClusterId, sentence)
             .about(Some(best.node), "source")
-            .ways([way]),
+            .ways(way),
     )
 }
 

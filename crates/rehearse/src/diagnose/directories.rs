@@ -219,7 +219,7 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
             .all(|file| !file.name.contains('/'))
     };
     if new.iter().any(is_empty) {
-        let condition = meant_to_be_empty(id, &named);
+        let condition = meant_to_be_empty(&[format!("{named} of node {id}")]);
         ways = ways
             .into_iter()
             .map(|way| way.only_if(&condition))
@@ -228,9 +228,11 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
     ways
 }
 
-pub(super) fn meant_to_be_empty(id: NodeId, dir: &str) -> String {
+pub(super) fn meant_to_be_empty(dirs: &[String]) -> String {
+    let each = if dirs.len() > 1 { "each of " } else { "" };
     format!(
-        "{dir} of node {id} is meant to be empty, and is not a wrong path or a volume that failed to mount"
+        "{each}{} is meant to be empty, and is not a wrong path or a volume that failed to mount",
+        dirs.join(", ")
     )
 }
 

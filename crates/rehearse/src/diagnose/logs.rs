@@ -40,7 +40,7 @@ pub fn apart(plan: &Plan) -> Vec<Finding> {
 pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let journey = Journey::new(plan);
     let quorum = Quorum::of(journey.run().world());
-    let mut copies: Vec<(Vec<NodeId>, RecoveryProcedure)> = Vec::new();
+    let mut copies: Vec<(Vec<NodeId>, [RecoveryProcedure; 2])> = Vec::new();
     let mut sound: Vec<&Source> = inventory
         .configured()
         .filter(|log| !log.is_corrupt() && log.end > 0)
@@ -64,15 +64,18 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let sentences = inventory.differences().into_iter();
     sentences
         .map(|sentence| {
-            Finding::new(Cause::LogsApart, sentence).ways(copies.drain(..).map(|(_, way)| way))
+            Finding::new(Cause::LogsApart, sentence)
+                .ways(copies.drain(..).flat_map(|(_, ways)| ways))
         })
         .collect()
 }
 
 /// The log of one node for others, which also get the cluster id and the directory ids under which that log knows them.
-pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
+///
+/// The second procedure also removes the votes: a former leader without its own exits when another node tells it that it leads.
+pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> [RecoveryProcedure; 2] {
     let (source, mut way) = (&quorum.facts[&from], copied(from, to));
-    let (mut before, mut after, mut conditions) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut before, mut after, mut empty) = (Vec::new(), Vec::new(), Vec::new());
     for machine in to.iter().filter_map(|id| quorum.world.machine(*id)) {
         let id = machine.id();
         for dir in machine.config().server().all_directories() {
@@ -83,7 +86,7 @@ pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> Reco
                 .filter(|_| is_metadata)
                 .or(own);
             if machine.disk().files_in(&dir).next().is_none() {
-                conditions.push(meant_to_be_empty(id, &dir));
+                empty.push(format!("{dir} of node {id}"));
             }
             if cluster.is_none() && !is_metadata {
                 let cluster_id = source.cluster_id.clone();
@@ -105,8 +108,20 @@ pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> Reco
     }
     after.dedup();
     way.edits = [before, way.edits, after].concat();
-    way.only_if = (!conditions.is_empty()).then(|| conditions.join(", and "));
-    way
+    way.only_if = (!empty.is_empty()).then(|| meant_to_be_empty(&empty));
+    let words = format!("move {} of all nodes aside", quorum_state::FILE_NAME);
+    let without_votes = way.and(&RecoveryProcedure::new(
+        words,
+        forget_votes(quorum).collect(),
+    ));
+    [way, without_votes]
+}
+
+pub(super) fn forget_votes(quorum: &Quorum<'_>) -> impl Iterator<Item = Edit> {
+    quorum.facts.values().map(|facts| Edit::Remove {
+        node: facts.node,
+        file: disk::path::join(&facts.log_place().file, quorum_state::FILE_NAME),
+    })
 }
 
 /// The log of one node for others.

@@ -1,4 +1,3 @@
-use disk::path;
 use node::Node;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
@@ -7,6 +6,7 @@ use records::NodeId;
 use super::created::CreatedNode;
 use super::directories::format_of;
 use super::finding::RecoveryProcedure;
+use super::logs::forget_votes;
 use super::quorum::Quorum;
 use crate::plan::Edit;
 use engine::describe::nodes;
@@ -59,10 +59,7 @@ pub(super) fn made_anew(
         to: *to,
     };
     // A node that led before, and does not know it any more, ends when another one tells it so.
-    let forget = quorum.facts.values().map(|facts| Edit::Remove {
-        node: facts.node,
-        file: path::join(&facts.log_place().file, quorum_state::FILE_NAME),
-    });
+    let forget = forget_votes(quorum);
     let mut way = RecoveryProcedure::new(words, strangers.iter().map(copy).chain(forget).collect());
     if node.config().server().all_directories().len() > 1 {
         way.edits.push(Edit::Format(Format {

@@ -169,6 +169,16 @@ impl Inventory {
         self.histories.is_empty()
     }
 
+    /// Whether one undamaged log has all the given metadata.
+    pub(crate) fn has_whole_log(&self) -> bool {
+        let end = self.sources.iter().map(|log| log.end).max();
+        self.histories.len() == 1
+            && self
+                .sources
+                .iter()
+                .any(|log| !log.is_corrupt() && Some(log.end) == end)
+    }
+
     /// The brokers that the metadata has registered.
     pub fn brokers(&self) -> Vec<NodeId> {
         let brokers = self.expected.iter().filter_map(|entry| match entry {

@@ -359,9 +359,11 @@ impl Source {
         let epochs = disk
             .look(&file)
             .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
-        // A leader writes the entry of its epoch before the first batch, but never before a segment exists.
+        // A leader writes the entry of its epoch before the first batch, so a crash can leave an entry at the log's end. Beside an
+        // empty log, that cannot be told from a truncated segment.
         let epoch = epochs.and_then(|epochs| Some(epochs.last()?.start_offset));
-        let epoch = epoch.map(|start| start.saturating_add(i64::from(first_segment.is_none())));
+        let epoch = epoch
+            .map(|start| start.saturating_add(i64::from(first_segment.is_none() || self.end == 0)));
         let traces = producers
             .map(|(offset, file, _)| (offset, file))
             .into_iter();

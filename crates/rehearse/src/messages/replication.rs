@@ -150,6 +150,11 @@ impl Replication {
                 && partition.traces.iter().all(|trace| trace.log.is_known());
             messages.unchecked += usize::from(!is_checked);
             let mut losses = losses(partition, partition.log(origin));
+            // Without a leader nothing is truncated.
+            let is_held = losses.iter().any(|loss| !loss.held_by.is_empty());
+            if leader.is_none() && is_held {
+                continue;
+            }
             let had_records = partition.traces.is_empty()
                 || partition
                     .traces

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use engine::describe::{counted, nodes};
 use records::NodeId;
 
-use super::search::findings_of;
+use super::search::{findings_of, is_healthy};
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
-use crate::verdict::{Inputs, Status, Verdict};
+use crate::verdict::{Inputs, ProblemKind, Status, Verdict};
 use crate::words::first_of;
 
 /// The findings, and whether all nodes have the same undamaged log.
@@ -35,13 +35,25 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
     }
     found.extend(fenced_brokers(verdict, now));
     found.extend(lost_messages(now, &found));
-    found.sort_by_key(|finding| {
-        matches!(
-            finding.cause,
-            Cause::TooFewVoters | Cause::ReplicaBehind | Cause::ReplicasGone
-        )
-    });
     (found, logs_agree)
+}
+
+/// Each fact once. A log that is only behind is no cause of anything else, although copying another one can be part of a repair.
+pub(super) fn shown(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
+    let logs_matter =
+        now.loses_metadata() || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
+    let mut shown = diagnose::gathered(found);
+    if !logs_matter && is_healthy(verdict.timings) {
+        shown.retain(|finding| finding.cause != Cause::LogsApart);
+    }
+    shown.sort_by_key(|finding| match finding.cause {
+        Cause::LogsApart if logs_matter => 1,
+        Cause::ReplicaBehind | Cause::ReplicasGone => 1,
+        Cause::LogsApart | Cause::OwnWords => 2,
+        Cause::TooFewVoters => 3,
+        _ => 0,
+    });
+    shown
 }
 
 fn fenced_brokers(verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {

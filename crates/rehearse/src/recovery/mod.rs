@@ -20,7 +20,7 @@ pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
 use self::search::{Remedy, Search, is_healthy};
 pub use self::search::{Runner, Sequential};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
-use crate::diagnose::{Finding, NodeFacts, ProcedureKind, Trial, gathered, majority_end};
+use crate::diagnose::{Finding, NodeFacts, ProcedureKind, Trial, majority_end};
 use crate::verdict::{Inputs, LostRange, ProblemKind, Status, Verdict, kept, message_losses};
 use crate::{Timings, ToolOutput, entity_list};
 
@@ -114,7 +114,7 @@ impl<'a> Diagnosis<'a> {
                     .empty_brokers(&schedule.placement),
             }
         });
-        let procedures = procedures.filter(|one| !one.title.is_empty()).collect();
+        let procedures = procedures.collect();
         let all: Vec<NodeId> = facts.iter().map(|facts| facts.node).collect();
         let mut steps = vec![ProcedureStep::Stop(all.clone())];
         steps.extend(
@@ -123,7 +123,7 @@ impl<'a> Diagnosis<'a> {
         );
         Diagnosis {
             backup: commands(plan, &steps),
-            findings: gathered(&found),
+            findings: causes::shown(&found, &verdict, &now),
             procedures,
             verdict,
             now,

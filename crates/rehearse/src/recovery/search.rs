@@ -151,18 +151,39 @@ impl Search<'_> {
             one.way.kind() != ProcedureKind::Reformat
         });
         prefer(&mut remedies, |one| !one.trial.has_losses());
-        remedies.sort_by_key(|one| (cost(&one.trial), one.kind()));
-        remedies
+        remedies.sort_by_key(|one| (cost(&one.trial), one.kind(), one.way.edits.len()));
+        let mut needed: Vec<Remedy> = Vec::new();
+        for remedy in remedies {
+            let RecoveryProcedure {
+                edits,
+                first,
+                steps,
+                ..
+            } = &remedy.way;
+            let is_part = |Remedy { way, .. }: &Remedy| {
+                (way.first, &way.steps) == (*first, steps)
+                    && way.edits.iter().all(|edit| edits.contains(edit))
+            };
+            if !needed.iter().any(is_part) {
+                needed.push(remedy);
+            }
+        }
+        needed
     }
 
     /// What comes of a procedure, if it helps.
     fn tried(&self, way: &RecoveryProcedure) -> Option<Remedy> {
         let remedy = self.works(way, self.seeds)?;
+        if way.words.is_empty() && remedy.schedule.elections().is_none() {
+            return None;
+        }
         let (before, after) = (cost(self.now), cost(&remedy.trial));
         // A cluster that has a leader is not helped by losing more.
         let is_worse = self.now.always_leads() && self.now.without_version == 0 && after > before;
         let helps = !self.works_now || after < before || !remedy.trial.has_losses();
-        (helps && !is_worse).then_some(remedy)
+        // If a log has everything, a procedure that keeps it exists, even if none was found.
+        let is_needless = !remedy.trial.losses.is_empty() && self.inputs.inventory.has_whole_log();
+        (helps && !is_worse && !is_needless).then_some(remedy)
     }
 
     /// The contradictions that remain after the edits. The schedule deals with replicas that are behind.

@@ -193,7 +193,7 @@ impl ProblemKind {
                 vec![finding.to_string()]
             }
             ProblemKind::Assumption(one) => vec![format!(
-                "assumed: {one}; if so, add --assume {}",
+                "if the assumption is true, confirm it with --assume {}",
                 one.name()
             )],
             ProblemKind::Damage(damage) => vec![damage.to_string()],

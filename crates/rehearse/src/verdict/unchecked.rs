@@ -112,7 +112,7 @@ pub(super) fn all(given: &Inputs, timings: &Timings, messages: &Messages) -> Vec
     }
     add(
         "environment",
-        "message contents, clients, DNS, firewalls, file permissions and the Java version"
+        "message contents, clients, start scripts (see --cluster-id), DNS, firewalls, file permissions and the Java version"
             .to_owned(),
         None,
     );

@@ -15,7 +15,7 @@ use terminal::{CommandError, Console};
 
 /// Without `--verbose`, the output has at most so many lines, and each part at most so many items.
 const MAX_LINES: usize = 25;
-const MAX_CAUSES: usize = 4;
+const MAX_CAUSES: usize = 6;
 const MAX_RISKS: usize = 4;
 const MAX_CAVEATS: usize = 3;
 const MAX_PROCEDURES: usize = 3;
