@@ -97,6 +97,7 @@ fn strangers(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> Optio
         .filter(|log| log.end > 0)
         .max_by_key(|log| log.position())?;
     let others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
+    others.first()?;
     let way = restored(quorum, best.node, &others);
     let sentence = format!(
         "node {} has the metadata of cluster {cluster}, which is not the cluster of {}",

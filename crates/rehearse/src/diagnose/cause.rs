@@ -131,10 +131,7 @@ const TEXTS: [(&str, &str); 23] = [
         "other-node-id",
         "node.id differs from the id in meta.properties",
     ),
-    (
-        "not-formatted",
-        "one of several directories has no meta.properties",
-    ),
+    ("not-formatted", "a log directory has no meta.properties"),
     (
         "empty-log",
         "the cluster begins with the bootstrap records that its first leader reads",

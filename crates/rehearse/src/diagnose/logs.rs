@@ -76,7 +76,13 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
 pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> [RecoveryProcedure; 2] {
     let (source, mut way) = (&quorum.facts[&from], copied(from, to));
     let (mut before, mut after, mut empty) = (Vec::new(), Vec::new(), Vec::new());
-    for machine in to.iter().filter_map(|id| quorum.world.machine(*id)) {
+    let cluster_id = source.cluster_id.as_deref().or(quorum.cluster_id());
+    let damaged = source.cluster_id.is_none().then_some(&from);
+    for machine in to
+        .iter()
+        .chain(damaged)
+        .filter_map(|id| quorum.world.machine(*id))
+    {
         let id = machine.id();
         for dir in machine.config().server().all_directories() {
             let cluster = stored_in(machine, &dir, "cluster.id");
@@ -89,17 +95,15 @@ pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> [Rec
                 empty.push(format!("{dir} of node {id}"));
             }
             if cluster.is_none() && !is_metadata {
-                let cluster_id = source.cluster_id.clone();
+                let cluster_id = cluster_id.map(str::to_owned);
                 after.push(Edit::Format(Format {
                     cluster_id,
                     ..format_of(quorum, machine)
                 }));
-            } else if (&cluster, own) != (&source.cluster_id, directory)
+            } else if (cluster.as_deref(), own) != (cluster_id, directory)
                 && other_node_id(machine).is_none()
             {
-                before.extend(
-                    meta_properties(id, &dir, source.cluster_id.as_deref(), directory).edits,
-                );
+                before.extend(meta_properties(id, &dir, cluster_id, directory).edits);
             }
         }
     }

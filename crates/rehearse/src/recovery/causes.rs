@@ -22,6 +22,7 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
         ))
     });
     let mut found: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
+    found.extend(empty_disks(inputs));
     found.extend(findings_of(verdict.timings).cloned());
     let before = diagnose::before_start(plan, inventory);
     let logs_agree = before.is_empty() && inventory.differences().is_empty();
@@ -54,6 +55,25 @@ pub(super) fn shown(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Ve
         _ => 0,
     });
     shown
+}
+
+fn empty_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
+    let nodes = inputs.plans[0]
+        .nodes
+        .iter()
+        .filter(|_| !inputs.inventory.is_new_cluster());
+    let empty = nodes.filter(|node| {
+        node.disk
+            .files_in("")
+            .all(|file| disk::path::file_name(file.name).starts_with('.'))
+    });
+    empty.map(|node| {
+        Finding::of(
+            Cause::NotFormatted,
+            node.config.node_id(),
+            "has only empty directories: its disk is new, or not mounted",
+        )
+    })
 }
 
 fn fenced_brokers(verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {

@@ -16,7 +16,7 @@ use scenario::action::{ClientAction, MetadataRequest};
 use super::step::{Condition, ProcedureStep};
 use crate::facts::is_led;
 use crate::journey::Journey;
-use crate::plan::{Edit, Plan, StartOrder};
+use crate::plan::{Beat, Edit, Plan, StartOrder};
 use crate::quiet::time_to_register;
 
 /// An operator at work on a cluster.
@@ -117,7 +117,17 @@ impl Execution<'_, '_> {
             self.journey.cluster.director.next_runs(id, *release);
             ids.push(id);
         }
-        self.journey.start(&ids, &std::mem::take(&mut self.order));
+        let mut order = std::mem::take(&mut self.order);
+        // The step lasts until the nodes that the order leaves for the end have started too.
+        if let StartOrder::Given(beats) = &mut order {
+            let late: Vec<Beat> = ids
+                .iter()
+                .map(|id| Beat::Start(*id))
+                .filter(|beat| !beats.contains(beat))
+                .collect();
+            beats.extend(late);
+        }
+        self.journey.start(&ids, &order);
         Some(())
     }
 

@@ -151,7 +151,7 @@ impl Search<'_> {
             one.way.kind() != ProcedureKind::Reformat
         });
         prefer(&mut remedies, |one| !one.trial.has_losses());
-        remedies.sort_by_key(|one| (cost(&one.trial), one.kind(), one.way.edits.len()));
+        remedies.sort_by_key(|one| (cost(&one.trial), one.way.kind(), one.way.edits.len()));
         let mut needed: Vec<Remedy> = Vec::new();
         for remedy in remedies {
             let RecoveryProcedure {
