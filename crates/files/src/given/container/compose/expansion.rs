@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use super::merge::replacing;
 use super::yaml::{Node, Value};
 use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
 use crate::given::container::variables::Lookup;
@@ -124,8 +125,11 @@ impl<'a> Expansion<'a> {
                     continue;
                 }
             };
-            map.insert(name.into(), item.with(value));
+            let node = replacing(map.get(name), item.with(value));
+            map.insert(name.into(), node);
         }
-        list.with(Value::Map(Rc::new(map)))
+        let mut node = list.with(Value::Map(Rc::new(map)));
+        node.is_list = true;
+        node
     }
 }

@@ -16,7 +16,10 @@ fn merged(base: &Node, mut over: Node, key: &str) -> Node {
     if over.tag != Tag::None || matches!(key, "command" | "entrypoint") {
         return over;
     }
+    let is_environment = key == "environment";
+    over.is_list = is_environment;
     over.value = match (&base.value, &over.value) {
+        (_, Value::Null) if is_environment => base.value.clone(),
         (_, Value::Null) => return base.clone(),
         (Value::List(first), Value::List(second)) => {
             Value::List(first.iter().chain(second.iter()).cloned().collect())
@@ -24,8 +27,10 @@ fn merged(base: &Node, mut over: Node, key: &str) -> Node {
         (Value::Map(first), Value::Map(second)) => {
             let mut map = (**first).clone();
             for (name, node) in second.iter() {
-                // A variable without a value replaces the inherited one too.
-                let node = match first.get(name).filter(|_| key != "environment") {
+                let node = match first.get(name) {
+                    Some(_) if is_environment && base.is_list && node.tag == Tag::Reset => continue,
+                    // A variable without a value replaces the inherited one too.
+                    inherited if is_environment => replacing(inherited, node.clone()),
                     Some(inherited) => merged(inherited, node.clone(), name),
                     None => node.clone(),
                 };
@@ -38,14 +43,38 @@ fn merged(base: &Node, mut over: Node, key: &str) -> Node {
     over
 }
 
+/// Lets a variable remember the values that it overrides.
+pub(super) fn replacing(inherited: Option<&Node>, mut node: Node) -> Node {
+    if let Some(inherited) = inherited {
+        let value = inherited.text().map(Rc::from);
+        node.replaced = [&inherited.replaced[..], &[value], &node.replaced].concat();
+    }
+    node
+}
+
+/// Whether a variable gets a value again that had been overridden. The specification takes the last value, but Compose 5.5
+/// drops it as a duplicate.
+pub(super) fn is_restored(node: &Node) -> bool {
+    let is_same = |value: &Option<Rc<str>>| value.as_deref() == node.text();
+    let mut since_first = node.replaced.iter().skip_while(|value| !is_same(value));
+    since_first.any(|value| !is_same(value))
+}
+
 /// A definition without tags, and without the parts that `!reset` removes.
 pub(super) fn settled(node: &Node) -> Option<Node> {
+    settled_below(Tag::None, node)
+}
+
+/// Compose ignores all tags below an `!override`.
+fn settled_below(outer: Tag, node: &Node) -> Option<Node> {
+    let tag = if outer == Tag::None { node.tag } else { outer };
+    let inner = |node: &Node| settled_below(tag, node);
     let value = match &node.value {
-        _ if node.tag == Tag::Reset => return None,
-        Value::List(items) => Value::List(items.iter().filter_map(settled).collect()),
+        _ if tag == Tag::Reset => return None,
+        Value::List(items) => Value::List(items.iter().filter_map(inner).collect()),
         Value::Map(map) => {
             let entries = map.iter();
-            let entries = entries.filter_map(|(key, node)| Some((key.clone(), settled(node)?)));
+            let entries = entries.filter_map(|(key, node)| Some((key.clone(), inner(node)?)));
             Value::Map(Rc::new(entries.collect()))
         }
         other => other.clone(),

@@ -2,7 +2,7 @@
 //!
 //! Reading order: `yaml`, `scalar` and `dotenv` (the files), `expansion` (variables), `merge` (`extends` and override
 //! files), `project` (which files belong together), `reader` and `volumes` (the keys of a service), `words` (commands).
-//! The rules are those of `compose-spec/compose-go`. `oracle/compose/record.py` records the answers of the real program.
+//! The rules are those of `compose-spec/compose-go`. `tests/compose-sweep` compares them with the real program.
 
 mod dotenv;
 mod expansion;

@@ -207,7 +207,10 @@ impl<'a> Project<'a> {
                         return Err(node.error(&why));
                     }
                 }
-            } else if !matches!(key, "name" | "version") && !key.starts_with("x-") {
+            } else if key.starts_with("x-") {
+                // Compose refuses an invalid reference even where no service uses it.
+                expansion.node(node, None);
+            } else if !matches!(key, "name" | "version") {
                 unread.push(node.as_part(key));
             }
         }

@@ -1,9 +1,11 @@
 //! The keys of a service. Each is modelled, harmless or reported.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::dotenv::{self, Format};
 use super::expansion::Expansion;
+use super::merge::is_restored;
 use super::project::{Project, text_of};
 use super::words;
 use super::yaml::{Node, Value};
@@ -23,6 +25,8 @@ const HARMLESS_IN_DEPLOY: [&str; 5] = [
     "rollback_config",
     "update_config",
 ];
+/// Only the beginning of a longer range is compared with the ports of other services.
+const MAX_PORTS_OF_RANGE: usize = 16;
 
 /// Reads a service. It continues after an error, so that the caller can still tell whether the service runs Kafka.
 pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagnosis>) {
@@ -30,6 +34,7 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
     let mut reader = Reader {
         project,
         expansion: Expansion::new(lookup),
+        targets: BTreeMap::new(),
         service: Service {
             file: project.file.to_owned(),
             name: Some(name.to_owned()),
@@ -49,6 +54,8 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
 pub(super) struct Reader<'a> {
     pub(super) project: &'a Project<'a>,
     pub(super) service: Service,
+    /// How the target of each mount was last written.
+    pub(super) targets: BTreeMap<String, String>,
     expansion: Expansion<'a>,
 }
 
@@ -137,7 +144,10 @@ impl Reader<'_> {
             return items.iter().map(|item| self.text(item)).collect();
         }
         words::split(&self.text(node)).unwrap_or_else(|| {
-            self.fail(node, "a quote in the command is not closed");
+            self.fail(
+                node,
+                "the command has an open quote or an unquoted parenthesis",
+            );
             Vec::new()
         })
     }
@@ -183,36 +193,29 @@ impl Reader<'_> {
 
     fn port(&mut self, node: &Node) {
         let text = |key| node.get(key).and_then(Node::text);
-        let (published, protocol) = match node.text() {
+        let (address, published, target, protocol) = match node.text() {
             Some(short) => {
                 let (ports, protocol) = short.split_once('/').unzip();
-                let published = ports.unwrap_or(short).rsplit_once(':');
-                (
-                    published.map(|(published, _)| published.to_owned()),
-                    protocol,
-                )
+                let mut parts = ports.unwrap_or(short).rsplitn(3, ':');
+                let (target, published) = (parts.next(), parts.next());
+                (parts.next(), published, target, protocol)
             }
-            None => {
-                let address = text("host_ip").unwrap_or("0.0.0.0");
-                (
-                    text("published").map(|port| format!("{address}:{port}")),
-                    text("protocol"),
-                )
-            }
+            None => (text("host_ip"), text("published"), None, text("protocol")),
         };
-        let published = published
-            .as_deref()
-            .unwrap_or_default()
-            .trim_start_matches("0.0.0.0:");
-        // Docker chooses a free port for 0 and from a range.
-        if published
-            .rsplit(':')
-            .next()
-            .is_some_and(|port| port.parse::<u16>().is_ok_and(|port| port > 0))
-        {
-            let port = format!("{published}/{}", protocol.unwrap_or("tcp"));
-            self.service.published_ports.insert(port);
-        }
+        let published = published.unwrap_or_default();
+        // For a single port of the container, Docker chooses a free one from a range.
+        let range = published.split_once('-');
+        let range = range.filter(|_| target.is_some_and(|target| target.contains('-')));
+        let (first, last) = range.unwrap_or((published, published));
+        let (Ok(first @ 1..), Ok(last)) = (first.parse::<u16>(), last.parse::<u16>()) else {
+            return;
+        };
+        let address = address.filter(|address| *address != "0.0.0.0");
+        let address = address.map(|one| format!("{one}:")).unwrap_or_default();
+        let protocol = protocol.unwrap_or("tcp");
+        let ports = (first..=last).take(MAX_PORTS_OF_RANGE);
+        let ports = ports.map(|port| format!("{address}{port}/{protocol}"));
+        self.service.published_ports.extend(ports);
     }
 
     /// A node that waits for the health of another may wait for a quorum that needs it.
@@ -287,6 +290,10 @@ impl Reader<'_> {
                 Value::Null => self.project.variable(name),
                 _ => Some(self.text(node)),
             };
+            if is_restored(node) {
+                let part = format!("the value that {} restores", node.place());
+                self.service.unread.push(part);
+            }
             let environment = &mut self.service.environment;
             match value {
                 Some(value) => environment.set(name, value, &node.origin.file, node.line)?,
@@ -298,7 +305,13 @@ impl Reader<'_> {
             let own =
                 |name: &str| Some(self.service.environment.variables.get(name)?.value.clone());
             let lookup = &|name: &str| self.project.variable(name).or_else(|| own(name));
-            dotenv::read(&file, &text_of(&file)?, format, lookup, &mut from_files)?;
+            let read = text_of(&file)
+                .and_then(|text| dotenv::read(&file, &text, format, lookup, &mut from_files));
+            match read {
+                // Compose does not open the files of a service outside the active profiles.
+                Err(_) if self.service.is_disabled => self.service.unread.push(file),
+                read => read?,
+            }
         }
         for (name, _) in entries {
             from_files.variables.remove(name);

@@ -12,7 +12,7 @@ static FLOAT: LazyLock<Regex> =
     LazyLock::new(|| pattern(r"^[-+]?(\.\d+|\d+(\.\d*)?)([eE][-+]?\d+)?$"));
 static TIME: LazyLock<Regex> = LazyLock::new(|| {
     pattern(
-        r"^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:[Tt](\d\d:\d\d:\d\d)Z| (\d\d:\d\d:\d\d))?$",
+        r"^(\d{4})-(0?[1-9]|1[0-2])-(0?[1-9]|[12]\d|3[01])(?:([Tt ])(\d\d:\d\d:\d\d)(\.\d+)?(Z|[-+]\d\d:\d\d)?)?$",
     )
 });
 
@@ -20,6 +20,7 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
 pub(super) fn resolve(text: &str) -> Option<String> {
     let typed = match text {
         "" | "~" | "null" | "Null" | "NULL" => return None,
+        "-0" => None,
         "True" | "TRUE" | "False" | "FALSE" => Some(text.to_lowercase()),
         _ if text.starts_with(|first: char| first.is_ascii_digit() || "+-.".contains(first)) => {
             let digits = text.replace('_', "");
@@ -30,6 +31,12 @@ pub(super) fn resolve(text: &str) -> Option<String> {
         _ => None,
     };
     Some(typed.unwrap_or_else(|| text.to_owned()))
+}
+
+/// Compose cannot convert these numbers to JSON, which it does to validate a file.
+pub(super) fn is_not_finite(text: &str) -> bool {
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    matches!(unsigned, ".inf" | ".Inf" | ".INF") || matches!(text, ".nan" | ".NaN" | ".NAN")
 }
 
 fn integer(text: &str) -> Option<String> {
@@ -58,8 +65,18 @@ fn float(text: &str) -> Option<String> {
 
 fn time(text: &str) -> Option<String> {
     let parts = TIME.captures(text)?;
-    let clock = parts.get(4).or(parts.get(5));
-    let clock = clock.map_or("00:00:00", |clock| clock.as_str());
-    let (year, month, day) = (&parts[1], &parts[2], &parts[3]);
-    Some(format!("{year}-{month:0>2}-{day:0>2} {clock} +0000 UTC"))
+    let part = |at| parts.get(at).map(|part| part.as_str());
+    let date = format!("{}-{:0>2}-{:0>2}", &parts[1], &parts[2], &parts[3]);
+    scenario::moment::parse(&date)?;
+    let zone = match (part(4), part(7)) {
+        (None | Some(" "), None) | (Some("T" | "t"), Some("Z")) => "+0000 UTC".to_owned(),
+        (Some("T" | "t"), Some(offset)) => format!("{0} {0}", offset.replace(':', "")),
+        _ => return None,
+    };
+    let fraction = part(6).unwrap_or_default().trim_end_matches('0');
+    let (clock, fraction) = (
+        part(5).unwrap_or("00:00:00"),
+        fraction.trim_end_matches('.'),
+    );
+    Some(format!("{date} {clock}{fraction} {zone}"))
 }

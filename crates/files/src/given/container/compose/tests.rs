@@ -1,1 +1,189 @@
+//! Compares the reader with the answers of `docker compose config` that `tests/compose-sweep` recorded.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::given::container::mounts::Mount;
+use crate::given::container::service::Service;
+
+/// Stands for the folder above the project.
+const ROOT: &str = "/ROOT";
+/// Names another file of answers.
+const ANSWERS: &str = "KRAFTSIM_COMPOSE_ANSWERS";
+
+#[derive(Deserialize)]
+struct Case {
+    seed: u64,
+    main: String,
+    files: BTreeMap<String, String>,
+    variables: BTreeMap<String, String>,
+    /// `None` if Compose refuses the project.
+    services: Option<BTreeMap<String, BTreeMap<String, Value>>>,
+    #[serde(default)]
+    error: String,
+}
+
+/// How the reader agrees with Compose.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Agreement {
+    Equal,
+    /// They differ only in a part that the reader reports as not checked.
+    Reported,
+    /// Compose requires a variable that is not set here. The reader reports it only if a service uses the value.
+    RequiredVariable,
+    BothRefuse,
+}
+
+/// A service in the form that `tests/compose-sweep` records.
+fn described(service: &Service) -> Value {
+    let variables = service.environment.variables.iter();
+    let variables: BTreeMap<_, _> = variables.map(|(name, one)| (name, &one.value)).collect();
+    let mounts = service.mounts.0.iter().map(|(target, mount)| {
+        let source = match mount {
+            Mount::Bind(path) => format!("bind {path}"),
+            Mount::Volume { name, path } => format!("volume {name} {path}"),
+            Mount::Anonymous => "anonymous".to_owned(),
+            Mount::Tmpfs | Mount::Container => "tmpfs".to_owned(),
+        };
+        (target, source)
+    });
+    let networks = service.networks.iter();
+    let networks = networks.map(|(name, aliases)| (name, BTreeSet::from_iter(aliases)));
+    json!({
+        "image": service.image,
+        "environment": variables,
+        "entrypoint": service.entrypoint,
+        "command": service.command,
+        "mounts": mounts.collect::<BTreeMap<_, _>>(),
+        "read_only_mounts": service.read_only,
+        "read_only": service.is_read_only,
+        "replicas": service.replicas.unwrap_or(1),
+        "host_names": BTreeSet::from_iter(&service.host_names),
+        "networks": networks.collect::<BTreeMap<_, _>>(),
+        "ports": service.published_ports,
+    })
+}
+
+/// Whether two values are equal, except for texts in which a reported reference stays.
+fn is_equal_but_for_unset(ours: &Value, theirs: &Value) -> bool {
+    match (ours, theirs) {
+        (Value::String(text), _) if text.contains("${UNSET}") => true,
+        (Value::Object(ours), Value::Object(theirs)) => {
+            let is_equal = |(key, one)| is_equal_but_for_unset(one, &theirs[key]);
+            ours.keys().eq(theirs.keys()) && ours.iter().all(is_equal)
+        }
+        _ => ours == theirs,
+    }
+}
+
+fn compare(case: &Case) -> Result<Agreement, String> {
+    let folder = tempfile::tempdir().unwrap();
+    let root = folder.path().to_str().unwrap();
+    for (name, text) in &case.files {
+        let file = folder.path().join(name);
+        fs::create_dir_all(file.parent().unwrap()).unwrap();
+        fs::write(file, text).unwrap();
+    }
+    let file = format!("{root}/{}", case.main);
+    let outer = |name: &str| case.variables.get(name).cloned();
+    let ours = super::read(&file, &case.files[&case.main], &outer).and_then(|all| {
+        let each = all.into_iter().map(|(one, result)| result.map(|()| one));
+        each.collect::<Result<Vec<_>, _>>()
+    });
+    let reports = |one: &Service, words| one.unread.iter().any(|part| part.contains(words));
+    let has_two_mounts = |one: &Service| reports(one, "several mounts");
+    let (mut ours, theirs) = match (ours, &case.services) {
+        (Err(_), None) => return Ok(Agreement::BothRefuse),
+        (Err(error), Some(_)) => return Err(format!("only we refuse: {error}")),
+        (Ok(_), None) if case.error.contains("required variable") => {
+            return Ok(Agreement::RequiredVariable);
+        }
+        (Ok(ours), None) if case.error.contains("mounted") && ours.iter().any(has_two_mounts) => {
+            return Ok(Agreement::Reported);
+        }
+        (Ok(_), None) => return Err(format!("only Compose refuses: {}", case.error)),
+        (Ok(ours), Some(theirs)) => (ours, theirs),
+    };
+    ours.retain(|one| !one.is_disabled);
+    let names: BTreeSet<_> = ours.iter().flat_map(|one| &one.name).collect();
+    if !names.iter().copied().eq(theirs.keys()) {
+        return Err(format!("services {names:?}, not {:?}", theirs.keys()));
+    }
+    let mut agreement = Agreement::Equal;
+    for service in &ours {
+        let name = service.name.as_ref().unwrap();
+        let text = described(service).to_string().replace(root, ROOT);
+        for (key, ours) in serde_json::from_str::<BTreeMap<String, Value>>(&text).unwrap() {
+            let theirs = &theirs[name][&key];
+            if ours == *theirs {
+                continue;
+            }
+            let has_unset = !service.environment.unset.is_empty();
+            let is_reported = has_unset && is_equal_but_for_unset(&ours, theirs)
+                || key.ends_with("mounts") && has_two_mounts(service)
+                || key == "environment" && reports(service, "restores");
+            if !is_reported {
+                return Err(format!("{key} of {name} is\n  {ours}, not\n  {theirs}"));
+            }
+            agreement = Agreement::Reported;
+        }
+    }
+    Ok(agreement)
+}
+
+#[test]
+fn projects_are_read_as_compose_reads_them() {
+    let sample = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../tests/fixtures/compose-sweep.jsonl"
+    );
+    let file = std::env::var(ANSWERS).unwrap_or_else(|_| sample.to_owned());
+    let (mut counts, mut differences) = (BTreeMap::<_, usize>::new(), Vec::new());
+    for line in fs::read_to_string(file).unwrap().lines() {
+        let case: Case = serde_json::from_str(line).unwrap();
+        match compare(&case) {
+            Ok(agreement) => *counts.entry(agreement).or_default() += 1,
+            Err(why) => differences.push(format!("seed {}: {why}", case.seed)),
+        }
+    }
+    let summary = format!("{counts:?}, {} differences", differences.len());
+    std::io::Write::write_all(&mut std::io::stderr(), format!("{summary}\n").as_bytes()).unwrap();
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+    assert!(counts.contains_key(&Agreement::Equal), "{summary}");
+}
+
+fn service_with(keys: &str) -> Service {
+    let text = format!("services:\n  a:\n    image: i\n    {keys}\n");
+    let (service, result) = super::read("none/c.yml", &text, &|_| None)
+        .unwrap()
+        .remove(0);
+    result.unwrap();
+    service
+}
+
+#[test]
+fn a_key_that_is_neither_modelled_nor_harmless_is_reported() {
+    for (keys, reported) in [
+        ("volumes_from: [b]", "`volumes_from`"),
+        ("mem_limit: 1m", "`mem_limit`"),
+        ("user: '7'", "`user`"),
+        ("key_of_the_future: 1", "`key_of_the_future`"),
+        ("deploy: {mode: global}", "`deploy.mode`"),
+        ("network_mode: host", "`network_mode`"),
+        ("profiles: [p]", "`profiles`"),
+        ("image_of: b\ninclude: [other.yml]", "`include`"),
+        (
+            "depends_on: {a: {condition: service_healthy}}",
+            "`depends_on`",
+        ),
+    ] {
+        let unread = service_with(keys).unread;
+        assert!(unread[0].starts_with(reported), "{keys}: {unread:?}");
+    }
+    for keys in ["restart: always", "labels: {a: b}", "x-own: 1"] {
+        assert_eq!(service_with(keys).unread, [""; 0], "{keys}");
+    }
+}

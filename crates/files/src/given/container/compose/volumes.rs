@@ -52,8 +52,15 @@ fn short_syntax(text: &str) -> Option<Written> {
 }
 
 impl Reader<'_> {
-    fn mount(&mut self, target: &str, mount: Mount, is_read_only: bool) {
-        let target = path::without_dots(target);
+    fn mount(&mut self, key: &str, written: &str, mount: Mount, is_read_only: bool) {
+        let target = path::without_dots(written);
+        // Only an entry of the same key and spelling replaces another. Compose refuses the rest, or chooses by their files.
+        let spelling = format!("{key} {written}");
+        let earlier = self.targets.insert(target.clone(), spelling.clone());
+        if earlier.is_some_and(|earlier| earlier != spelling) {
+            let part = format!("which of several mounts is at {target}");
+            self.service.unread.push(part);
+        }
         self.service.read_only.remove(&target);
         self.service
             .read_only
@@ -91,7 +98,7 @@ impl Reader<'_> {
         if !written.target.starts_with('/') {
             self.report("volumes", node);
         }
-        self.mount(&written.target, mount, written.is_read_only);
+        self.mount("volumes", &written.target, mount, written.is_read_only);
     }
 
     fn named_volume(&mut self, key: &str, node: &Node) -> Mount {
@@ -137,6 +144,7 @@ impl Reader<'_> {
         let text = self.text(node);
         let (target, options) = text.split_once(':').unwrap_or((&text, ""));
         self.mount(
+            "tmpfs",
             target,
             Mount::Tmpfs,
             options.split(',').any(|one| one == "ro"),
@@ -154,13 +162,18 @@ impl Reader<'_> {
         let declared = self.project.resource(kind, &name);
         if let Some(file) = declared.and_then(|node| node.get("file")) {
             let named = self.text(file);
-            return self.mount(&target, Mount::Bind(self.project.path(file, &named)), true);
+            return self.mount(
+                kind,
+                &target,
+                Mount::Bind(self.project.path(file, &named)),
+                true,
+            );
         }
         // A secret in its usual folder can reach Kafka only through a config provider or as a key store.
         if declared.is_none() || !target.starts_with("/run/secrets/") {
             self.report(kind, node);
         }
         let path = "/".to_owned();
-        self.mount(&target, Mount::Volume { name, path }, true);
+        self.mount(kind, &target, Mount::Volume { name, path }, true);
     }
 }

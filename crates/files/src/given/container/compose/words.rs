@@ -1,13 +1,30 @@
 //! A `command` or an `entrypoint` that is written as one string.
 
 /// Splits a command as Compose does. No shell is involved, so everything behind an unquoted operator is dropped, and `#`
-/// begins no comment. The shlex crate differs in both. `None` if a quote is not closed.
+/// begins no comment. The shlex crate differs in both. `None` if a quote is not closed, or a parenthesis is not quoted.
 pub(super) fn split(text: &str) -> Option<Vec<String>> {
     let (mut words, mut word, mut quote) = (Vec::new(), None::<String>, None);
     let mut letters = text.chars();
     while let Some(letter) = letters.next() {
         match (quote, letter) {
-            (None, ';' | '&' | '|' | '<' | '>') => break,
+            (None, ';' | '&' | '|' | '<' | '>') => {
+                // A word that begins with a digit counts as the descriptor of a redirection.
+                word.take_if(|word| {
+                    letter == '>' && word.starts_with(|one: char| one.is_ascii_digit())
+                });
+                break;
+            }
+            (None, '(' | ')') if !word.as_ref().is_some_and(|word| word.ends_with('$')) => {
+                return None;
+            }
+            (None, '`' | '(') => {
+                quote = Some(if letter == '(' { ')' } else { letter });
+                word.get_or_insert_default().push(letter);
+            }
+            (Some(open @ ('`' | ')')), _) if open == letter => {
+                quote = None;
+                word.get_or_insert_default().push(letter);
+            }
             (None, ' ' | '\t' | '\r' | '\n') => words.extend(word.take()),
             (None, '"' | '\'') => {
                 quote = Some(letter);

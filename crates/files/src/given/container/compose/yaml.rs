@@ -33,6 +33,10 @@ pub(super) struct Node {
     pub(super) tag: Tag,
     /// The variables without a value, once the text is expanded.
     pub(super) unset: Vec<String>,
+    /// Whether Compose holds this map of variables as a list, in which `!reset` finds no name.
+    pub(super) is_list: bool,
+    /// The values of a variable that this one overrides, beginning with the first.
+    pub(super) replaced: Vec<Option<Rc<str>>>,
     /// Levels below this node. Aliases nest without nesting in the text.
     height: usize,
 }
@@ -229,6 +233,9 @@ impl Loader<'_> {
                         Some(kind) => kind != "str",
                         None => style == ScalarStyle::Plain && tag.is_none(),
                     };
+                    if is_typed && scalar::is_not_finite(&value) {
+                        return Err(self.error(line, "this number is not finite; quote it"));
+                    }
                     let text = if is_typed {
                         scalar::resolve(&value)
                     } else {
@@ -270,6 +277,8 @@ impl Loader<'_> {
                 value,
                 tag,
                 unset: Vec::new(),
+                is_list: false,
+                replaced: Vec::new(),
                 height,
             };
             self.anchors.extend(anchor.map(|name| (name, node.clone())));
@@ -312,7 +321,15 @@ impl Loader<'_> {
                 return Err(self.error(merge.line, &why));
             }
             for (key, node) in entries.iter() {
-                map.entry(key.clone()).or_insert_with(|| node.clone());
+                let own = map.entry(key.clone()).or_insert_with(|| node.clone());
+                // Compose removes a key with `!reset` before it merges.
+                if own.tag == Tag::Reset && node.tag != Tag::Reset {
+                    let tag = Tag::Override;
+                    *own = Node {
+                        tag,
+                        ..node.clone()
+                    };
+                }
             }
         }
         Ok(Value::Map(Rc::new(map)))
