@@ -1,7 +1,8 @@
 //! The error codes, exceptions and messages by which Kafka reports what kraftsim calls causes.
 //!
 //! The codes and their exceptions are those of `4.4:clients/…/protocol/Errors.java`. The messages are from `MetaPropertiesEnsemble`,
-//! `KafkaRaftServer`, `MetadataVersion`, `FeatureControlManager`, `BrokerLifecycleManager`, `LogManager` and `MetadataLoader`.
+//! `KafkaRaftServer`, `MetadataVersion`, `FeatureControlManager`, `BrokerLifecycleManager`, `LogManager`, `MetadataLoader`, `KafkaConfig`,
+//! `KafkaRaftClient`, `ClusterControlManager`, `PartitionMetadataReadBuffer` and `UnifiedLog`.
 
 /// Something that a server or a tool prints.
 #[derive(Debug, PartialEq, Eq)]
@@ -36,13 +37,17 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "the cluster ids differ: two nodes or two directories were formatted with different ids, or a start script formats with another id than the stored one";
     ["INVALID_VOTER_KEY", "InvalidVoterKeyException"] 125 => ["other-directory-id", "other-address", "voters-share-an-address"]
         "a request for one voter reached another node, or a node whose directory was formatted again";
-    ["INCONSISTENT_VOTER_SET", "InconsistentVoterSetException"] 94 => ["voter-sets-differ"]
+    ["INCONSISTENT_VOTER_SET", "InconsistentVoterSetException"] 94 => ["voter-sets-differ", "other-voters"]
         "the nodes have different ids in controller.quorum.voters; only releases up to 3.7 send this error";
+    ["must be included in the set of voters"] => ["other-voters", "configuration"]
+        "a controller's node.id is not in its controller.quorum.voters";
+    ["Unknown leader endpoints"] => ["started-too-early"]
+        "a node with an empty log heard of a leader before it knew any voter; start it after the others";
     ["No readable meta.properties", "No `meta.properties` found"] => ["not-formatted", "log-elsewhere", "damaged-file"]
         "a log directory is not formatted, or is not the one that has the data; check the paths and mounts before you format it";
     ["Stored node id"] => ["other-node-id"]
         "node.id differs from the id in meta.properties: it was changed, or the directory is that of another node";
-    ["Duplicate directory ID"] => ["damaged-file"]
+    ["Duplicate directory ID"] => ["duplicate-directory-id", "damaged-file"]
         "one log directory is a copy of another, including its meta.properties";
     ["unexpected metadata location"] => ["log-elsewhere"]
         "a directory other than metadata.log.dir has a __cluster_metadata-0";
@@ -56,12 +61,17 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "the controller refuses a feature level: a registered node lacks it, or the downgrade could lose metadata";
     ["DUPLICATE_BROKER_REGISTRATION", "DuplicateBrokerRegistrationException"] 101 => ["broker-exits"]
         "another process has a session under this node.id; after a crash, this ends when the old session expires";
-    ["INVALID_REGISTRATION", "InvalidRegistrationException"] 119 => ["broker-exits"]
+    ["INVALID_REGISTRATION", "InvalidRegistrationException", "is already registered with directory"] 119
+        => ["duplicate-directory-id", "broker-exits"]
         "the controller refuses a registration, for example because another broker has the same directory id after a disk was cloned";
     ["Duplicate log directories", "not in the form of topic-partition"] => ["broker-exits"]
         "a broker found a partition twice, or a folder that is no partition, such as lost+found";
-    ["INCONSISTENT_TOPIC_ID", "InconsistentTopicIdException"] 103 => []
+    ["INCONSISTENT_TOPIC_ID", "InconsistentTopicIdException"] 103 => ["partition-without-topic-id"]
         "the topic id in a replica's partition.metadata is not the one in the metadata or in a request";
+    ["partition metadata file", "does not have a topic ID"] => ["partition-without-topic-id"]
+        "the partition.metadata of a replica is damaged or missing, so the broker cannot tell which topic the folder belongs to";
+    ["below high watermark"] => ["replica-behind"]
+        "a replica deletes committed records, because its leader lacks them; stop the brokers and copy their log directories";
     ["CORRUPT_MESSAGE", "CorruptRecordException"] 2 => ["damaged-file"]
         "a batch has a wrong checksum or size";
     ["KAFKA_STORAGE_ERROR", "KafkaStorageException"] 56 => ["damaged-file", "broker-exits"]
@@ -93,6 +103,8 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "the broker's registration was replaced or removed, or the controllers have lost it";
     ["unable to register with the controller quorum"] => ["broker-exits", "too-few-voters", "other-address", "other-cluster-id"]
         "no active controller accepted the broker within initial.broker.registration.timeout.ms; an earlier error says why";
+    ["OFFSET_OUT_OF_RANGE", "OffsetOutOfRangeException"] 1 => ["replica-behind", "partitions-elsewhere"]
+        "the leader's log does not have this offset: retention deleted it, or the leader has an older or an empty copy of the partition";
     ["NOT_CONTROLLER", "NotControllerException"] 41 => ["too-few-voters", "no-voter-known"]
         "this node is not the active controller; that is normal during an election";
     ["NOT_LEADER_OR_FOLLOWER", "NotLeaderOrFollowerException"] 6 => ["too-few-voters", "no-voter-known"]

@@ -62,7 +62,7 @@ impl Explained {
         }
         writeln!(
             console.out,
-            "kraftsim diagnose looks for the cause in the nodes' files: see docs/upgrades.md#inputs"
+            "kraftsim diagnose looks for the cause in the nodes' files: see docs/upgrades.md"
         )
     }
 
@@ -74,5 +74,17 @@ impl Explained {
             .cause
             .map(|cause| json!({ "name": cause.name(), "meaning": cause.meaning() }));
         json!({ "cause": cause, "errors": errors.collect::<Vec<_>>() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_cause_has_an_error_unless_it_stands_for_any() {
+        let has_none = |cause: &Cause| find(cause.name()).unwrap().symptoms.is_empty();
+        let without: Vec<_> = Cause::all().filter(has_none).collect();
+        assert_eq!(without, [Cause::OwnWords, Cause::KnownBug]);
     }
 }
