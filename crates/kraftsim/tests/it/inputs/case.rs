@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
+use serde_json::Value;
 use tempfile::TempDir;
 
 pub(super) fn root() -> PathBuf {
@@ -12,9 +13,35 @@ pub(super) fn root() -> PathBuf {
 
 pub(super) struct Case(TempDir);
 
+/// The JSON document of a rehearsal.
+#[derive(Debug)]
+pub(super) struct Report(pub(super) Value);
+
+impl Report {
+    /// Whether a controller is active after the last step.
+    pub(super) fn is_active(&self) -> bool {
+        self.0["phases"].as_array().unwrap().last().unwrap()["outcome"] == "active"
+    }
+
+    /// The entries of one kind in `problems` or `not_checked`, as JSON text. It is empty if there are none.
+    pub(super) fn listed(&self, list: &str, kind: &str) -> String {
+        let entries = self.0["verdict"][list].as_array().unwrap().iter();
+        let entries = entries.filter(|entry| entry["kind"] == kind);
+        entries.map(Value::to_string).collect()
+    }
+
+    pub(super) fn exit(&self) -> String {
+        self.listed("problems", "entry-point-exits")
+    }
+}
+
 impl Case {
+    pub(super) fn empty() -> Self {
+        Case(tempfile::tempdir().unwrap())
+    }
+
     pub(super) fn new(name: &str) -> Self {
-        let case = Case(tempfile::tempdir().unwrap());
+        let case = Case::empty();
         case.sh(&format!("cp -R \"$ROOT\"/tests/operators/{name}/. ."));
         case
     }
@@ -60,5 +87,13 @@ impl Case {
     pub(super) fn rehearse(&self, options: &str, status: i32, parts: &[&str]) -> String {
         let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --require active";
         self.expect(&format!("{common} {options}"), status, parts)
+    }
+
+    /// Rehearses without a requirement.
+    #[track_caller]
+    pub(super) fn report(&self, options: &str, status: i32) -> Report {
+        let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --json";
+        self.expect(&format!("{common} {options} > report.json"), status, &[]);
+        Report(serde_json::from_slice(&fs::read(self.path("report.json")).unwrap()).unwrap())
     }
 }

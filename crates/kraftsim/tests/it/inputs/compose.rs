@@ -51,16 +51,17 @@ fn cluster() -> Case {
 #[test]
 fn one_service() {
     let case = Case::new("compose-file");
-    case.rehearse("-c compose.yml", 0, &["apache/kafka", "on no volume"]);
+    let options = "-c compose.yml --data 1=data-1";
+    case.rehearse(options, 0, &["apache/kafka", "on no volume"]);
     case.sh("echo '      KAFKA_ADVERTISED_LISTENERS: CONTROLLER://k:9093' >> compose.yml");
     case.rehearse(
-        "-c compose.yml",
+        options,
         1,
         &["KAFKA_ADVERTISED_LISTENERS of service k in compose.yml:13"],
     );
     case.sh("echo '    command: /start.sh' >> compose.yml; touch compose.override.yml");
     case.rehearse(
-        "-c compose.yml",
+        options,
         0,
         &["custom command of service k", "compose.override.yml"],
     );
@@ -72,7 +73,7 @@ fn all_controllers_are_read_and_the_rest_is_named() {
     case.rehearse(
         "-c project/compose.yml",
         2,
-        &["Docker volume third", "--data 3="],
+        &["Docker volume project_third", "--data 3="],
     );
     let named = [
         "services (broker)",
@@ -203,7 +204,7 @@ fn variables_override_a_mounted_file_only_in_the_image_of_apache() {
             "{{image: {image}/kafka, volumes: ['{mount}'], environment: [KAFKA_NODE_ID=x]}}"
         );
         case.write("compose.yml", format!("services:\n  k: {service}"));
-        case.rehearse("-c compose.yml", status, &["KAFKA_NODE_ID"]);
+        case.rehearse("-c compose.yml --data 1=data-1", status, &["KAFKA_NODE_ID"]);
     }
 }
 
@@ -234,7 +235,7 @@ fn other_yaml_is_refused_with_its_cause() {
         ),
         (
             "services:\n  k: {image: cp-kafka, environment: [KAFKA_ZOOKEEPER_CONNECT=z]}",
-            "ZooKeeper: k",
+            "service k is configured for ZooKeeper",
         ),
     ] {
         case.write("c.yml", text);

@@ -90,7 +90,7 @@ fn topic_data_is_neither_loaded_nor_counted() {
         case.rehearse(&format!("-c c --data 1={data} --keep kept-{at}"), 0, &[]);
         assert_eq!(
             case.sh(&format!("ls $(find kept-{at} -name orders-0)")),
-            "partition.metadata"
+            "leader-epoch-checkpoint partition.metadata"
         );
     }
 }

@@ -2,7 +2,11 @@
 
 #![cfg(feature = "cli")]
 
+mod archives;
 mod case;
 mod compose;
+mod compose_projects;
 mod configurations;
 mod data;
+mod errors;
+mod formatting;

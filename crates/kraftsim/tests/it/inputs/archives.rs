@@ -1,0 +1,66 @@
+//! The variants of archives that GNU tar and bsdtar write.
+
+use crate::inputs::case::{Case, root};
+
+const OPTIONS: &str = "-c 1.properties --data 1=host";
+
+fn case() -> Case {
+    Case::new("strimzi-secret-provider")
+}
+
+#[test]
+fn every_variant_gives_the_result_of_the_directory() {
+    let case = case();
+    let expected = case.report("-c 1.properties", 0).0;
+    for command in [
+        "tar --label=x -cf host data-1",
+        "tar --label=x --format=pax -czf host data-1",
+        "tar --format=v7 -cf host data-1",
+        "tar --listed-incremental=gnu.snar -cf host data-1",
+        "tar --listed-incremental=pax.snar --format=pax -cf host data-1",
+        // bsdtar pads its standard output in this way.
+        "{ tar -czf - data-1; head -c 9000 /dev/zero; } > host",
+    ] {
+        case.sh(command);
+        let report = case.report(OPTIONS, 0).0;
+        assert_eq!(report["phases"], expected["phases"], "{command}");
+    }
+}
+
+#[test]
+fn a_later_increment_is_not_taken_for_the_whole_directory() {
+    let case = case();
+    for format in ["gnu", "pax"] {
+        let pack =
+            format!("tar --listed-incremental={format}.snar --format={format} -cf host data-1");
+        // A file counts as unchanged only if it is older than the first archive.
+        case.sh(&format!(
+            "sleep 0.1; {pack}; touch data-1/meta.properties; {pack}"
+        ));
+        case.rehearse(OPTIONS, 2, &["incremental archive"]);
+    }
+}
+
+#[test]
+fn another_compression_is_named() {
+    let case = case();
+    case.write("host", b"\x28\xb5\x2f\xfd\x04\x58");
+    case.rehearse(OPTIONS, 2, &["zstd", "gzip or xz"]);
+}
+
+#[test]
+fn the_memory_limit_of_xz_is_named() {
+    let case = case();
+    let mut packed = std::fs::read(root().join("tests/compat/scenarios-0.tar.xz")).unwrap();
+    // The first block header follows the 12 bytes of the stream header. The LZMA2 filter has one property, the size of
+    // the dictionary, for which 31 means 192 MiB.
+    let length = 4 * usize::from(packed[12]);
+    let (header, checksum) = packed[12..].split_at_mut(length);
+    let filter = header.windows(2).position(|pair| pair == [0x21, 1]);
+    header[filter.unwrap() + 2] = 31;
+    let mut crc = flate2::Crc::new();
+    crc.update(header);
+    checksum[..4].copy_from_slice(&crc.sum().to_le_bytes());
+    case.write("host", packed);
+    case.rehearse(OPTIONS, 2, &["128 MiB", "limit"]);
+}

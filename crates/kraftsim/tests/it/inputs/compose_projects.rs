@@ -1,0 +1,170 @@
+//! The other files of a Compose project, and the keys that decide whether a container starts, is reached and finds its data.
+//!
+//! `tests/compose-sweep` compares the reader with Compose. These tests check that its result reaches the verdict.
+
+use std::fmt::Write as _;
+
+use crate::inputs::case::Case;
+
+const NEW: &str = "-c compose.yml --new-cluster";
+/// The images refuse this variable on a controller.
+const REFUSED: &str = "KAFKA_ADVERTISED_LISTENERS";
+
+/// A service of a static quorum with the ids from 1 to `voters`. Higher ids are brokers.
+fn service(id: i32, voters: i32, keys: &str) -> String {
+    let (role, listener) = if id <= voters {
+        ("controller", "CONTROLLER")
+    } else {
+        ("broker", "PLAINTEXT")
+    };
+    let voters: Vec<_> = (1..=voters).map(|id| format!("{id}@n{id}:9093")).collect();
+    format!(
+        "  n{id}:
+    image: apache/kafka
+    {keys}
+    environment:
+      KAFKA_NODE_ID: {id}
+      KAFKA_PROCESS_ROLES: {role}
+      KAFKA_LISTENERS: {listener}://n{id}:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_CONTROLLER_QUORUM_VOTERS: {}
+      KAFKA_LOG_DIRS: ${{DIR:-/data}}
+",
+        voters.join(",")
+    )
+}
+
+/// A project that begins with a sole controller. `rest` follows its variables.
+fn project(keys: &str, rest: &str) -> Case {
+    let case = Case::empty();
+    let first = service(1, 1, keys);
+    case.write("compose.yml", format!("services:\n{first}{rest}"));
+    case
+}
+
+#[test]
+fn a_broker_only_service_takes_part() {
+    let case = project("", &service(2, 1, ""));
+    for options in [
+        NEW,
+        "-c compose.yml --unformatted 1,2",
+        "-c compose.yml -c compose.yml#n2 --unformatted 1,2",
+    ] {
+        let report = case.report(options, 0);
+        assert!(report.is_active());
+        assert_eq!(report.0["phases"][0]["nodes"]["2"]["exited"], false);
+    }
+    let report = case.report("-c compose.yml --unformatted 1", 0);
+    assert!(
+        report
+            .listed("not_checked", "broker-services")
+            .contains("n2")
+    );
+}
+
+#[test]
+fn environment_files_are_not_read_as_a_shell_would() {
+    let case = project("env_file: k.env", "name: prod");
+    case.write(
+        ".env",
+        "A=`id`\nB='it\\'s'\n1C=x\nDIR=/${COMPOSE_PROJECT_NAME:-a}$(b)\n",
+    );
+    case.write(
+        "k.env",
+        "KAFKA_BROKER_RACK=${COMPOSE_PROJECT_NAME}-${KAFKA_NODE_ID}\nD=C:\\\n",
+    );
+    let report = case.report(NEW, 0);
+    assert!(report.is_active());
+    assert_eq!(report.listed("not_checked", "unset-variables"), "");
+    assert!(
+        report
+            .listed("not_checked", "directory-without-volume")
+            .contains("/a$(b)")
+    );
+    case.sh(&format!("echo {REFUSED}=CONTROLLER://n1:9093 >> k.env"));
+    assert!(case.report(NEW, 1).exit().contains("k.env:3"));
+}
+
+#[test]
+fn an_override_file_of_any_usual_name_is_merged() {
+    let case = project("", "");
+    let text = format!("services:\n  n1:\n    environment: [{REFUSED}=CONTROLLER://n1:9093]");
+    case.write("docker-compose.override.yaml", text);
+    assert!(case.report(NEW, 1).exit().contains("override.yaml:3"));
+}
+
+#[test]
+fn a_command_formats_if_it_ends_in_the_script_of_the_image() {
+    let options = "-c compose.yml --unformatted 1";
+    let base = "  base: {command: [sleep, '9']}";
+    let case = project("extends: base\n    command: [/etc/kafka/docker/run]", base);
+    let report = case.report(options, 0);
+    assert!(report.is_active());
+    assert_eq!(report.listed("not_checked", "custom-command"), "");
+
+    let case = project("command: sh -c 'date && /etc/kafka/docker/run'", "");
+    let report = case.report(options, 0);
+    assert!(report.is_active());
+    assert!(
+        report
+            .listed("not_checked", "custom-command")
+            .contains("n1")
+    );
+
+    let case = project("command: /start.sh", "");
+    case.rehearse(options, 2, &["--cluster-id", "--new-cluster"]);
+}
+
+#[test]
+fn a_voter_that_cannot_start_or_be_reached_leaves_no_quorum() {
+    let case = Case::empty();
+    let write = |keys| {
+        let services = service(1, 2, "") + &service(2, 2, keys);
+        case.write(
+            "compose.yml",
+            format!("services:\n{services}networks: {{own: }}"),
+        );
+    };
+    write("networks: [default, own]");
+    assert!(case.report(NEW, 0).is_active());
+    write("networks: [own]");
+    case.rehearse(NEW, 2, &["`networks`"]);
+    write("read_only: true");
+    assert!(case.report(NEW, 1).exit().contains("read_only"));
+    write("deploy: {replicas: 0}");
+    case.rehearse(NEW, 1, &[]);
+    write("deploy: {replicas: 2}");
+    case.rehearse(NEW, 2, &["same node.id"]);
+    write("volumes_from: [n1]");
+    let parts = case.report(NEW, 0).listed("not_checked", "compose-parts");
+    assert!(parts.contains("volumes_from"), "{parts}");
+}
+
+#[test]
+fn only_what_is_mounted_is_read_from_the_host() {
+    let volume = "volumes: [{type: volume, source: v, target: /data, volume: {subpath: inner}}]";
+    let declared = "volumes:\n  v: {driver_opts: {type: none, o: bind, device: ./host}}";
+    let case = project(volume, declared);
+    case.write(
+        "c",
+        "node.id=1\nprocess.roles=controller\nlisteners=CONTROLLER://n1:9093\ncontroller.listener.names=CONTROLLER\n\
+         controller.quorum.voters=1@n1:9093\nlog.dirs=host/inner",
+    );
+    case.sh("kraftsim format --kafka 4.4.0 -c c -t 5L6g3nShT-eMCtK--X86sw");
+    let found = case.report("-c compose.yml", 0).0["found"]["1"]["files"].to_string();
+    assert!(found.contains("meta.properties"), "{found}");
+    for dir in ["host/inner".into(), case.path("host/inner")] {
+        case.write(".env", format!("DIR={}", dir.display()));
+        case.rehearse("-c compose.yml", 2, &["--data 1=", "--unformatted 1"]);
+    }
+}
+
+#[test]
+fn a_long_chain_of_extends_is_not_called_a_cycle() {
+    let mut rest = "  s0: {}\n".to_owned();
+    for at in 1..=40 {
+        writeln!(rest, "  s{at}: {{extends: s{}}}", at - 1).unwrap();
+    }
+    let output = project("extends: s40", &rest).rehearse(NEW, 2, &["32", "limit"]);
+    assert!(!output.contains("cycle"), "{output}");
+}

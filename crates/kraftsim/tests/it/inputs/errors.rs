@@ -1,0 +1,47 @@
+//! Server logs, and the errors in them.
+
+use serde_json::Value;
+
+use crate::inputs::case::Case;
+
+#[test]
+fn a_server_log_gets_its_errors_and_the_collection_command() {
+    let case = Case::empty();
+    case.write(
+        "server.log",
+        "[2026-01-02 03:04:05,678] INFO KafkaConfig values:\n\tssl.key.password = hunter2\n\
+         [2026-01-02 03:04:06,001] ERROR Unexpected error INCONSISTENT_CLUSTER_ID, hunter2\n",
+    );
+    for command in [
+        "diagnose --on 3.9.2 -c",
+        "rehearse --on 3.9.2 -c",
+        "inspect",
+    ] {
+        let parts = ["log of a server", "INCONSISTENT_CLUSTER_ID", "find -L"];
+        let output = case.expect(&format!("kraftsim {command} server.log"), 2, &parts);
+        assert!(!output.contains("hunter2"), "{output}");
+    }
+}
+
+#[test]
+fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
+    let case = Case::empty();
+    for subject in [
+        "INCONSISTENT_CLUSTER_ID",
+        "inconsistent_cluster_id",
+        "104",
+        "org.apache.kafka.common.errors.InconsistentClusterIdException",
+        "java.lang.RuntimeException: Invalid cluster.id in: /data/meta.properties",
+        "other-cluster-id",
+    ] {
+        let output = case.sh(&format!("kraftsim explain --json '{subject}'"));
+        let error = &serde_json::from_str::<Value>(&output).unwrap()["errors"][0];
+        assert_eq!(error["code"], 104, "{subject}");
+        assert_eq!(error["causes"][0], "other-cluster-id", "{subject}");
+    }
+    case.expect(
+        "kraftsim explain INCONSISTENT_CLUSTER",
+        2,
+        &["INCONSISTENT_CLUSTER_ID"],
+    );
+}

@@ -1,0 +1,91 @@
+//! Nodes that an option, a start script or an image formats.
+
+use std::fmt::Write as _;
+
+use crate::inputs::case::Case;
+
+const STORED: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
+const OTHER: &str = "b3RoZXItY2x1c3Rlci1pZA";
+
+fn controller(id: i32, quorum: &str) -> String {
+    format!(
+        "node.id={id}\nprocess.roles=controller\nlisteners=CONTROLLER://c{id}:9093\n\
+         controller.listener.names=CONTROLLER\nlog.dirs=data-{id}\n{quorum}\n"
+    )
+}
+
+#[test]
+fn a_new_cluster_needs_no_directory_and_writes_none() {
+    let case = Case::empty();
+    for quorum in [
+        "controller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093",
+        "controller.quorum.bootstrap.servers=c1:9093,c2:9093,c3:9093",
+    ] {
+        let mut options = "--roll 4.4.0".to_owned();
+        for id in 1..=3 {
+            case.write(&format!("{id}.properties"), controller(id, quorum));
+            write!(options, " -c {id}.properties").unwrap();
+        }
+        let report = case.report(&format!("{options} --new-cluster"), 0);
+        assert!(report.is_active(), "{quorum}");
+        assert!(!case.path("data-1").exists());
+        case.rehearse(&options, 2, &["--new-cluster"]);
+        case.rehearse(
+            &format!("{options} --unformatted all"),
+            2,
+            &["--new-cluster"],
+        );
+    }
+}
+
+#[test]
+fn a_start_script_exits_on_the_volume_of_another_cluster() {
+    let case = Case::empty();
+    case.write("c", controller(1, "controller.quorum.voters=1@c1:9093"));
+    case.sh(&format!("kraftsim format --kafka 4.4.0 -c c -t {STORED}"));
+    assert!(
+        case.report(&format!("-c c --cluster-id {STORED}"), 0)
+            .is_active()
+    );
+    let exit = case.report(&format!("-c c --cluster-id {OTHER}"), 1).exit();
+    assert!(exit.contains(STORED) && exit.contains(OTHER), "{exit}");
+    let diagnose = format!("kraftsim diagnose --on 4.4.0 -c c --cluster-id {OTHER}");
+    case.expect(&diagnose, 1, &[STORED, OTHER]);
+    case.rehearse("-c c --cluster-id ./cluster.id", 2, &["the id itself"]);
+}
+
+#[test]
+fn an_image_formats_a_broker_without_static_voters() {
+    let case = Case::empty();
+    let common = format!("CLUSTER_ID={STORED}\nKAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER\n");
+    let voters = "KAFKA_CONTROLLER_QUORUM_VOTERS=1@c1:9093";
+    let bootstrap = "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=c1:9093";
+    let controller =
+        "KAFKA_NODE_ID=1\nKAFKA_PROCESS_ROLES=controller\nKAFKA_LISTENERS=CONTROLLER://c1:9093";
+    let broker = "KAFKA_NODE_ID=2\nKAFKA_PROCESS_ROLES=broker\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://b:9092";
+    case.write("2.env", format!("{common}{broker}\n{bootstrap}"));
+    for image in ["apache", "confluent"] {
+        let options = format!("--image {image} -c 1.env -c 2.env --unformatted 1,2");
+        case.write("1.env", format!("{common}{controller}\n{voters}"));
+        let report = case.report(&options, 0);
+        assert_eq!(report.0["phases"][0]["nodes"]["2"]["exited"], false);
+        assert_eq!(report.exit(), "");
+        // The storage tool asks only a controller for a quorum flag, which the images do not pass.
+        case.write("1.env", format!("{common}{controller}\n{bootstrap}"));
+        let exit = case.report(&options, 1).exit();
+        assert!(exit.contains("KAFKA_CONTROLLER_QUORUM_VOTERS"), "{exit}");
+    }
+}
+
+#[test]
+fn a_variable_outside_the_allowlist_of_a_provider_stays_unresolved() {
+    let case = Case::empty();
+    let providers = "controller.quorum.voters=1@c1:9093\nnode.id=${env:MY_ID}\nconfig.providers=env\n\
+         config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n\
+         config.providers.env.param.allowlist.pattern=";
+    for (pattern, status) in [("KAFKA_.*", 1), ("MY_.*", 0)] {
+        case.write("c", controller(1, &format!("{providers}{pattern}")));
+        let format = format!("MY_ID=1 kraftsim format --kafka 4.4.0 -c c -t {STORED}");
+        case.expect(&format, status, &[]);
+    }
+}
