@@ -87,7 +87,7 @@ pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>,
         Format::Kubernetes => Err(Diagnosis::new("this is a Kubernetes manifest, not the configuration of a node")
             .at(file)
             .expected("a server.properties, an environment file or a Compose file")
-            .advice("copy the properties file from each pod, or give the output of `kubectl exec POD -- env`: see docs/upgrades.md#inputs")),
+            .advice("copy the properties file from each pod, or give the output of `kubectl exec POD -- env`: see docs/upgrades.md#collecting-the-files")),
     }
 }
 

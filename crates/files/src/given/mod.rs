@@ -48,7 +48,7 @@ pub use self::subject::Subject;
 /// Arguments that say which nodes are meant.
 #[derive(Clone, Debug, Args)]
 pub struct NodesArgs {
-    /// A node's server.properties or environment file, once per node; or a Compose file, or FILE#SERVICE (docs/upgrades.md#inputs)
+    /// A node's server.properties or environment file, once per node; or a Compose file, or FILE#SERVICE (docs/inputs.md)
     #[arg(short, long = "config", value_name = "FILE", required = true)]
     pub config: Vec<String>,
     /// The container image whose rules apply to environment files and Compose services [default: detected]
