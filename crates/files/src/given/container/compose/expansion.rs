@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use super::merge::replacing;
-use super::yaml::{Node, Value};
+use super::yaml::{Node, Tag, Value};
 use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
 use crate::given::container::variables::Lookup;
 use crate::limits::MAX_CONFIG_BYTES;
@@ -46,6 +46,7 @@ impl<'a> Expansion<'a> {
             .filter(|(key, _)| !key.starts_with("x-"))
             .map(|(key, node)| {
                 let node = match (key, &node.value) {
+                    _ if node.tag == Tag::Reset => self.node(node, None),
                     ("environment", Value::Map(map)) => {
                         let value = |(name, node): (&Rc<str>, _)| {
                             (name.clone(), self.node(node, Some(name)))
@@ -75,6 +76,8 @@ impl<'a> Expansion<'a> {
             return node.with(Value::Null);
         }
         node.with(match &node.value {
+            // Compose drops such a value before it expands the rest.
+            Value::List(_) | Value::Map(_) if node.tag == Tag::Reset => Value::Null,
             Value::Null => Value::Null,
             Value::Text(text) => return self.text(node, text, variable),
             Value::List(items) => {

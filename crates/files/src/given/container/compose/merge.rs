@@ -4,9 +4,12 @@ use std::rc::Rc;
 
 use super::yaml::{Node, Tag, Value};
 
+/// How many overridden values are remembered. Whatever has more is reported, so that a long list takes linear time.
+pub(super) const MAX_HISTORY: usize = 64;
+
 /// Applies `over` to `base`. The tags of `over` stay, because they also apply to the files before this one.
-pub(super) fn merge(base: Option<Node>, over: Node) -> Node {
-    match base.as_ref().and_then(settled) {
+pub(super) fn merge(base: Option<&Node>, over: Node) -> Node {
+    match base.and_then(settled) {
         Some(base) => merged(&base, over, ""),
         None => over,
     }
@@ -46,8 +49,14 @@ fn merged(base: &Node, mut over: Node, key: &str) -> Node {
 /// Lets a variable remember the values that it overrides.
 pub(super) fn replacing(inherited: Option<&Node>, mut node: Node) -> Node {
     if let Some(inherited) = inherited {
-        let value = inherited.text().map(Rc::from);
+        // To Compose, a reference without a value is empty.
+        let is_known = inherited.unset.is_empty();
+        let value = inherited
+            .text()
+            .map(|text| if is_known { text } else { "" });
+        let value = value.map(Rc::from);
         node.replaced = [&inherited.replaced[..], &[value], &node.replaced].concat();
+        node.replaced.truncate(MAX_HISTORY);
     }
     node
 }
@@ -57,7 +66,7 @@ pub(super) fn replacing(inherited: Option<&Node>, mut node: Node) -> Node {
 pub(super) fn is_restored(node: &Node) -> bool {
     let is_same = |value: &Option<Rc<str>>| value.as_deref() == node.text();
     let mut since_first = node.replaced.iter().skip_while(|value| !is_same(value));
-    since_first.any(|value| !is_same(value))
+    node.replaced.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
 }
 
 /// A definition without tags, and without the parts that `!reset` removes.

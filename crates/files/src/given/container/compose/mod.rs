@@ -43,8 +43,8 @@ fn report_shared_ports(services: &mut [ReadService]) {
     for (service, _) in services {
         let ports = service.published_ports.iter();
         let shared = ports.filter_map(|port| owners.get(port).filter(|names| names.len() > 1));
-        let parts = shared.map(|names| format!("`ports` that {} share", names.join(" and ")));
-        service.unread.extend(parts.take(1));
+        let doubts = shared.map(|names| format!("`ports` that {} share", names.join(" and ")));
+        service.unread.extend(doubts.take(1));
     }
 }
 

@@ -64,7 +64,14 @@ pub(super) fn text_of(file: &str) -> Result<String, Diagnosis> {
 /// `dir` is the folder to which the paths in the file are relative.
 fn parse(file: &str, dir: &str, text: &str) -> Result<Vec<Node>, Diagnosis> {
     let (file, dir) = (file.to_owned(), dir.to_owned());
-    yaml::parse(&Rc::new(Origin { file, dir }), text)
+    yaml::parse(
+        &Rc::new(Origin {
+            file,
+            dir,
+            is_extended: false,
+        }),
+        text,
+    )
 }
 
 impl<'a> Project<'a> {
@@ -194,7 +201,7 @@ impl<'a> Project<'a> {
         let mut expansion = Expansion::new(lookup);
         for (key, node) in self.documents.iter().flat_map(Node::entries) {
             if let Some(key) = RESOURCES.into_iter().find(|known| *known == key) {
-                let merged = merge(resources.remove(key), expansion.node(node, None));
+                let merged = merge(resources.get(key), expansion.node(node, None));
                 resources.insert(key, merged);
             } else if key == "services" {
                 for (name, _) in node.entries() {
@@ -235,7 +242,7 @@ impl<'a> Project<'a> {
         for root in &self.documents {
             if let Some(node) = root.get("services").and_then(|all| all.entry(name)) {
                 let node = self.extended(root, node, &mut Vec::new(), expansion);
-                definition = Some(merge(definition, node));
+                definition = Some(merge(definition.as_ref(), node));
             }
         }
         settled(&definition?)
@@ -254,7 +261,7 @@ impl<'a> Project<'a> {
             return own;
         };
         match self.base(root, extends, chain) {
-            Ok((root, base)) => merge(Some(self.extended(&root, &base, chain, expansion)), own),
+            Ok((root, base)) => merge(Some(&self.extended(&root, &base, chain, expansion)), own),
             Err(error) => {
                 expansion.fail(error);
                 own
@@ -278,10 +285,7 @@ impl<'a> Project<'a> {
             Some(file) => {
                 let mut files = self.extended.borrow_mut();
                 if !files.contains_key(&file) {
-                    files.insert(
-                        file.clone(),
-                        parse(&file, path::parent(&file), &text_of(&file)?)?,
-                    );
+                    files.insert(file.clone(), self.extended_file(&file)?);
                 }
                 match files[&file].as_slice() {
                     [only] => only.clone(),
@@ -314,6 +318,22 @@ impl<'a> Project<'a> {
             base
         };
         Ok((root, base))
+    }
+
+    /// Compose refuses an invalid reference even in a service that nothing extends.
+    fn extended_file(&self, file: &str) -> Result<Vec<Node>, Diagnosis> {
+        let origin = Origin {
+            file: file.to_owned(),
+            dir: path::parent(file).to_owned(),
+            is_extended: true,
+        };
+        let documents = yaml::parse(&Rc::new(origin), &text_of(file)?)?;
+        let lookup = &|name: &str| self.variable(name);
+        let mut expansion = Expansion::new(lookup);
+        for root in &documents {
+            expansion.node(root, None);
+        }
+        expansion.result.map(|()| documents)
     }
 
     /// A path of the host that `node` names.

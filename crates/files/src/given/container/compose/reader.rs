@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use disk::path;
+
 use super::dotenv::{self, Format};
 use super::expansion::Expansion;
 use super::merge::is_restored;
 use super::project::{Project, text_of};
 use super::words;
 use super::yaml::{Node, Value};
+use crate::given::container::mounts::Mount;
 use crate::given::container::service::Service;
 use crate::given::container::variables::Environment;
 use terminal::Diagnosis;
@@ -54,8 +57,8 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
 pub(super) struct Reader<'a> {
     pub(super) project: &'a Project<'a>,
     pub(super) service: Service,
-    /// How the target of each mount was last written.
-    pub(super) targets: BTreeMap<String, String>,
+    /// The mounts that were written for each target, with their key and the spelling of the target.
+    pub(super) targets: BTreeMap<String, Vec<(String, Mount, bool)>>,
     expansion: Expansion<'a>,
 }
 
@@ -185,7 +188,7 @@ impl Reader<'_> {
         {
             _ if own.is_empty() => {}
             Some(active) => {
-                self.service.is_disabled = !active.split(',').map(str::trim).any(is_own)
+                self.service.is_disabled = !active.split(',').map(str::trim).any(is_own);
             }
             None => self.report("profiles", node),
         }
@@ -196,9 +199,9 @@ impl Reader<'_> {
         let (address, published, target, protocol) = match node.text() {
             Some(short) => {
                 let (ports, protocol) = short.split_once('/').unzip();
-                let mut parts = ports.unwrap_or(short).rsplitn(3, ':');
-                let (target, published) = (parts.next(), parts.next());
-                (parts.next(), published, target, protocol)
+                let mut fields = ports.unwrap_or(short).rsplitn(3, ':');
+                let (target, published) = (fields.next(), fields.next());
+                (fields.next(), published, target, protocol)
             }
             None => (text("host_ip"), text("published"), None, text("protocol")),
         };
@@ -238,7 +241,7 @@ impl Reader<'_> {
         let no_options = definition.with(Value::Null);
         match definition.get("network_mode") {
             Some(mode) if !networks.is_empty() => {
-                self.fail(mode, "`network_mode` excludes `networks`")
+                self.fail(mode, "`network_mode` excludes `networks`");
             }
             None if networks.is_empty() => networks.push(("default", &no_options)),
             _ => {}
@@ -334,20 +337,24 @@ impl Reader<'_> {
 
     /// A file that is named twice keeps its first position, and gets its last options.
     fn env_files(&mut self, definition: &Node) -> Vec<(String, Format)> {
-        let mut named: Vec<((String, &str), &Node)> = Vec::new();
+        let (mut named, mut positions) = (Vec::new(), BTreeMap::new());
         for entry in definition.items_of("env_file") {
-            let key = (
-                self.text(entry.get("path").unwrap_or(entry)),
-                entry.origin.dir.as_str(),
-            );
-            match named.iter_mut().find(|(known, _)| *known == key) {
-                Some(known) => known.1 = entry,
-                None => named.push((key, entry)),
+            let name = self.text(entry.get("path").unwrap_or(entry));
+            let file = self.project.path(entry, &name);
+            // Compose cleans only the paths of an extended file before it compares them.
+            let key = if entry.origin.is_extended {
+                file.clone()
+            } else {
+                path::join(&entry.origin.dir, &name)
+            };
+            let at = *positions.entry(key).or_insert(named.len());
+            match named.get_mut(at) {
+                Some(known) => *known = (file, entry),
+                None => named.push((file, entry)),
             }
         }
         let mut files = Vec::new();
-        for ((name, _), entry) in named {
-            let file = self.project.path(entry, &name);
+        for (file, entry) in named {
             if self.flag(entry, "required") == Some(false) && !Path::new(&file).exists() {
                 self.service.unread.push(file);
                 continue;

@@ -2,6 +2,7 @@
 
 use disk::path;
 
+use super::merge::MAX_HISTORY;
 use super::reader::Reader;
 use super::yaml::Node;
 use crate::given::container::mounts::Mount;
@@ -54,10 +55,16 @@ fn short_syntax(text: &str) -> Option<Written> {
 impl Reader<'_> {
     fn mount(&mut self, key: &str, written: &str, mount: Mount, is_read_only: bool) {
         let target = path::without_dots(written);
-        // Only an entry of the same key and spelling replaces another. Compose refuses the rest, or chooses by their files.
-        let spelling = format!("{key} {written}");
-        let earlier = self.targets.insert(target.clone(), spelling.clone());
-        if earlier.is_some_and(|earlier| earlier != spelling) {
+        // Only an entry of the same key and a clean target replaces another. Compose refuses the rest, or chooses by their
+        // files. It also drops an entry that repeats an overridden one.
+        let clean = format!("{key} {target}");
+        let entry = (format!("{key} {written}"), mount.clone(), is_read_only);
+        let all = self.targets.entry(target.clone()).or_default();
+        let is_restored =
+            all.len() == MAX_HISTORY || all.last() != Some(&entry) && all.contains(&entry);
+        all.truncate(MAX_HISTORY - 1);
+        all.push(entry);
+        if is_restored || all.len() > 1 && all.iter().any(|(spelling, ..)| *spelling != clean) {
             let part = format!("which of several mounts is at {target}");
             self.service.unread.push(part);
         }

@@ -36,7 +36,7 @@ pub(super) fn split(text: &str) -> Option<Vec<String>> {
                     'n' => '\n',
                     't' => '\t',
                     other => other,
-                })
+                });
             }
             _ => word.get_or_insert_default().push(letter),
         }

@@ -22,6 +22,8 @@ pub(super) struct Origin {
     pub(super) file: String,
     /// The folder to which its paths are relative.
     pub(super) dir: String,
+    /// Whether `extends` names it.
+    pub(super) is_extended: bool,
 }
 
 /// A value with the line of its key, or its own line in a list.
@@ -341,8 +343,11 @@ mod tests {
     use super::*;
 
     fn parse(file: &str, text: &str) -> Result<Node, Diagnosis> {
-        let (file, dir) = (file.to_owned(), String::new());
-        Ok(super::parse(&Rc::new(Origin { file, dir }), text)?.remove(0))
+        let origin = Origin {
+            file: file.to_owned(),
+            ..Origin::default()
+        };
+        Ok(super::parse(&Rc::new(origin), text)?.remove(0))
     }
 
     #[test]
