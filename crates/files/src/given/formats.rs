@@ -170,23 +170,17 @@ fn services(
     let running = nodes.partition_point(|node| node.presence == Presence::Runs);
     check_one_cluster(file, &nodes[..running])?;
     if running == 0 {
-        return Err(
-            match (with_zookeeper.first(), unreadable.into_iter().next()) {
-                (Some(name), _) => zookeeper_mode(&format!("service {name}")).at(file),
-                (None, Some((_, error))) => error,
-                (None, None) => no_controller(file, selected, &nodes, &others),
-            },
-        );
+        return Err(match (with_zookeeper.first(), unreadable.pop()) {
+            (Some(name), _) => zookeeper_mode(&format!("service {name}")).at(file),
+            (None, Some((_, error))) => error,
+            (None, None) => no_controller(file, selected, &nodes, &others),
+        });
     }
     let first = &mut nodes[0];
-    let parts = unreadable.iter().map(|(name, _)| format!("service {name}"));
-    let parts: Vec<_> = parts
-        .chain(
-            with_zookeeper
-                .iter()
-                .map(|name| format!("service {name} in ZooKeeper mode")),
-        )
-        .collect();
+    let unreadable = unreadable.iter().map(|(name, _)| format!("service {name}"));
+    let in_mode = |name| format!("service {name} in ZooKeeper mode");
+    let with_zookeeper = with_zookeeper.iter().map(in_mode);
+    let parts: Vec<_> = unreadable.chain(with_zookeeper).collect();
     first
         .not_checked
         .extend((!parts.is_empty()).then_some(NotChecked::ComposeParts { parts }));

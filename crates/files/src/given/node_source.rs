@@ -206,7 +206,17 @@ impl NodeSource {
         let in_memory = in_memory.map(|dir| NotChecked::ComposeParts {
             parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
         });
-        dirs.iter().filter_map(of).chain(in_memory).collect()
+        // Of the images, only Apache's is known to start in the root directory.
+        let is_unsure = self.container.as_ref().is_some_and(|one| {
+            let service = &one.service;
+            one.image != Image::Apache && service.name.is_some() && service.working_dir.is_none()
+        });
+        let relative = dirs.iter().filter(|dir| is_unsure && !dir.starts_with('/'));
+        let relative = relative.map(|dir| NotChecked::ComposeParts {
+            parts: vec![format!("the `working_dir` to which {dir} is relative")],
+        });
+        let doubts = in_memory.chain(relative);
+        dirs.iter().filter_map(of).chain(doubts).collect()
     }
 
     pub(super) fn host_path(&self, path: &str) -> String {
@@ -233,11 +243,6 @@ fn add_image(service: &mut Service, image: Image) {
             .0
             .entry((*target).to_owned())
             .or_insert(Mount::Anonymous);
-    }
-    if matches!(image, Image::Confluent | Image::ConfluentLocal) {
-        service
-            .working_dir
-            .get_or_insert_with(|| "/home/appuser".to_owned());
     }
     let mounted = image
         .mounted_file()

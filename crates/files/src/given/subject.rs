@@ -103,7 +103,9 @@ impl Subject {
                 "it is inside the container, on no volume".to_owned()
             }
             _ if dir.starts_with('/') => "no such directory".to_owned(),
-            _ => "no such directory below the folder in which kraftsim runs".to_owned(),
+            Mount::Bind(_) => {
+                "no such directory below the folder in which kraftsim runs".to_owned()
+            }
         }
     }
 

@@ -60,6 +60,20 @@ pub(super) fn zookeeper_mode(who: &str) -> Diagnosis {
     .advice("to keep its data, migrate to KRaft on Kafka 3.9; for a new cluster, set process.roles, node.id and the controller quorum")
 }
 
+fn check_not_zookeeper(source: &NodeSource) -> Result<(), Diagnosis> {
+    let is_set = |key| {
+        source
+            .lines
+            .get(key)
+            .is_some_and(|value| !value.trim().is_empty())
+    };
+    if is_set("zookeeper.connect") && !is_set("process.roles") {
+        let error = zookeeper_mode("this node").at(place(source, "zookeeper.connect"));
+        return Err(with_notes(source, error));
+    }
+    Ok(())
+}
+
 /// The configuration of a controller, read by the first of `releases` that accepts it.
 pub(super) fn accepted(
     source: &mut NodeSource,
@@ -70,18 +84,7 @@ pub(super) fn accepted(
     let variables = variables.map(|(name, variable)| (name.as_str(), variable.value.as_str()));
     check_joined_lines(source.lines.iter().chain(variables))
         .map_err(|error| error.at(source.file.clone()))?;
-    let is_set = |key| {
-        source
-            .lines
-            .get(key)
-            .is_some_and(|value| !value.trim().is_empty())
-    };
-    if is_set("zookeeper.connect") && !is_set("process.roles") {
-        return Err(with_notes(
-            source,
-            zookeeper_mode("this node").at(place(source, "zookeeper.connect")),
-        ));
-    }
+    check_not_zookeeper(source)?;
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
     let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
     let is_unknown = |key: &str| {
