@@ -2,7 +2,7 @@
 //!
 //! Reading order: `yaml`, `scalar` and `dotenv` (the files), `expansion` (variables), `merge` (`extends` and override
 //! files), `project` (which files belong together), `reader` and `volumes` (the keys of a service), `words` (commands).
-//! The rules are those of `compose-spec/compose-go`. `oracle/compose/record.py` records the answers of the real program.
+//! The rules are those of `compose-spec/compose-go`. `tests/compose-sweep` compares them with the real program.
 
 mod dotenv;
 mod expansion;
@@ -43,8 +43,8 @@ fn report_shared_ports(services: &mut [ReadService]) {
     for (service, _) in services {
         let ports = service.published_ports.iter();
         let shared = ports.filter_map(|port| owners.get(port).filter(|names| names.len() > 1));
-        let parts = shared.map(|names| format!("`ports` that {} share", names.join(" and ")));
-        service.unread.extend(parts.take(1));
+        let doubts = shared.map(|names| format!("`ports` that {} share", names.join(" and ")));
+        service.unread.extend(doubts.take(1));
     }
 }
 

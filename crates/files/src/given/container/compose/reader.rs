@@ -1,12 +1,17 @@
 //! The keys of a service. Each is modelled, harmless or reported.
 
+use std::collections::BTreeMap;
 use std::path::Path;
+
+use disk::path;
 
 use super::dotenv::{self, Format};
 use super::expansion::Expansion;
+use super::merge::is_restored;
 use super::project::{Project, text_of};
 use super::words;
 use super::yaml::{Node, Value};
+use crate::given::container::mounts::Mount;
 use crate::given::container::service::Service;
 use crate::given::container::variables::Environment;
 use terminal::Diagnosis;
@@ -23,6 +28,8 @@ const HARMLESS_IN_DEPLOY: [&str; 5] = [
     "rollback_config",
     "update_config",
 ];
+/// Only the beginning of a longer range is compared with the ports of other services.
+const MAX_PORTS_OF_RANGE: usize = 16;
 
 /// Reads a service. It continues after an error, so that the caller can still tell whether the service runs Kafka.
 pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagnosis>) {
@@ -30,6 +37,7 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
     let mut reader = Reader {
         project,
         expansion: Expansion::new(lookup),
+        targets: BTreeMap::new(),
         service: Service {
             file: project.file.to_owned(),
             name: Some(name.to_owned()),
@@ -49,6 +57,8 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
 pub(super) struct Reader<'a> {
     pub(super) project: &'a Project<'a>,
     pub(super) service: Service,
+    /// The mounts that were written for each target, with their key and the spelling of the target.
+    pub(super) targets: BTreeMap<String, Vec<(String, Mount, bool)>>,
     expansion: Expansion<'a>,
 }
 
@@ -137,7 +147,10 @@ impl Reader<'_> {
             return items.iter().map(|item| self.text(item)).collect();
         }
         words::split(&self.text(node)).unwrap_or_else(|| {
-            self.fail(node, "a quote in the command is not closed");
+            self.fail(
+                node,
+                "the command has an open quote or an unquoted parenthesis",
+            );
             Vec::new()
         })
     }
@@ -175,7 +188,7 @@ impl Reader<'_> {
         {
             _ if own.is_empty() => {}
             Some(active) => {
-                self.service.is_disabled = !active.split(',').map(str::trim).any(is_own)
+                self.service.is_disabled = !active.split(',').map(str::trim).any(is_own);
             }
             None => self.report("profiles", node),
         }
@@ -183,36 +196,29 @@ impl Reader<'_> {
 
     fn port(&mut self, node: &Node) {
         let text = |key| node.get(key).and_then(Node::text);
-        let (published, protocol) = match node.text() {
+        let (address, published, target, protocol) = match node.text() {
             Some(short) => {
                 let (ports, protocol) = short.split_once('/').unzip();
-                let published = ports.unwrap_or(short).rsplit_once(':');
-                (
-                    published.map(|(published, _)| published.to_owned()),
-                    protocol,
-                )
+                let mut fields = ports.unwrap_or(short).rsplitn(3, ':');
+                let (target, published) = (fields.next(), fields.next());
+                (fields.next(), published, target, protocol)
             }
-            None => {
-                let address = text("host_ip").unwrap_or("0.0.0.0");
-                (
-                    text("published").map(|port| format!("{address}:{port}")),
-                    text("protocol"),
-                )
-            }
+            None => (text("host_ip"), text("published"), None, text("protocol")),
         };
-        let published = published
-            .as_deref()
-            .unwrap_or_default()
-            .trim_start_matches("0.0.0.0:");
-        // Docker chooses a free port for 0 and from a range.
-        if published
-            .rsplit(':')
-            .next()
-            .is_some_and(|port| port.parse::<u16>().is_ok_and(|port| port > 0))
-        {
-            let port = format!("{published}/{}", protocol.unwrap_or("tcp"));
-            self.service.published_ports.insert(port);
-        }
+        let published = published.unwrap_or_default();
+        // For a single port of the container, Docker chooses a free one from a range.
+        let range = published.split_once('-');
+        let range = range.filter(|_| target.is_some_and(|target| target.contains('-')));
+        let (first, last) = range.unwrap_or((published, published));
+        let (Ok(first @ 1..), Ok(last)) = (first.parse::<u16>(), last.parse::<u16>()) else {
+            return;
+        };
+        let address = address.filter(|address| *address != "0.0.0.0");
+        let address = address.map(|one| format!("{one}:")).unwrap_or_default();
+        let protocol = protocol.unwrap_or("tcp");
+        let ports = (first..=last).take(MAX_PORTS_OF_RANGE);
+        let ports = ports.map(|port| format!("{address}{port}/{protocol}"));
+        self.service.published_ports.extend(ports);
     }
 
     /// A node that waits for the health of another may wait for a quorum that needs it.
@@ -235,7 +241,7 @@ impl Reader<'_> {
         let no_options = definition.with(Value::Null);
         match definition.get("network_mode") {
             Some(mode) if !networks.is_empty() => {
-                self.fail(mode, "`network_mode` excludes `networks`")
+                self.fail(mode, "`network_mode` excludes `networks`");
             }
             None if networks.is_empty() => networks.push(("default", &no_options)),
             _ => {}
@@ -287,6 +293,10 @@ impl Reader<'_> {
                 Value::Null => self.project.variable(name),
                 _ => Some(self.text(node)),
             };
+            if is_restored(node) {
+                let part = format!("the value that {} restores", node.place());
+                self.service.unread.push(part);
+            }
             let environment = &mut self.service.environment;
             match value {
                 Some(value) => environment.set(name, value, &node.origin.file, node.line)?,
@@ -298,7 +308,13 @@ impl Reader<'_> {
             let own =
                 |name: &str| Some(self.service.environment.variables.get(name)?.value.clone());
             let lookup = &|name: &str| self.project.variable(name).or_else(|| own(name));
-            dotenv::read(&file, &text_of(&file)?, format, lookup, &mut from_files)?;
+            let read = text_of(&file)
+                .and_then(|text| dotenv::read(&file, &text, format, lookup, &mut from_files));
+            match read {
+                // Compose does not open the files of a service outside the active profiles.
+                Err(_) if self.service.is_disabled => self.service.unread.push(file),
+                read => read?,
+            }
         }
         for (name, _) in entries {
             from_files.variables.remove(name);
@@ -321,20 +337,24 @@ impl Reader<'_> {
 
     /// A file that is named twice keeps its first position, and gets its last options.
     fn env_files(&mut self, definition: &Node) -> Vec<(String, Format)> {
-        let mut named: Vec<((String, &str), &Node)> = Vec::new();
+        let (mut named, mut positions) = (Vec::new(), BTreeMap::new());
         for entry in definition.items_of("env_file") {
-            let key = (
-                self.text(entry.get("path").unwrap_or(entry)),
-                entry.origin.dir.as_str(),
-            );
-            match named.iter_mut().find(|(known, _)| *known == key) {
-                Some(known) => known.1 = entry,
-                None => named.push((key, entry)),
+            let name = self.text(entry.get("path").unwrap_or(entry));
+            let file = self.project.path(entry, &name);
+            // Compose cleans only the paths of an extended file before it compares them.
+            let key = if entry.origin.is_extended {
+                file.clone()
+            } else {
+                path::join(&entry.origin.dir, &name)
+            };
+            let at = *positions.entry(key).or_insert(named.len());
+            match named.get_mut(at) {
+                Some(known) => *known = (file, entry),
+                None => named.push((file, entry)),
             }
         }
         let mut files = Vec::new();
-        for ((name, _), entry) in named {
-            let file = self.project.path(entry, &name);
+        for (file, entry) in named {
             if self.flag(entry, "required") == Some(false) && !Path::new(&file).exists() {
                 self.service.unread.push(file);
                 continue;
