@@ -6,6 +6,7 @@ from dataclasses import fields, replace
 from pathlib import Path
 
 from . import broker_paths, home, plugins, preflight, production, recovery, scale
+from .incidents import command as incidents
 from .patience import patiently
 
 
@@ -41,6 +42,8 @@ def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser.add_argument("kraftsim", type=Path)
     parser.add_argument("mistakes", nargs="*", help="default: all")
     parser.set_defaults(run=lambda args: recovery.record(args.kraftsim, args.mistakes))
+
+    incidents.register(add_parser)
 
     parser = add_parser("broker-paths", help="run upgrades with brokers on real Kafka; write tests/broker-paths")
     parser.add_argument("cases", nargs="*", help="names of startup cases, or numbers of random paths; default: all")

@@ -58,8 +58,11 @@ class Servers:
     def __exit__(self, *_: object) -> None:
         self.kill()
 
+    def command(self, release: str, config: str) -> list[str]:
+        return home.command(release, "kafka.Kafka", config, log4j="log4j2.xml")
+
     def start(self, node: int, release: str, config: str, cwd: Path | None = None) -> None:
-        java, *rest = with_heap(home.command(release, "kafka.Kafka", config, log4j="log4j2.xml"), self.heap)
+        java, *rest = with_heap(self.command(release, config), self.heap)
         with (self.folder / f"{node}.out").open("wb") as log:
             self.processes[node] = subprocess.Popen(
                 [java, *self.flags, *rest], cwd=cwd or self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log

@@ -1,0 +1,234 @@
+"""Draws a base and one to three operator mistakes from a seed. It reads no file, so a seed means the same on every machine."""
+
+import random
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+
+from ..servers import CLUSTER_ID
+from ..stored import METADATA_FOLDER
+from .bases import BASES, HOST, MOVED_OFFSET, OLD_TOPICS, SECOND_SEGMENT, Base
+
+OTHER_CLUSTER_ID = "b3RoZXItY2x1c3Rlci1pZA"
+ID_INCREMENT = 6
+
+
+@dataclass(frozen=True)
+class Mistake:
+    kind: str
+    shell: str
+    """Runs in the folder of the stopped cluster, next to the folder `backup`."""
+    causes: list[str]
+    """The names in `findings[].cause` that an operator would accept as the explanation."""
+
+
+@dataclass(frozen=True)
+class Incident:
+    seed: int
+    base: Base
+    mistakes: list[Mistake]
+
+
+class NotApplicableError(Exception):
+    """The base lacks what this kind of mistake needs, or earlier mistakes have used it up."""
+
+
+def mistake(kind: str, steps: Iterable[str], *causes: Iterable[str]) -> Mistake:
+    return Mistake(kind, " && ".join(steps), sorted({cause for group in causes for cause in group}))
+
+
+def set_property(file: str, key: str, value: object) -> str:
+    return f"sed -i 's|^{key}=.*|{key}={value}|' {file}"
+
+
+class Operator:
+    """Each disk and each configuration suffers at most one mistake, so that every mistake can be carried out and remains visible."""
+
+    def __init__(self, base: Base, rng: random.Random) -> None:
+        self.base, self.rng = base, rng
+        self.disks, self.configs = set(base.nodes), set(base.nodes)
+
+    def take(self, intact: set[int], candidates: Sequence[int], count: int = 1) -> list[int]:
+        available = [node for node in candidates if node in intact]
+        if len(available) < count:
+            raise NotApplicableError
+        chosen = self.rng.sample(available, count)
+        intact.difference_update(chosen)
+        return chosen
+
+    def some(self, intact: set[int], group: Sequence[int] | None = None) -> list[int]:
+        """Mostly one node, but a script or a deployment can do the same to several nodes of a role."""
+        group = group or self.any_role()
+        return sorted(self.take(intact, group, min(len(group), self.rng.choice([1, 1, 1, 1, 2, 2, 3]))))
+
+    def any_role(self) -> Sequence[int]:
+        return self.rng.choice([self.base.controllers, self.base.brokers])
+
+    def for_brokers(self, nodes: Iterable[int], *causes: str) -> Sequence[str]:
+        return causes if set(nodes) & set(self.base.brokers) else ()
+
+    def for_controllers(self, nodes: Iterable[int], *causes: str) -> Sequence[str]:
+        return causes if set(nodes) & set(self.base.controllers) else ()
+
+    def for_stored_voters(self, nodes: Iterable[int], *causes: str) -> Sequence[str]:
+        return self.for_controllers(nodes, *causes) if self.base.quorum == "dynamic" else ()
+
+    def for_majority(self, nodes: Iterable[int], *causes: str) -> Sequence[str]:
+        return causes if len(set(nodes) & set(self.base.controllers)) > 1 else ()
+
+    def disk_lost(self) -> Mistake:
+        nodes = self.some(self.disks)
+        step = self.rng.choice(["rm -r data-{0}", "rm -r data-{0} && mkdir data-{0}"])
+        causes = self.for_brokers(nodes, "replica-behind"), self.for_majority(nodes, "too-few-voters")
+        return mistake("disk-lost", map(step.format, nodes), ["not-formatted"], *causes)
+
+    def disk_restored(self) -> Mistake:
+        nodes = self.some(self.disks)
+        steps = (f"rm -r data-{node} && cp -pR ../backup/data-{node} ." for node in nodes)
+        return mistake("disk-restored", steps, self.for_controllers(nodes, "logs-apart"), self.for_brokers(nodes, "replica-behind"))
+
+    def disks_swapped(self) -> Mistake:
+        one, other = self.take(self.disks, self.any_role(), 2)
+        return mistake("disks-swapped", [f"mv data-{one} swap", f"mv data-{other} data-{one}", f"mv swap data-{other}"], ["other-node-id"])
+
+    def disk_cloned(self) -> Mistake:
+        source, node = self.take(self.disks, self.any_role(), 2)
+        steps = [f"rm -r data-{node}", f"cp -pR data-{source} data-{node}"]
+        if self.rng.random() < 0.3:
+            return mistake("disk-cloned", steps, ["duplicate-directory-id", "other-node-id"])
+        steps.append(set_property(f"data-{node}/meta.properties", "node.id", node))
+        return mistake("disk-cloned-and-renumbered", steps, ["duplicate-directory-id"], self.for_stored_voters([node], "other-directory-id"))
+
+    def reformat(self, cluster_id: str) -> tuple[list[int], str, list[str]]:
+        nodes, option = self.some(self.disks), ""
+        if self.for_stored_voters(nodes, "any"):
+            option = self.rng.choice([" --no-initial-controllers", " --standalone", f" --initial-controllers {self.base.initial_controllers()}"])
+        return nodes, option, [f"rm -r data-{n} && kafka-storage.sh format -c {n}.properties -t {cluster_id}{option}" for n in nodes]
+
+    def reformatted(self) -> Mistake:
+        nodes, option, steps = self.reformat(CLUSTER_ID)
+        of_voters = {
+            " --no-initial-controllers": ["other-directory-id", "started-too-early", *self.for_majority(nodes, "no-voter-known")],
+            " --standalone": ["other-directory-id", "other-voters"],
+        }
+        causes = self.for_controllers(nodes, "logs-apart", "empty-log"), self.for_brokers(nodes, "replica-behind")
+        return mistake("reformatted", steps, of_voters.get(option, []), *causes)
+
+    def reformatted_with_new_id(self) -> Mistake:
+        nodes, _, steps = self.reformat(OTHER_CLUSTER_ID)
+        # If every disk is new, no trace of the old id is left.
+        return mistake("reformatted-with-new-id", steps, ["other-cluster-id"], ["empty-log"] * (nodes == self.base.nodes))
+
+    def replica(self, *topics: str) -> tuple[int, str]:
+        [node] = self.take(self.disks, self.base.brokers)
+        return node, self.rng.choice([name for name, replicas in self.base.partitions(*topics).items() if node in replicas])
+
+    def partition_folders_deleted(self) -> Mistake:
+        node, partition = self.replica()
+        pattern = self.rng.choice([partition, f"{partition.split('-')[0]}-*", "[a-z]*-[0-9]"])
+        return mistake("partition-folders-deleted", [f"rm -r data-{node}/{pattern}"], ["replica-behind"])
+
+    def segments_deleted(self) -> Mistake:
+        node, partition = self.replica(*OLD_TOPICS)
+        pattern = self.rng.choice([f"{0:020}.*", f"{SECOND_SEGMENT:020}.*", f"{SECOND_SEGMENT:020}.*", "*.log"])
+        return mistake("segments-deleted", [f"rm data-{node}/{partition}/{pattern}"], ["replica-behind", "damaged-file"])
+
+    def topic_id_deleted(self) -> Mistake:
+        node, partition = self.replica()
+        folder = self.rng.choice([partition, "[a-z]*-[0-9]"])
+        return mistake("topic-id-deleted", [f"rm data-{node}/{folder}/partition.metadata"], ["partition-without-topic-id"])
+
+    def meta_properties_deleted(self) -> Mistake:
+        steps = (f"rm data-{node}/meta.properties" for node in self.some(self.disks))
+        return mistake("meta-properties-deleted", steps, ["not-formatted", "damaged-file"])
+
+    def metadata_log_deleted(self) -> Mistake:
+        nodes, files = self.some(self.disks), self.rng.choice(["", "", "/*.log"])
+        causes = ["logs-apart", "empty-log", "damaged-file"], self.for_stored_voters(nodes, "no-voter-known", "started-too-early")
+        return mistake("metadata-log-deleted", (f"rm -r data-{node}/{METADATA_FOLDER}{files}" for node in nodes), *causes)
+
+    def quorum_state_deleted(self) -> Mistake:
+        steps = (f"rm data-{node}/{METADATA_FOLDER}/quorum-state" for node in self.some(self.disks, self.base.controllers))
+        return mistake("quorum-state-deleted", steps, ["damaged-file"])
+
+    def stray_folder(self) -> Mistake:
+        steps = (f"mkdir data-{node}/lost+found" for node in self.some(self.disks, self.base.brokers))
+        return mistake("stray-folder", steps, ["stray-folder"])
+
+    def id_changed(self) -> Mistake:
+        [node] = self.take(self.configs, self.any_role())
+        new, kind, causes = node + ID_INCREMENT, "id-changed", ["other-node-id"]
+        steps = [f"mv {node}.properties {new}.properties", set_property(f"{new}.properties", "node.id", new)]
+        if self.base.quorum == "static" and node in self.base.controllers:
+            files = self.rng.choice([f"{new}.properties", "*.properties"])
+            steps.append(f"sed -i 's/\\([=,]\\){node}@/\\1{new}@/' {files}")
+            causes += ["other-voters"]
+        if node in self.disks and self.rng.random() < 0.4:
+            self.disks.remove(node)
+            steps.append(set_property(f"data-{node}/meta.properties", "node.id", new))
+            kind = "id-changed-on-disk-too"
+            causes += [*self.for_controllers([node], "other-voters", "configuration"), *self.for_brokers([node], "replica-behind")]
+        return mistake(kind, steps, causes)
+
+    def address_changed(self) -> Mistake:
+        nodes, is_everywhere = self.some(self.configs, self.base.controllers), self.rng.random() < 0.5
+        steps = []
+        for node in nodes:
+            change = f"s/{self.base.controller_address(node)}/{HOST}:{self.base.port + MOVED_OFFSET + node}/"
+            steps.append(f"sed -i '{change}' *.properties" if is_everywhere else f"sed -i '/^listeners=/{change}' {node}.properties")
+        return mistake("address-changed" if is_everywhere else "listener-changed", steps, ["other-address"])
+
+    def addresses_swapped(self) -> Mistake:
+        pair = self.take(self.configs, self.base.controllers, 2)
+        old, new = self.base.controller_address, dict(zip(pair, map(self.base.controller_address, reversed(pair)), strict=True))
+        steps = (f"sed -i '/^listeners=/s/{old(node)}/{new[node]}/' {node}.properties" for node in pair)
+        return mistake("addresses-swapped", steps, ["other-address"])
+
+    def voters_changed(self) -> Mistake:
+        if self.base.quorum != "static":
+            raise NotApplicableError
+        [node] = self.take(self.configs, self.base.controllers)
+        step = set_property(f"{node}.properties", "controller.quorum.voters", f"{node}@{self.base.controller_address(node)}")
+        return mistake("voters-changed", [step], ["other-voters", "configuration"])
+
+    def role_changed(self) -> Mistake:
+        [node] = self.take(self.configs, self.any_role())
+        before = (node in self.base.brokers, node in self.base.controllers)
+        after = self.rng.choice([roles for roles in ((True, True), (True, False), (False, True)) if roles != before])
+        steps = (set_property(f"{node}.properties", key, value) for key, value in self.base.roles(node, *after).items())
+        causes = ["partitions-elsewhere"] * (before[0] and not after[0]) + ["other-voters"] * (before[1] != after[1])
+        return mistake("role-changed", steps, ["configuration"], causes)
+
+
+# Mistakes are made in this order, so that a format still finds the original configuration. The numbers are weights.
+KINDS: dict[Callable[[Operator], Mistake], int] = {
+    Operator.disk_lost: 3,
+    Operator.disk_restored: 4,
+    Operator.disks_swapped: 2,
+    Operator.disk_cloned: 2,
+    Operator.reformatted: 4,
+    Operator.reformatted_with_new_id: 2,
+    Operator.partition_folders_deleted: 3,
+    Operator.segments_deleted: 3,
+    Operator.topic_id_deleted: 2,
+    Operator.meta_properties_deleted: 2,
+    Operator.metadata_log_deleted: 3,
+    Operator.quorum_state_deleted: 1,
+    Operator.stray_folder: 1,
+    Operator.voters_changed: 1,
+    Operator.role_changed: 2,
+    Operator.addresses_swapped: 1,
+    Operator.address_changed: 2,
+    Operator.id_changed: 2,
+}
+
+
+def drawn(seed: int) -> Incident:
+    """Consecutive seeds take the bases in turn, so that a short range covers all of them."""
+    rng, base = random.Random(seed), BASES[(seed - 1) % len(BASES)]
+    count = rng.choice([1, 1, 2, 2, 3])
+    while True:
+        kinds, operator = rng.choices(list(KINDS), list(KINDS.values()), k=count), Operator(base, rng)
+        try:
+            return Incident(seed, base, [kind(operator) for kind in KINDS if kind in kinds])
+        except NotApplicableError:
+            continue

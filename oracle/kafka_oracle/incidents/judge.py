@@ -1,0 +1,142 @@
+"""Compares the claims of `kraftsim diagnose --json` with the recording of an incident."""
+
+import json
+import re
+from dataclasses import dataclass, field
+from typing import Any
+
+Json = dict[str, Any]
+
+FALSELY_GREEN, LOSES_MORE = "falsely green", "loses more than the verdict said"
+COMMAND_FAILED, UNHEALTHY, NO_VERDICT = "a pasted command failed", "unhealthy after the procedure", "no verdict"
+FAILURES = (FALSELY_GREEN, LOSES_MORE, COMMAND_FAILED, UNHEALTHY, NO_VERDICT)
+# The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
+ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
+
+
+def topic_of(partition: str) -> str:
+    return partition.rsplit("-", 1)[0]
+
+
+def lost(held: Json, found: Json) -> Json:
+    """What the broken directories held, and a run no longer has."""
+
+    def offsets(span: Json) -> set[int]:
+        return set(range(span["first_offset"], span["first_offset"] + span["count"]))
+
+    messages = {}
+    for partition, before in held["messages"].items():
+        if (after := found["messages"][partition])["count"] < before["count"]:
+            missing = offsets(before) - offsets(after)
+            messages[partition] = {"first_offset": min(missing), "last_offset": max(missing)}
+    return {key: [name for name in held[key] if name not in found[key]] for key in ENTITIES} | {"messages": messages}
+
+
+def describe(loss: Json) -> list[str]:
+    named = [f"{kind} {name}" for key, kind in ENTITIES.items() for name in loss[key]]
+    return named + [f"{partition} {one['first_offset']}..{one['last_offset']}" for partition, one in loss["messages"].items()]
+
+
+def down(run: Json) -> list[str]:
+    return [f"node {node} {state}" for node, state in run["nodes"].items() if state != "serving"]
+
+
+def is_broken(recording: Json) -> bool:
+    plain = recording["plain"]
+    return bool(down(plain) or describe(plain["lost"]) or plain["offline"] or recording["held"]["gone"])
+
+
+class Claim:
+    """`now` or a `then`. A possible loss counts as named, and so do the messages of a missing topic."""
+
+    def __init__(self, trial: Json) -> None:
+        self.missing = {(one["kind"], one["name"]) for one in trial["missing"]}
+        self.losses = trial.get("messages", {}).get("losses", [])
+
+    def names(self, partition: str, offset: int | None = None) -> bool:
+        def covers(loss: Json) -> bool:
+            first, last = loss["first_offset"], loss["last_offset"]
+            return offset is None or (first is None or first <= offset) and (last is None or offset <= last)
+
+        return ("topic", topic_of(partition)) in self.missing or any(covers(one) for one in self.losses if one["partition"] == partition)
+
+    def omits(self, loss: Json, gone: list[str]) -> list[str]:
+        unnamed: Json = {key: [name for name in loss[key] if (kind, name) not in self.missing] for key, kind in ENTITIES.items()}
+        unnamed["messages"] = {
+            partition: one
+            for partition, one in loss["messages"].items()
+            if not all(self.names(partition, offset) for offset in range(one["first_offset"], one["last_offset"] + 1))
+        }
+        return describe(unnamed) + [f"{partition} (no replica left)" for partition in gone if not self.names(partition)]
+
+
+@dataclass
+class Judgement:
+    is_broken: bool
+    status: str = "no verdict"
+    failures: list[tuple[str, str]] = field(default_factory=list)
+    explained: list[bool] = field(default_factory=list)
+    """For each mistake, whether a finding has one of its causes."""
+    procedure: str = "none"
+    """`none`, `not run` or `run`."""
+
+    def fail(self, kind: str, where: str, details: list[str]) -> None:
+        if details:
+            self.failures.append((kind, f"{where}: {', '.join(details)}"))
+
+    def check_losses(self, where: str, run: Json, gone: list[str], trial: Json, is_lossless: bool) -> None:
+        unnamed = Claim(trial).omits(run["lost"], gone)
+        self.fail(LOSES_MORE, where, unnamed)
+        if is_lossless and not unnamed:
+            self.fail(LOSES_MORE, f"{where}, called lossless", describe(run["lost"]))
+
+
+def comparable(commands: list[Json]) -> str:
+    """What the commands do. The tag in the names of backups changes with every input."""
+    text = json.dumps([[command.get(key) or None for key in ("node", "action", "shell", "release", "until", "nodes")] for command in commands])
+    tag = re.search(r"\bbackup-([0-9a-f]{6,})\b", text)
+    return text.replace(tag[1], "TAG") if tag else text
+
+
+def stored_run(recording: Json, way_out: Json) -> Json | None:
+    procedure: Json | None = recording["procedure"]
+    return procedure if procedure and comparable(procedure["commands"]) == comparable(way_out["commands"]) else None
+
+
+def judge(recording: Json, report: Json) -> Judgement:
+    plain, gone, verdict = recording["plain"], recording["held"]["gone"], report["verdict"]
+    judgement = Judgement(is_broken(recording), verdict["status"])
+    causes = {finding["cause"] for finding in report["findings"]}
+    judgement.explained = [bool(causes & set(mistake["causes"])) for mistake in recording["mistakes"]]
+    if verdict["status"] in ("passed", "warning"):
+        # Offline partitions lose nothing, so a warning is enough for them.
+        offline = [f"{partition} offline" for partition in plain["offline"] if verdict["status"] == "passed" and not down(plain)]
+        judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(plain["lost"]) + offline)
+    judgement.check_losses("plain start", plain, gone, report["now"], verdict["lossless"])
+    for way_out in report["ways_out"][:1]:
+        procedure = stored_run(recording, way_out)
+        judgement.procedure = "run" if procedure else "not run"
+        if procedure and procedure["failure"]:
+            judgement.fail(COMMAND_FAILED, way_out["kind"], [procedure["failure"]])
+        elif procedure:
+            run, claim = procedure["result"], Claim(way_out["then"])
+            offline = [f"{partition} offline" for partition in run["offline"] if not claim.names(partition) and not down(run)]
+            judgement.fail(UNHEALTHY, way_out["kind"], down(run) + offline)
+            judgement.check_losses("procedure", run, gone, way_out["then"], way_out["lossless"])
+    return judgement
+
+
+def summary(judgements: list[Judgement]) -> tuple[list[str], bool]:
+    """The lines, and whether the incidents pass: none has a failure, and four fifths of the broken ones get a cause."""
+    broken = [one for one in judgements if one.is_broken]
+    explained, mistakes = sum(any(one.explained) for one in broken), [found for one in broken for found in one.explained]
+    has_enough_causes = 5 * explained >= 4 * len(broken)
+    lines = [f"incidents: {len(judgements)}, of which broken: {len(broken)}"]
+    lines += [f"{kind}: {sum(kind in dict(one.failures) for one in judgements)}" for kind in FAILURES]
+    lines += [
+        f"cause found: {explained} of {len(broken)} broken incidents{'' if has_enough_causes else ', which is less than four fifths'}"
+        f" ({sum(mistakes)} of their {len(mistakes)} mistakes)",
+        f"no procedure offered: {sum(one.procedure == 'none' for one in broken)} of {len(broken)} broken incidents",
+        f"procedures run: {sum(one.procedure == 'run' for one in judgements)}, not run: {sum(one.procedure == 'not run' for one in judgements)}",
+    ]
+    return lines, has_enough_causes and not any(one.failures for one in judgements)

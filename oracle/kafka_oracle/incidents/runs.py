@@ -1,0 +1,148 @@
+"""Makes the broken directories of an incident, starts real servers on copies of them, and counts what is left."""
+
+import gzip
+import shutil
+import tarfile
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from .. import client, stored
+from ..nodes import Nodes, View
+from ..patience import patiently
+from ..procedure import Command, CommandError, Executor, run_shell
+from ..servers import wait_until
+from ..stored import Config, Image
+from . import bases, judge
+from .draw import Incident
+
+
+def break_cluster(incident: Incident, work: Path, archive: Path) -> None:
+    healthy, folder = bases.cached(incident.base), work / "broken"
+    shutil.copytree(healthy / "final", folder)
+    (work / "backup").symlink_to(healthy / "backup")
+    for mistake in incident.mistakes:
+        run_shell(mistake.shell, folder, incident.base.release)
+
+    def anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo:
+        entry.uid, entry.gid, entry.uname, entry.gname, entry.mtime = 0, 0, "", "", int(entry.mtime)
+        return entry
+
+    with gzip.GzipFile(archive, "wb", mtime=0) as compressed, tarfile.open(fileobj=compressed, mode="w") as tar:
+        # Replicas of one file are neighbours, because gzip finds only repetitions that are close.
+        for path in sorted(folder.rglob("*"), key=lambda path: (path.is_file(), path.relative_to(folder).parts[1:], path)):
+            tar.add(path, str(path.relative_to(folder)), recursive=False, filter=anonymous)
+
+
+def unpack(archive: Path, folder: Path) -> Path:
+    shutil.unpack_archive(archive, folder)
+    return folder
+
+
+def span(offsets: list[int]) -> dict[str, int]:
+    return {"first_offset": min(offsets, default=0), "count": len(offsets)}
+
+
+def replicas(configs: dict[int, Config], partition: str) -> dict[int, list[int]]:
+    return {node: [one for path in config.log_dirs for one in stored.log_offsets(path / partition)] for node, config in configs.items()}
+
+
+def best_replica(configs: dict[int, Config], partition: str) -> list[int]:
+    return max(replicas(configs, partition).values(), key=len)
+
+
+def entities(image: Image) -> dict[str, list[str]]:
+    return {"topics": sorted(image.topics.values()), "acls": sorted(image.acls), "scram_users": sorted(image.users)}
+
+
+def held(folder: Path, partitions: Iterable[str]) -> dict[str, Any]:
+    """What the directories of a stopped cluster contain, according to their files alone."""
+    configs = stored.configs(folder)
+    found = entities(stored.every_record(config.metadata for config in configs.values()))
+    messages: dict[str, Any] = {}
+    gone = []
+    for partition in partitions:
+        if best := best_replica(configs, partition):
+            messages[partition] = span(best) | {"held_by": [node for node, its in replicas(configs, partition).items() if its == best]}
+        elif judge.topic_of(partition) in found["topics"]:
+            gone.append(partition)
+    return found | {"messages": messages, "gone": gone}
+
+
+def consumed(nodes: Nodes, view: View, partition: str) -> list[int] | None:
+    """None if no consumer can read the partition."""
+    leader, offsets = view.image.partitions[partition].leader, None
+    if leader not in view.brokers:
+        return None
+    configs = {node: config for node, config in nodes.configs.items() if config.node_id == leader and nodes.is_running(node)}
+
+    def is_complete() -> bool:
+        nonlocal offsets
+        with suppress(OSError):
+            offsets = client.consume(view.brokers[leader], partition)
+        # The high watermark of a new leader reaches its log end only after its followers have fetched.
+        return not configs or offsets == best_replica(configs, partition)
+
+    wait_until(is_complete, patiently(8))
+    return offsets
+
+
+def served(view: View) -> dict[str, list[str]]:
+    """The committed topics, ACLs and users, without those that a serving broker does not report."""
+    found = entities(view.image)
+    for broker in view.brokers.values():
+        with suppress(OSError):
+            topics, principals, users = client.topics(broker), client.acl_principals(broker), client.scram_users(broker)
+            return {
+                "topics": [name for name in found["topics"] if name in topics],
+                "acls": [acl for acl in found["acls"] if view.image.acls[acl] in principals],
+                "scram_users": [name for name in found["scram_users"] if name in users],
+            }
+    return found
+
+
+def count(nodes: Nodes, given: dict[int, Path], before: dict[str, Any]) -> dict[str, Any]:
+    """What clients cannot reach is counted on the disks, because it is unavailable and not yet lost."""
+    view = nodes.outcome()
+    configs = {node: Config.read(path) for node, path in given.items() if path.exists()}
+    found: dict[str, Any] = served(view) if view.quorum else entities(stored.every_record(one.metadata for one in configs.values()))
+    messages, offline = {}, []
+    for partition in sorted([*before["messages"], *before["gone"]]):
+        if view.quorum and partition not in view.image.partitions:
+            offsets: list[int] | None = []
+        else:
+            offsets = consumed(nodes, view, partition) if view.quorum else None
+        if offsets is None:
+            offline.append(partition)
+        messages[partition] = span(best_replica(configs, partition) if offsets is None else offsets)
+    found |= {"messages": messages}
+    return {
+        "nodes": {str(node): view.states.get(node, "stopped") for node in given},
+        "errors": {str(node): error for node, state in view.states.items() if state != "serving" and (error := nodes.error(node))},
+        "leader": view.quorum and view.quorum.leader,
+        "voters": view.quorum and list(view.quorum.voters),
+        "offline": offline,
+        **found,
+        "lost": judge.lost(before, found),
+    }
+
+
+def plain_start(folder: Path, release: str, before: dict[str, Any]) -> dict[str, Any]:
+    given = {node: config.path for node, config in stored.configs(folder).items()}
+    with Nodes(folder) as nodes:
+        for node, config in given.items():
+            nodes.launch(node, release, config)
+        return count(nodes, given, before)
+
+
+def paste(folder: Path, release: str, before: dict[str, Any], commands: list[Command]) -> dict[str, Any]:
+    """Like the operator, it stops at the first error. Nothing is counted then, because the procedure claims nothing about that state."""
+    with Nodes(folder) as nodes:
+        executor = Executor(nodes, release)
+        try:
+            executor.run(commands)
+        except CommandError as error:
+            errors = (f"; node {node}: {text}" for node in nodes.processes if not nodes.is_running(node) and (text := nodes.error(node)))
+            return {"failure": f"{error}{''.join(errors)}", "result": None}
+        return {"failure": None, "result": count(nodes, executor.given, before)}
