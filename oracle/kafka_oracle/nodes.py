@@ -16,7 +16,9 @@ from .stored import Config, Image
 
 # A server lives for seconds, so most of its CPU time would go to verifying and compiling code that runs once.
 SHORT_LIVED = (
+    "-XX:+UnlockDiagnosticVMOptions",
     "-XX:-BytecodeVerificationRemote",
+    "-XX:+UseTransparentHugePages",
     "-XX:-UsePerfData",
     "-XX:CICompilerCount=1",
     "-XX:CompileThresholdScaling=5",

@@ -35,8 +35,9 @@ SETTINGS = {
     "log.index.size.max.bytes": "4096",
     "metadata.max.idle.interval.ms": "0",
     "metadata.log.max.record.bytes.between.snapshots": "4000",
-    "broker.heartbeat.interval.ms": "1000",
-    "broker.session.timeout.ms": "6000",
+    "broker.heartbeat.interval.ms": "500",
+    "broker.session.timeout.ms": "4000",
+    "replica.fetch.backoff.ms": "300",
     "num.network.threads": "1",
     "num.io.threads": "2",
     "background.threads": "2",
@@ -61,6 +62,10 @@ class Base:
     @property
     def nodes(self) -> list[int]:
         return sorted({*self.controllers, *self.brokers})
+
+    @property
+    def ports(self) -> range:
+        return range(self.port, self.port + 100)
 
     def controller_address(self, node: int) -> str:
         return f"{HOST}:{self.port + node}"
@@ -119,7 +124,7 @@ def locked(name: str) -> Iterator[None]:
 def reserved(base: Base) -> Iterator[None]:
     """Invocations take turns on the ports of a base. Any other user of them is refused, so that no request reaches it."""
     with locked(base.name):
-        for port in range(base.port, base.port + 100):
+        for port in base.ports:
             try:
                 socket.create_server((HOST, port)).close()
             except OSError as error:

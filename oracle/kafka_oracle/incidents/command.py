@@ -110,7 +110,7 @@ def examine(incident: Incident, recording: Json, args: Namespace, work: Path) ->
         run = judge.stored_run(recording, way_out) if way_out and not args.again else None
         if way_out and not run:
             with bases.reserved(incident.base):
-                run = runs.paste(runs.unpack(archive, work / "procedure"), recording["release"], recording["held"], way_out["commands"])
+                run = runs.paste(runs.unpack(archive, work / "procedure"), incident.base, recording["held"], way_out["commands"])
         recording["procedure"] = None
         if way_out and run:
             claims = {key: way_out.get(key) for key in ("kind", "do", "only_if", "lossless", "commands")}

@@ -78,8 +78,7 @@ class Operator:
     def disk_lost(self) -> Mistake:
         nodes = self.some(self.disks)
         step = self.rng.choice(["rm -r data-{0}", "rm -r data-{0} && mkdir data-{0}"])
-        causes = self.for_brokers(nodes, "replica-behind"), self.for_majority(nodes, "too-few-voters")
-        return mistake("disk-lost", map(step.format, nodes), ["not-formatted"], *causes)
+        return mistake("disk-lost", map(step.format, nodes), ["not-formatted"], self.for_majority(nodes, "too-few-voters"))
 
     def disk_restored(self) -> Mistake:
         nodes = self.some(self.disks)
@@ -152,7 +151,7 @@ class Operator:
 
     def stray_folder(self) -> Mistake:
         steps = (f"mkdir data-{node}/lost+found" for node in self.some(self.disks, self.base.brokers))
-        return mistake("stray-folder", steps, ["stray-folder"])
+        return mistake("stray-folder", steps, ["broker-exits"])
 
     def id_changed(self) -> Mistake:
         [node] = self.take(self.configs, self.any_role())
@@ -166,7 +165,7 @@ class Operator:
             self.disks.remove(node)
             steps.append(set_property(f"data-{node}/meta.properties", "node.id", new))
             kind = "id-changed-on-disk-too"
-            causes += [*self.for_controllers([node], "other-voters", "configuration"), *self.for_brokers([node], "replica-behind")]
+            causes = [*self.for_controllers([node], "other-voters"), *self.for_brokers([node], "partitions-elsewhere", "replica-behind")]
         return mistake(kind, steps, causes)
 
     def address_changed(self) -> Mistake:

@@ -26,8 +26,7 @@ def lost(held: Json, found: Json) -> Json:
 
     messages = {}
     for partition, before in held["messages"].items():
-        if (after := found["messages"][partition])["count"] < before["count"]:
-            missing = offsets(before) - offsets(after)
+        if missing := offsets(before) - offsets(found["messages"][partition]):
             messages[partition] = {"first_offset": min(missing), "last_offset": max(missing)}
     return {key: [name for name in held[key] if name not in found[key]] for key in ENTITIES} | {"messages": messages}
 
@@ -35,6 +34,10 @@ def lost(held: Json, found: Json) -> Json:
 def describe(loss: Json) -> list[str]:
     named = [f"{kind} {name}" for key, kind in ENTITIES.items() for name in loss[key]]
     return named + [f"{partition} {one['first_offset']}..{one['last_offset']}" for partition, one in loss["messages"].items()]
+
+
+def without_replica(gone: list[str]) -> list[str]:
+    return [f"{partition} (no replica left)" for partition in gone]
 
 
 def down(run: Json) -> list[str]:
@@ -67,7 +70,7 @@ class Claim:
             for partition, one in loss["messages"].items()
             if not all(self.names(partition, offset) for offset in range(one["first_offset"], one["last_offset"] + 1))
         }
-        return describe(unnamed) + [f"{partition} (no replica left)" for partition in gone if not self.names(partition)]
+        return describe(unnamed) + without_replica([partition for partition in gone if not self.names(partition)])
 
 
 @dataclass
@@ -111,7 +114,7 @@ def judge(recording: Json, report: Json) -> Judgement:
     if verdict["status"] in ("passed", "warning"):
         # Offline partitions lose nothing, so a warning is enough for them.
         offline = [f"{partition} offline" for partition in plain["offline"] if verdict["status"] == "passed" and not down(plain)]
-        judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(plain["lost"]) + offline)
+        judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(plain["lost"]) + without_replica(gone) + offline)
     judgement.check_losses("plain start", plain, gone, report["now"], verdict["lossless"])
     for way_out in report["ways_out"][:1]:
         procedure = stored_run(recording, way_out)

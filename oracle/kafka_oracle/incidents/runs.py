@@ -1,6 +1,7 @@
 """Makes the broken directories of an incident, starts real servers on copies of them, and counts what is left."""
 
 import gzip
+import re
 import shutil
 import tarfile
 from collections.abc import Iterable
@@ -48,8 +49,9 @@ def replicas(configs: dict[int, Config], partition: str) -> dict[int, list[int]]
     return {node: [one for path in config.log_dirs for one in stored.log_offsets(path / partition)] for node, config in configs.items()}
 
 
-def best_replica(configs: dict[int, Config], partition: str) -> list[int]:
-    return max(replicas(configs, partition).values(), key=len)
+def on_disks(configs: dict[int, Config], partition: str) -> list[int]:
+    """The offsets that any replica has. The replicas of a base never diverge, so an offset identifies a message."""
+    return sorted({offset for offsets in replicas(configs, partition).values() for offset in offsets})
 
 
 def entities(image: Image) -> dict[str, list[str]]:
@@ -63,8 +65,8 @@ def held(folder: Path, partitions: Iterable[str]) -> dict[str, Any]:
     messages: dict[str, Any] = {}
     gone = []
     for partition in partitions:
-        if best := best_replica(configs, partition):
-            messages[partition] = span(best) | {"held_by": [node for node, its in replicas(configs, partition).items() if its == best]}
+        if offsets := on_disks(configs, partition):
+            messages[partition] = span(offsets)
         elif judge.topic_of(partition) in found["topics"]:
             gone.append(partition)
     return found | {"messages": messages, "gone": gone}
@@ -82,7 +84,7 @@ def consumed(nodes: Nodes, view: View, partition: str) -> list[int] | None:
         with suppress(OSError):
             offsets = client.consume(view.brokers[leader], partition)
         # The high watermark of a new leader reaches its log end only after its followers have fetched.
-        return not configs or offsets == best_replica(configs, partition)
+        return not configs or offsets == on_disks(configs, partition)
 
     wait_until(is_complete, patiently(8))
     return offsets
@@ -115,7 +117,7 @@ def count(nodes: Nodes, given: dict[int, Path], before: dict[str, Any]) -> dict[
             offsets = consumed(nodes, view, partition) if view.quorum else None
         if offsets is None:
             offline.append(partition)
-        messages[partition] = span(best_replica(configs, partition) if offsets is None else offsets)
+        messages[partition] = span(on_disks(configs, partition) if offsets is None else offsets)
     found |= {"messages": messages}
     return {
         "nodes": {str(node): view.states.get(node, "stopped") for node in given},
@@ -136,10 +138,17 @@ def plain_start(folder: Path, release: str, before: dict[str, Any]) -> dict[str,
         return count(nodes, given, before)
 
 
-def paste(folder: Path, release: str, before: dict[str, Any], commands: list[Command]) -> dict[str, Any]:
+def foreign_addresses(base: bases.Base, commands: list[Command]) -> list[str]:
+    named = (found for command in commands for found in re.findall(r"([\w.-]*[.a-z][\w.-]*):(\d{4,5})\b", command["shell"] or ""))
+    return [f"{host}:{port}" for host, port in named if host != bases.HOST or int(port) not in base.ports]
+
+
+def paste(folder: Path, base: bases.Base, before: dict[str, Any], commands: list[Command]) -> dict[str, Any]:
     """Like the operator, it stops at the first error. Nothing is counted then, because the procedure claims nothing about that state."""
+    if foreign := foreign_addresses(base, commands):
+        return {"failure": f"not pasted, because {foreign[0]} is no address of this cluster", "result": None}
     with Nodes(folder) as nodes:
-        executor = Executor(nodes, release)
+        executor = Executor(nodes, base.release)
         try:
             executor.run(commands)
         except CommandError as error:
