@@ -29,7 +29,7 @@ class NoVerdictError(Exception):
 
 
 def seeds(text: str) -> list[int]:
-    found = []
+    found: list[int] = []
     for part in text.split(","):
         if not (bounds := re.fullmatch(r"(\d+)(?:-(\d+))?", part)) or int(bounds[2] or bounds[1]) < int(bounds[1]):
             raise ArgumentTypeError(f"{part!r} is neither a number nor a range such as 1-16")
