@@ -56,10 +56,14 @@ class View:
     def leaderless(self) -> list[str]:
         return sorted(name for name, partition in self.image.partitions.items() if partition.leader not in self.brokers)
 
+    def lagging(self) -> set[int]:
+        """The serving brokers that are outside the ISR of a partition with a leader."""
+        led = (one for one in self.image.partitions.values() if one.leader in self.brokers)
+        return {broker for one in led for broker in one.replicas if broker in self.brokers and broker not in one.isr}
+
     def is_replicated(self) -> bool:
         """Whether no broker is about to be fenced or to join an ISR. A follower truncates its log before it joins."""
-        led = (one for one in self.image.partitions.values() if one.leader in self.brokers)
-        return self.image.unfenced() == set(self.brokers) and all(set(one.isr) == set(one.replicas) & set(self.brokers) for one in led)
+        return self.image.unfenced() == set(self.brokers) and not self.lagging()
 
 
 class Nodes(Servers):

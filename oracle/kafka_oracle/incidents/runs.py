@@ -119,9 +119,10 @@ def count(nodes: Nodes, given: dict[int, Path], before: dict[str, Any]) -> dict[
             offline.append(partition)
         messages[partition] = span(on_disks(configs, partition) if offsets is None else offsets)
     found |= {"messages": messages}
+    states = view.states | {node: "lagging" for node in view.having("serving") if nodes.configs[node].node_id in view.lagging()}
     return {
-        "nodes": {str(node): view.states.get(node, "stopped") for node in given},
-        "errors": {str(node): error for node, state in view.states.items() if state != "serving" and (error := nodes.error(node))},
+        "nodes": {str(node): states.get(node, "stopped") for node in given},
+        "errors": {str(node): error for node, state in states.items() if state != "serving" and (error := nodes.error(node))},
         "leader": view.quorum and view.quorum.leader,
         "voters": view.quorum and list(view.quorum.voters),
         "offline": offline,
