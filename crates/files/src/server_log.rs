@@ -12,7 +12,7 @@ use crate::text_file;
 use terminal::Diagnosis;
 
 /// The command of `docs/upgrades.md`.
-const COLLECT: &str = r"find -L /var/lib/kafka/data -maxdepth 2 -type f \( -path '*/__cluster_metadata-0*/*' -o -name meta.properties -o -name bootstrap.checkpoint -o -name partition.metadata -o -name .lock \) -print -o -type d -name lost+found -prune -o -type d -print | tar --no-recursion -czhf host-1.tar.gz -T -";
+const COLLECT: &str = r"find -L /var/lib/kafka/data -maxdepth 2 -type f \( -path '*/__cluster_metadata-0*/*' -o -name meta.properties -o -name bootstrap.checkpoint -o -name partition.metadata -o -name leader-epoch-checkpoint -o -name '*-offset-checkpoint' -o -name .lock \) -print -o -type d -name lost+found -prune -o -type d -print | tar --no-recursion -czhf host-1.tar.gz -T -";
 /// How much is searched at each end of a file.
 const SEARCHED_BYTES: u64 = 1 << 20;
 const MAX_SYMPTOMS: usize = 4;

@@ -25,6 +25,8 @@ pub struct Trial {
     pub missing: BTreeSet<Entity>,
     /// What any run loses or leaves unchecked of the topics.
     pub messages: Messages,
+    /// The largest number of partitions without a leader at the end of a run.
+    pub offline: usize,
 }
 
 impl Trial {
@@ -46,6 +48,10 @@ impl Trial {
             .for_each(|phase| messages.add(&phase.audit.messages));
         Trial {
             messages,
+            offline: runs()
+                .filter_map(|phases| Some(phases.last()?.audit.brokers.at_end.offline.count))
+                .max()
+                .unwrap_or(0),
             runs: timings.count(),
             led_by: last
                 .filter_map(|(node, count)| Some(((*node)?, *count)))

@@ -102,20 +102,36 @@ pub mod rehearse {
     pub use ::rehearse::{
         ActivationOutcome, Audit, Availability, Beat, BrokerOutcome, CrashPoint, DamageKind, Edit,
         Ending, Entity, Exchange, FileDamage, FoundDirectory, Inventory, LoadedNode, LookBack,
-        Loss, LossCause, NodeOutcome, OldBroker, PartitionList, PhaseEnd, PhaseFault, PhaseOutcome,
-        PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal, RollOrder, Rollback, RunKey, Skew,
-        StartOrder, Step, Timings, ToolOutput, WantIn, catch_up, crash_points, differences,
-        entity_list, first_leader, level_name, load, on, rehearse, rehearse_against, sequence,
-        upgrade,
+        Loss, LossCause, MessageLoss, MessageState, Messages, NodeOutcome, OldBroker,
+        PartitionList, PhaseEnd, PhaseFault, PhaseOutcome, PhaseVerdict, Plan, PlannedNode,
+        QuorumFacts, Rehearsal, RollOrder, Rollback, RunKey, Segments, Skew, StartOrder, Step,
+        Timings, ToolOutput, WantIn, catch_up, crash_points, differences, entity_list,
+        first_leader, level_name, load, on, rehearse, rehearse_against, sequence, upgrade,
     };
 
     #[deprecated = "use `Rollback`"]
     pub type WayBack = Rollback;
 
-    /// The causes of an outage, and recovery procedures.
+    /// The verdict that `rehearse` and `diagnose` print.
+    pub mod verdict {
+        pub use ::rehearse::verdict::{
+            EarlyExit, Inputs, LostRange, NodeInput, Problem, ProblemKind, Requirement, Status,
+            Unavailable, Unchecked, Verdict, VerdictReport,
+        };
+    }
+
+    /// The recovery procedures that `diagnose` offers, as steps and as commands.
+    pub mod recovery {
+        pub use ::rehearse::recovery::{
+            Action, BackupScope, Condition, Deployment, Diagnosis, Instruction, Procedure,
+            ProcedureStep, Runner, Sequential, Setting, Syntax,
+        };
+    }
+
+    /// The causes of an outage, and the changes that may help.
     pub mod diagnose {
         pub use ::rehearse::diagnose::{
-            Cause, CreatedNode, Finding, NodeFacts, Place, Position, ProcedureKind,
+            Assumption, Cause, CreatedNode, Finding, NodeFacts, Place, Position, ProcedureKind,
             RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, apart, before_start, causes_of_loss,
             findings, gathered, majority_end, new_directory_id, voter_directory,
         };

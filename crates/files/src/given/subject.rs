@@ -84,6 +84,16 @@ impl Subject {
         self.source.setting(key)
     }
 
+    /// The variable from which the node's image takes the cluster id.
+    pub fn cluster_id_variable(&self) -> Option<&'static str> {
+        self.source
+            .entry_point()?
+            .image
+            .cluster_id_variables()
+            .last()
+            .copied()
+    }
+
     /// A path of the configuration as the host sees it.
     pub fn host_path(&self, path: &str) -> String {
         self.source.host_path(path)

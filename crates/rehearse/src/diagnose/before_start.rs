@@ -1,7 +1,5 @@
 //! What the directories show before any start. Kafka's recovery removes much of this evidence.
 
-use std::collections::BTreeSet;
-
 use config::{ProcessRole, meta_properties};
 use disk::path;
 use raft_log::FileKind;
@@ -32,10 +30,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         .iter()
         .filter_map(|node| partitions_elsewhere(inventory, node))
         .collect();
-    let clusters: BTreeSet<&String> = inventory
-        .configured()
-        .flat_map(|log| &log.cluster_id)
-        .collect();
+    let clusters = inventory.cluster_ids();
     if suspects.is_empty() && clusters.len() < 2 {
         return findings;
     }

@@ -46,12 +46,10 @@ pub(super) fn meta_properties(
     let mut meta = MetaProperties::v1(cluster, node, Uuid::ZERO);
     meta.directory_id = directory;
     let content = meta.to_bytes("");
-    let directory = directory.map_or_else(
-        || "and a new directory.id".to_owned(),
-        |id| format!("directory.id={id}"),
+    let directory = directory.map_or_else(String::new, |id| format!(", directory.id={id}"));
+    let words = format!(
+        "write {file} anew: version=1, node.id={node}, cluster.id={cluster}{directory}{whence}"
     );
-    let words =
-        format!("rewrite {file} of node {node} with cluster.id={cluster}, {directory}{whence}");
     RecoveryProcedure::new(
         words,
         vec![Edit::Put {

@@ -169,6 +169,10 @@ impl Inventory {
         self.histories.is_empty()
     }
 
+    pub(crate) fn cluster_ids(&self) -> BTreeSet<&String> {
+        self.configured().flat_map(|log| &log.cluster_id).collect()
+    }
+
     /// Whether one undamaged log has all the given metadata.
     pub(crate) fn has_whole_log(&self) -> bool {
         let end = self.sources.iter().map(|log| log.end).max();

@@ -91,6 +91,20 @@ impl Partitions {
         names
     }
 
+    /// The partitions whose replicas all start on new disks. Kafka elects no leader if such a broker is unfenced before it has assigned
+    /// the replica to its new directory, as in `tests/incidents`.
+    pub(crate) fn on_new_disks(&self, placement: &Placement) -> Vec<(String, i32)> {
+        let empty = self.empty_brokers(placement);
+        let is_new = |partition: &&Partition| {
+            let is_started = |id| placement.brokers.contains_key(&id);
+            partition.replicas().all(|id| empty.contains(&id))
+                && partition.replicas().any(is_started)
+        };
+        let all = self.all.iter().filter(is_new);
+        all.map(|partition| (partition.topic.clone(), partition.record.partition_id))
+            .collect()
+    }
+
     /// An order in which the brokers can start; empty if any order will do. If every order harms some partition, it is the best
     /// that a greedy choice finds, and the simulation shows what it loses.
     pub(crate) fn stages(&self, placement: &Placement) -> Vec<Stage> {

@@ -1,11 +1,11 @@
 //! Keeps the ids that only the simulator has drawn out of the commands: a real node would draw others.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use config::meta_properties::FILE_NAME;
+use config::meta_properties::{FILE_NAME, MetaProperties};
 use config::properties::Properties;
-use disk::path::file_name;
-use records::NodeId;
+use disk::path::{self, file_name};
+use records::{NodeId, Uuid};
 
 use crate::diagnose::{NodeFacts, RecoveryProcedure, UNKNOWN_CLUSTER_ID};
 use crate::plan::Edit;
@@ -16,6 +16,8 @@ pub(super) struct KnownIds {
     ids: BTreeSet<String>,
     /// Nodes whose files exist only in memory.
     in_memory: Vec<NodeId>,
+    /// For a broker's only directory, if it still has partitions: its `meta.properties`, and the registered id that no file has.
+    registered: BTreeMap<(NodeId, String), Uuid>,
 }
 
 fn ids_in(content: &bytes::Bytes) -> Vec<String> {
@@ -30,6 +32,7 @@ impl KnownIds {
     pub(super) fn of(inputs: &Inputs, facts: &[NodeFacts]) -> Self {
         let in_memory = inputs.nodes_with(|node| node.is_formatted_in_memory);
         let mut ids = BTreeSet::from([UNKNOWN_CLUSTER_ID.to_owned()]);
+        let mut in_files = BTreeSet::new();
         for (node, facts) in inputs.plans[0]
             .nodes
             .iter()
@@ -40,11 +43,50 @@ impl KnownIds {
                 .disk
                 .files_in("")
                 .filter(|file| file_name(file.name) == FILE_NAME);
-            ids.extend(files.flat_map(|file| ids_in(&file.content())));
+            in_files.extend(files.flat_map(|file| ids_in(&file.content())));
             let voters = facts.voters.iter().flat_map(|(_, voters)| voters);
             ids.extend(voters.map(|voter| voter.voter_directory_id.to_string()));
         }
-        KnownIds { ids, in_memory }
+        let registered =
+            inputs
+                .inventory
+                .registered_directories
+                .iter()
+                .filter_map(|(node, known)| {
+                    let dirs = Vec::from_iter(inputs.inventory.partition_dirs(*node));
+                    let ([dir], [id]) = (dirs.as_slice(), known.as_slice()) else {
+                        return None;
+                    };
+                    (!in_files.contains(&id.to_string()))
+                        .then(|| ((*node, path::join(dir, FILE_NAME)), *id))
+                });
+        let registered = registered.collect();
+        ids.append(&mut in_files);
+        KnownIds {
+            ids,
+            in_memory,
+            registered,
+        }
+    }
+
+    /// The procedure with the registered directory id in each new `meta.properties` that has none. The metadata assigns the
+    /// partitions to that id, and they would stay offline under a new one.
+    pub(super) fn completed(&self, way: &RecoveryProcedure) -> RecoveryProcedure {
+        let mut way = way.clone();
+        for edit in &mut way.edits {
+            if let Edit::Put {
+                node,
+                file,
+                content,
+            } = edit
+                && let Some(id) = self.registered.get(&(*node, path::clean(file)))
+                && let Ok(mut meta) = MetaProperties::parse(file, content)
+            {
+                meta.directory_id.get_or_insert(*id);
+                *content = meta.to_bytes("");
+            }
+        }
+        way
     }
 
     /// Whether the procedure needs no other id, and no file that exists only in memory.

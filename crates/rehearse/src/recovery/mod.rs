@@ -12,7 +12,7 @@ mod script;
 mod search;
 mod step;
 
-use engine::describe::nodes;
+use engine::describe::{counted, nodes};
 use records::NodeId;
 
 use self::known_ids::KnownIds;
@@ -228,6 +228,12 @@ impl Procedure {
             parts.push(kept(&trial.messages).to_owned());
         }
         parts.extend(message_losses(&trial.messages.losses));
+        parts.extend((trial.offline > 0).then(|| {
+            format!(
+                "offline at the end: {}",
+                counted(trial.offline as u64, "partition")
+            )
+        }));
         if !self.lost_brokers.is_empty() {
             parts.push(format!(
                 "messages that only {} had are not recovered",

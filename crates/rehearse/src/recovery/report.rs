@@ -47,6 +47,7 @@ struct TrialReport {
     missing: Vec<EntityReport>,
     losses: Vec<LossReport>,
     messages: MessagesReport,
+    offline_partitions: usize,
 }
 
 #[derive(Serialize)]
@@ -138,6 +139,7 @@ fn trial(trial: &Trial) -> TrialReport {
         missing: trial.missing.iter().map(EntityReport::of).collect(),
         losses: losses.collect(),
         messages: MessagesReport::of(&trial.messages),
+        offline_partitions: trial.offline,
     }
 }
 

@@ -54,9 +54,13 @@ impl Schedule {
         let plan = way.tried_on(given);
         let (mut placement, given_up) = (Placement::of(&plan), given_up(inputs, way));
         placement.emptied.extend(&given_up);
-        let mut stages = match way.kind() {
-            ProcedureKind::Reformat => Vec::new(),
-            _ => inputs.inventory.partitions.stages(&placement),
+        let partitions = &inputs.inventory.partitions;
+        let (mut stages, on_new_disks) = match way.kind() {
+            ProcedureKind::Reformat => Default::default(),
+            _ => (
+                partitions.stages(&placement),
+                partitions.on_new_disks(&placement),
+            ),
         };
         for id in stages.iter_mut().flat_map(|stage| &mut stage.brokers) {
             *id = placement.given_id(*id);
@@ -83,7 +87,7 @@ impl Schedule {
         way.steps
             .iter()
             .for_each(|step| schedule.request(way, step));
-        schedule.end_with_brokers();
+        schedule.end_with_brokers(&on_new_disks);
         Some(schedule)
     }
 
@@ -182,13 +186,7 @@ impl Schedule {
                 self.steps
                     .push(ProcedureStep::Wait(Condition::Fenced, absent));
             }
-            for partitions in stage.elect.chunks(MAX_ELECTED) {
-                self.steps.push(ProcedureStep::Elect(partitions.to_vec()));
-            }
-            if !stage.elect.is_empty() {
-                self.steps
-                    .push(ProcedureStep::Wait(Condition::PartitionLeaders, Vec::new()));
-            }
+            self.elect(&stage.elect);
         }
         Some(())
     }
@@ -213,16 +211,29 @@ impl Schedule {
         }
     }
 
-    fn end_with_brokers(&mut self) {
-        if matches!(
-            self.steps.last(),
-            Some(ProcedureStep::Wait(Condition::Leader, _))
-        ) {
+    fn end_with_brokers(&mut self, leaderless: &[(String, i32)]) {
+        if !leaderless.is_empty()
+            || matches!(
+                self.steps.last(),
+                Some(ProcedureStep::Wait(Condition::Leader, _))
+            )
+        {
             let all = self.servers.keys().copied();
             self.wait_for_brokers(
                 all.filter(|id| self.has_role(*id, ProcessRole::Broker))
                     .collect(),
             );
+        }
+        self.elect(leaderless);
+    }
+
+    fn elect(&mut self, partitions: &[(String, i32)]) {
+        let lists = partitions.chunks(MAX_ELECTED);
+        self.steps
+            .extend(lists.map(|list| ProcedureStep::Elect(list.to_vec())));
+        if !partitions.is_empty() {
+            self.steps
+                .push(ProcedureStep::Wait(Condition::PartitionLeaders, Vec::new()));
         }
     }
 

@@ -151,6 +151,7 @@ impl Search<'_> {
             one.way.kind() != ProcedureKind::Reformat
         });
         prefer(&mut remedies, |one| !one.trial.has_losses());
+        prefer(&mut remedies, |one| one.trial.offline == 0);
         remedies.sort_by_key(|one| (cost(&one.trial), one.way.kind(), one.way.edits.len()));
         let mut needed: Vec<Remedy> = Vec::new();
         for remedy in remedies {
@@ -203,7 +204,8 @@ impl Search<'_> {
     }
 
     fn schedule(&self, way: &RecoveryProcedure, hold: Hold) -> Option<Schedule> {
-        Schedule::of(self.inputs, way, hold).filter(|_| self.known_ids.suffice_for(way))
+        Schedule::of(self.inputs, &self.known_ids.completed(way), hold)
+            .filter(|_| self.known_ids.suffice_for(way))
     }
 
     /// The better of the two ways to hold a broker, if all nodes are healthy after it.

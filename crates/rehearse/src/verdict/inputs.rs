@@ -30,8 +30,8 @@ pub struct NodeInput {
     pub without_volume: Vec<String>,
     /// Whether its disk was formatted in memory, so that the real node does not have these files.
     pub is_formatted_in_memory: bool,
-    /// The variable that gives its image a cluster id, if the image has drawn one instead.
-    pub unset_cluster_id: Option<&'static str>,
+    /// The variable from which its image takes the cluster id.
+    pub cluster_id_variable: Option<&'static str>,
     /// Directories on its disk that its configuration lacks.
     pub other_directories: Vec<String>,
 }
@@ -142,11 +142,16 @@ impl Inputs {
                 check.assumptions.push(assumption);
             }
         }
-        let variable = self.nodes.values().find_map(|node| node.unset_cluster_id);
-        if let Some(variable) = variable.filter(|_| plan.nodes.len() > 1) {
+        // No edit of files helps where the next new container draws or gets the wrong id again.
+        let mut formatted = self
+            .nodes
+            .values()
+            .filter(|node| node.is_formatted_in_memory);
+        let variable = formatted.find_map(|node| node.cluster_id_variable);
+        if let Some(variable) = variable.filter(|_| self.inventory.cluster_ids().len() > 1) {
             let sentence = format!(
-                "the image draws a cluster id of its own for {}: set one {variable} for all services",
-                nodes(&self.nodes_with(|node| node.unset_cluster_id.is_some()))
+                "the image formats {}, and not all nodes get the same cluster id: set one {variable} for all services",
+                nodes(&self.nodes_with(|node| node.is_formatted_in_memory))
             );
             check
                 .faults

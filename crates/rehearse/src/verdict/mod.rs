@@ -154,8 +154,8 @@ impl<'a> Verdict<'a> {
         })
     }
 
-    /// The problem that the first line names. An unmet requirement is explained by the problem behind it, and so is a broken
-    /// guarantee.
+    /// The problem that the first line names. An unmet requirement is explained by the problem behind it, and so is a violated
+    /// invariant.
     pub fn worst(&self) -> Option<&Problem> {
         use ProblemKind as Kind;
         let all = || {

@@ -293,7 +293,7 @@ impl Problem {
             ProblemKind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
-            ProblemKind::Violation(_) => format!("a guarantee of Kafka is broken{times}"),
+            ProblemKind::Violation(_) => format!("an invariant does not hold{times}"),
             ProblemKind::Unmet(requirement, _) => unmet(*requirement),
             ProblemKind::NoController => format!("no controller is active {when}{times}"),
             ProblemKind::NoMetadataVersion => {

@@ -235,7 +235,7 @@ fn doubtful_settings_and_directories_of_a_broker_are_named() {
         &voters.replace("127.0.0.1", "localhost"),
     );
     let told = [
-        "their messages are gone (node 11)",
+        "single-0 (on no given replica)",
         "no controller lists (node 12)",
         "broker 11: fenced again and again",
     ];

@@ -69,10 +69,10 @@ fn damaged_log_is_green() {
                 "topic orders",
                 "orders-0",
                 "offsets 1 to 13",
-                "is damaged",
                 "before any start",
             ],
         );
+        assert_says(&answer, 1, &["is damaged"]);
         assert!(!answer.out.contains("nothing is"), "{}", answer.out);
     }
 }
@@ -108,7 +108,7 @@ fn removed_topic_configs() {
     assert_says(
         &site.run("rehearse --on 3.9.2 --then 4.1.2"),
         0,
-        &["nothing is lost"],
+        &["the metadata is kept"],
     );
 }
 
@@ -125,7 +125,7 @@ fn live_copies() {
     ];
     assert_says(&site.run("rehearse --on 3.9.2 --seeds 8"), 1, &told);
     let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
-    assert_says(&site.run(live), 0, &["nothing is lost", "catch up"]);
+    assert_says(&site.run(live), 0, &["the metadata is kept", "catch up"]);
     // The option does not excuse logs that are gone.
     site.shell("rm -r node-[12]/data/__cluster_metadata-0");
     assert_says(
@@ -154,11 +154,7 @@ fn two_voters() {
 fn way_out_kills_nodes() {
     let site = Site::case("way-out-kills-nodes");
     let answer = site.run("diagnose --on 3.9.1 --verbose --seeds 32");
-    assert_says(
-        &answer,
-        1,
-        &["controller.quorum.voters=1@k1:9093 on node 1 only"],
-    );
+    assert_says(&answer, 1, &["copy __cluster_metadata-0 of node 1"]);
     for wrong in ["are missing", "with --verbose"] {
         assert!(!answer.out.contains(wrong), "{}", answer.out);
     }
@@ -168,7 +164,11 @@ fn way_out_kills_nodes() {
             .iter()
             .all(|way| way["lossless"] == true && list(&way["then"]["left_out"]).is_empty())
     );
-    assert_repairs("way-out-kills-nodes", "3.9.1", 0);
+    assert!(!each(ways, "kind").contains(&"shrink-quorum"));
+    let copy = each(ways, "kind")
+        .iter()
+        .position(|kind| *kind == "copy-log");
+    assert_repairs("way-out-kills-nodes", "3.9.1", copy.unwrap());
 }
 
 #[test]

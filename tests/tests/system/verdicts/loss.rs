@@ -21,11 +21,24 @@ fn recorded_clusters_lose_nothing() {
         "l6-interrupted-4.4.0",
     ] {
         let release = name.rsplit('-').next().unwrap();
-        let answer = Site::lived(name, "final").run(&format!(
-            "rehearse --on {release} --then {release} --seeds 1"
-        ));
-        assert_says(&answer, 0, &["nothing is lost"]);
+        let line = format!("rehearse --on {release} --then {release} --seeds 1");
+        let verdict = &Site::lived(name, "final").json(&line)["verdict"];
+        assert!(
+            verdict["lossless"] == true && verdict["exit_status"] == 0,
+            "{name}: {verdict}"
+        );
     }
+}
+
+#[test]
+fn truncated_logs_are_no_new_cluster() {
+    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
+    site.shell("for f in node-*/data/__cluster_metadata-0/*.log; do : > $f; done; rm -f node-*/data/*/*.snapshot");
+    let verdict = &site.json("rehearse --on 3.9.2 --seeds 1")["verdict"];
+    assert!(
+        verdict["lossless"] == false && verdict["exit_status"] == 1,
+        "{verdict}"
+    );
 }
 
 #[test]
@@ -159,7 +172,7 @@ fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
     assert_says(
         &site.run(&format!("{lucky} --start-order 1,2,+20s,3")),
         0,
-        &["nothing is lost"],
+        &["the metadata is kept"],
     );
 }
 

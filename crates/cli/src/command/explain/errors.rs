@@ -82,9 +82,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_cause_has_an_error_unless_it_stands_for_any() {
+    fn every_cause_has_an_error_unless_kafka_reports_none() {
         let has_none = |cause: &Cause| find(cause.name()).unwrap().symptoms.is_empty();
         let without: Vec<_> = Cause::all().filter(has_none).collect();
-        assert_eq!(without, [Cause::OwnWords, Cause::KnownBug]);
+        assert_eq!(without, [Cause::OwnWords, Cause::ReplicasGone]);
     }
 }

@@ -69,6 +69,7 @@ fn node_input(subject: &mut Subject) -> NodeInput {
         .exit
         .as_ref()
         .map(|exit| EarlyExit::new(cause(exit), format!("{exit}; {}", exit.advice())));
+    node.cluster_id_variable = subject.cluster_id_variable();
     node.is_container = subject.setting("node.id").service.is_some();
     let found = subject
         .found

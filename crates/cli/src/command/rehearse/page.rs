@@ -29,6 +29,13 @@ pub(super) fn print(
         let before = at.checked_sub(1).map(|before| &phases[before]);
         phase(console, subjects, before, outcome)?;
     }
+    for violation in &rehearsal.violations {
+        writeln!(
+            console.out,
+            "  {}",
+            console.paint(Tone::Bad, &visible(&violation.to_string()))
+        )?;
+    }
     for subject in subjects {
         let last = phases.last();
         if let Some(node) = last.and_then(|last| last.nodes.get(&subject.node())) {

@@ -138,7 +138,7 @@ pub(in crate::command) fn lines_of(problem: &Problem) -> impl Iterator<Item = Su
         .map(move |text| line(color, visible(&text)))
 }
 
-/// The lines below the headline: the faults, then what follows from them. A broken guarantee is shown only if nothing explains it.
+/// The lines below the headline: the faults, then what follows from them. A violation is shown only if nothing explains it.
 fn details(verdict: &Verdict) -> Vec<SummaryLine> {
     let is_fault =
         |kind: &ProblemKind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::Irregularity(_));
