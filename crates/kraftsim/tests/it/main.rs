@@ -7,6 +7,7 @@ mod campaigns;
 mod compat;
 mod edges;
 mod examples;
+mod incidents;
 mod inputs;
 mod live_nodes;
 mod terminal_and_signals;

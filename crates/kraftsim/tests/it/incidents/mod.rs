@@ -1,0 +1,86 @@
+//! `diagnose` and `rehearse` on the broken clusters of `tests/incidents`, against what real Kafka did with them.
+#![cfg(feature = "cli")]
+
+mod library;
+mod named;
+mod recorded;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output};
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+}
+
+fn list(value: &Value) -> &[Value] {
+    value.as_array().unwrap()
+}
+
+/// One key of each object in a list.
+fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
+    list(value)
+        .iter()
+        .filter_map(|one| one[key].as_str())
+        .collect()
+}
+
+/// The unpacked files of an incident.
+struct Incident(TempDir);
+
+impl Incident {
+    fn new(name: &str) -> Self {
+        let (folder, archive) = (
+            TempDir::new().unwrap(),
+            root().join(format!("tests/incidents/{name}/input.tar.gz")),
+        );
+        tar::Archive::new(flate2::read::GzDecoder::new(
+            fs::File::open(archive).unwrap(),
+        ))
+        .unpack(&folder)
+        .unwrap();
+        Incident(folder)
+    }
+
+    /// Without `-c`, all numbered configurations are given.
+    fn run(&self, line: &str) -> Output {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
+        command.args(line.split(' ')).current_dir(&self.0);
+        for (option, value) in [("--now", "2026-12-26"), ("--seeds", "4")] {
+            command.args([option, value].iter().filter(|_| !line.contains(option)));
+        }
+        let names = (1..=13).map(|id| format!("{id}.properties"));
+        for name in names.filter(|name| !line.contains("-c ") && self.0.path().join(name).exists())
+        {
+            command.args(["-c", &name]);
+        }
+        command.output().unwrap()
+    }
+
+    fn text(&self, line: &str) -> String {
+        String::from_utf8(self.run(line).stdout).unwrap()
+    }
+
+    fn json(&self, line: &str) -> Value {
+        let output = self.run(&format!("{line} --json"));
+        let document: Value =
+            serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{line}: {output:?}"));
+        assert_eq!(
+            document["verdict"]["exit_status"],
+            output.status.code().unwrap()
+        );
+        document
+    }
+
+    fn shell(&self, script: &str) {
+        let output = Command::new("sh")
+            .args(["-ec", script])
+            .current_dir(&self.0)
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{script}: {output:?}");
+    }
+}

@@ -1,0 +1,327 @@
+//! Incidents for which an obvious verdict is falsely green, or an obvious procedure is harmful.
+
+use serde_json::{Value, json};
+
+use super::{Incident, each, list, root};
+
+/// Diagnoses an incident, and checks what holds for all of them.
+#[track_caller]
+fn diagnosed(incident: &Incident, options: &str, cause: &str) -> Value {
+    let line = format!("diagnose {options}");
+    let (document, screen) = (incident.json(&line), incident.text(&line));
+    assert!(
+        each(&document["findings"], "cause").contains(&cause),
+        "{screen}"
+    );
+    assert!(screen.lines().count() <= 25, "{screen}");
+    assert_eq!(document["verdict"]["exit_status"], 1, "{screen}");
+    let rehearsed = incident.json(&format!("rehearse {options}"));
+    for key in ["status", "lossless", "missing", "messages", "problems"] {
+        assert_eq!(document["verdict"][key], rehearsed["verdict"][key], "{key}");
+    }
+    for id in each(&rehearsed["violations"], "id") {
+        assert!(!screen.contains(id), "{screen}");
+    }
+    document
+}
+
+/// The partitions that a trial or a verdict loses.
+fn lost(of: &Value) -> Vec<&str> {
+    let mut names = each(&of["messages"]["losses"], "partition");
+    names.dedup();
+    names
+}
+
+/// The nodes that a procedure starts, with an `E` for each election.
+fn starts(procedure: &Value) -> String {
+    let commands = list(&procedure["commands"]).iter();
+    let shown = commands.filter_map(|one| match one["action"].as_str() {
+        Some("start") => Some(one["node"].to_string()),
+        Some("admin") => Some("E".to_owned()),
+        _ => None,
+    });
+    shown.collect::<Vec<_>>().join(" ")
+}
+
+/// Pastes the first procedure, which needs none of Kafka's tools, and returns the diagnosis after its edits.
+fn pasted(incident: &Incident, options: &str) -> Value {
+    incident.shell(&incident.text(&format!("diagnose {options} --procedure 1")));
+    incident.json(&format!("diagnose {options}"))
+}
+
+#[test]
+fn the_last_replica_without_its_folders_starts_after_an_election() {
+    let incident = Incident::new("partition-folders-gone");
+    let document = diagnosed(&incident, "--on 3.9.2", "replica-behind");
+    assert_eq!(lost(&document["verdict"]).len(), 6);
+    let first = json!({ "partition": "orders-0", "held_by": [2, 3], "first_offset": 0, "last_offset": 19, "certain": true });
+    assert_eq!(document["verdict"]["messages"]["losses"][0], first);
+    let procedure = &document["ways_out"][0];
+    assert_eq!(
+        (starts(procedure).as_str(), &procedure["lossless"]),
+        ("2 3 E 1", &json!(true))
+    );
+    assert_eq!(
+        incident
+            .run("rehearse --on 3.9.2 --require no-loss")
+            .status
+            .code(),
+        Some(1)
+    );
+}
+
+#[test]
+fn a_restored_last_replica_loses_only_what_nobody_has() {
+    let incident = Incident::new("restored-last-replica");
+    let procedure = &diagnosed(&incident, "--on 3.9.2", "replica-behind")["ways_out"][0];
+    assert_eq!(
+        (starts(procedure).as_str(), lost(&procedure["then"])),
+        ("2 3 E 1", vec!["logs-0"])
+    );
+    let backups = list(&procedure["commands"])
+        .iter()
+        .filter(|one| one["action"] == "backup");
+    backups.for_each(|one| incident.shell(one["shell"].as_str().unwrap()));
+    incident.shell("for id in 1 2 3; do diff -r data-$id backup-*-node-$id/dir-1; done");
+}
+
+#[test]
+fn two_empty_brokers_vote_as_controllers_until_the_survivor_leads() {
+    let document = diagnosed(
+        &Incident::new("two-disks-lost-combined"),
+        "--on 3.9.2",
+        "not-formatted",
+    );
+    let procedure = &document["ways_out"][0];
+    assert_eq!(starts(procedure), "1 2 3 E 1 2");
+    assert_eq!(lost(&procedure["then"]), ["logs-0", "logs-1"]);
+    assert_eq!(procedure["lost_brokers"], json!([1, 2]));
+    let before_start = list(&procedure["commands"])
+        .iter()
+        .take_while(|one| one["action"] != "start");
+    let roles = before_start.filter(|one| {
+        one["shell"]
+            .as_str()
+            .is_some_and(|shell| shell.contains("'process.roles=controller'"))
+    });
+    assert_eq!(
+        roles.map(|one| one["node"].clone()).collect::<Vec<_>>(),
+        [1, 2]
+    );
+}
+
+#[test]
+fn a_clone_gets_a_directory_id_of_its_own() {
+    let incident = Incident::new("cloned-disk");
+    let document = diagnosed(&incident, "--on 3.9.2", "duplicate-directory-id");
+    assert_eq!(lost(&document["verdict"]), ["logs-2"]);
+    assert_eq!(document["verdict"]["missing"], json!([]));
+    assert_eq!(
+        each(&pasted(&incident, "--on 3.9.2")["findings"], "cause"),
+        ["replicas-gone"]
+    );
+}
+
+#[test]
+fn pasted_procedures_leave_a_healthy_cluster_with_all_messages() {
+    for (name, options, cause) in [
+        (
+            "controllers-restored-broker-newer",
+            "--on 4.3.1",
+            "logs-apart",
+        ),
+        ("reformat-despite-broker-log", "--on 4.3.1", "not-formatted"),
+        (
+            "two-formatted-with-new-id",
+            "--on 4.3.1",
+            "other-cluster-id",
+        ),
+        ("swapped-disks", "--on 3.9.2", "other-node-id"),
+        (
+            "lost-found-no-procedure",
+            "--on 4.2.0 -c server.properties",
+            "broker-exits",
+        ),
+        (
+            "partition-without-topic-id",
+            "--on 3.9.2 -c server.properties",
+            "partition-without-topic-id",
+        ),
+    ] {
+        let incident = Incident::new(name);
+        let document = diagnosed(&incident, options, cause);
+        let procedures = list(&document["ways_out"]);
+        assert!(
+            procedures
+                .iter()
+                .all(|one| one["lossless"] == true && one["kind"] != "reformat"),
+            "{name}"
+        );
+        let verdict = &pasted(&incident, options)["verdict"];
+        assert!(
+            verdict["status"] == "passed" && verdict["messages"]["state"] == "kept",
+            "{name}: {verdict}"
+        );
+    }
+}
+
+#[test]
+fn a_second_quorum_is_the_first_cause() {
+    let document = diagnosed(
+        &Incident::new("standalone-among-static-voters"),
+        "--on 4.0.0",
+        "other-voters",
+    );
+    assert_eq!(document["findings"][0]["cause"], "other-voters");
+}
+
+#[test]
+fn no_command_has_a_cluster_id_that_the_image_draws() {
+    let (incident, options) = (
+        Incident::new("invented-cluster-id"),
+        "-c compose.yml --on 4.0.0 --unformatted 1,2,3",
+    );
+    assert_eq!(
+        diagnosed(&incident, options, "other-cluster-id")["ways_out"],
+        json!([])
+    );
+    assert!(
+        incident
+            .text(&format!("diagnose {options}"))
+            .contains("set one KAFKA_KRAFT_CLUSTER_ID")
+    );
+    assert_eq!(
+        incident
+            .run(&format!("diagnose {options} --procedure 1"))
+            .status
+            .code(),
+        Some(2)
+    );
+}
+
+#[test]
+fn a_start_script_with_another_cluster_id_exits() {
+    let incident = Incident::new("operator-cluster-id");
+    let id = std::fs::read_to_string(incident.0.path().join("cluster.id")).unwrap();
+    let options = format!("-c server.properties --on 3.9.2 --cluster-id={}", id.trim());
+    assert_eq!(
+        diagnosed(&incident, &options, "other-cluster-id")["ways_out"],
+        json!([])
+    );
+}
+
+#[test]
+fn an_assumption_is_a_warning_until_it_is_confirmed() {
+    for (name, release, kind, decides) in [
+        ("renamed-hosts", "4.3.1", "voter-addresses", true),
+        ("unadvertised-listener", "3.9.1", "machine-names", false),
+    ] {
+        let (incident, line) = (
+            Incident::new(name),
+            format!("rehearse --on {release} --require healthy"),
+        );
+        let verdict = &incident.json(&format!("diagnose --on {release}"))["verdict"];
+        assert_eq!(
+            (&verdict["status"], each(&verdict["assumptions"], "kind")),
+            (&json!("warning"), vec![kind])
+        );
+        let screen = incident.text(&format!("diagnose --on {release}"));
+        assert!(
+            screen
+                .lines()
+                .next()
+                .unwrap()
+                .contains(each(&verdict["assumptions"], "text")[0]),
+            "{screen}"
+        );
+        assert_eq!(
+            incident.run(&line).status.code(),
+            Some(decides.into()),
+            "{name}"
+        );
+        assert_eq!(
+            incident.json(&format!("{line} --assume {kind}"))["verdict"]["status"],
+            "passed"
+        );
+    }
+}
+
+#[test]
+fn a_new_container_loses_what_is_on_no_volume() {
+    let (incident, line) = (
+        Incident::new("log-dir-on-no-volume"),
+        "rehearse -c compose.yml --data 1=data --on 3.9.2",
+    );
+    assert_eq!(incident.json(line)["verdict"]["status"], "warning");
+    let verdict = &incident.json(&format!("{line} --then 4.0.0"))["verdict"];
+    assert!(
+        verdict["lossless"] == false && verdict["exit_status"] == 1,
+        "{verdict}"
+    );
+}
+
+#[test]
+fn tiered_storage_needs_its_plug_in() {
+    let incident = Incident::new("tiered-storage-without-plugin");
+    for (file, status) in [("11", 0), ("11-new", 1)] {
+        let line = format!(
+            "rehearse --on 4.3.1 --then-config 11={file}.properties --roll-brokers 4.3.1 --require healthy"
+        );
+        assert_eq!(incident.run(&line).status.code(), Some(status));
+    }
+}
+
+#[test]
+fn only_a_touched_node_is_stopped() {
+    let incident = Incident::new("tiered-storage-without-plugin");
+    incident.shell("echo garbage > data-2/__cluster_metadata-0/quorum-state");
+    let document = diagnosed(&incident, "--on 4.3.1", "damaged-file");
+    let stops = list(&document["ways_out"][0]["commands"])
+        .iter()
+        .filter(|one| one["action"] == "stop");
+    assert_eq!(
+        stops.map(|one| one["node"].clone()).collect::<Vec<_>>(),
+        [2]
+    );
+}
+
+/// Replaces each log directory by what the command of the manual collects of it.
+fn collect(incident: &Incident) {
+    let manual = std::fs::read_to_string(root().join("docs/upgrades.md")).unwrap();
+    let command = manual
+        .lines()
+        .find(|line| line.starts_with("find -L "))
+        .unwrap()
+        .replace("/var/lib/kafka/data", "data-*");
+    incident.shell(&format!("{command}; rm -r data-*; tar -xzf host-1.tar.gz"));
+}
+
+#[test]
+fn collected_files_show_a_loss_and_never_that_nothing_is_lost() {
+    let broken = Incident::new("partition-folders-gone");
+    collect(&broken);
+    let document = diagnosed(&broken, "--on 3.9.2", "replica-behind");
+    assert_eq!(lost(&document["verdict"]).len(), 6);
+    assert_eq!(starts(&document["ways_out"][0]), "2 3 E 1");
+
+    let (healthy, line) = (
+        Incident::new("tiered-storage-without-plugin"),
+        "rehearse --on 4.3.1 --require no-loss --require healthy",
+    );
+    let checked = format!("{line} --require messages");
+    assert_eq!(healthy.json(&checked)["verdict"]["status"], "passed");
+    collect(&healthy);
+    let verdict = &healthy.json(line)["verdict"];
+    assert!(
+        verdict["status"] == "passed"
+            && verdict["lossless"] == true
+            && verdict["messages"]["state"] == "unchecked",
+        "{verdict}"
+    );
+    assert!(
+        healthy
+            .text(line)
+            .contains("the metadata is kept; messages were not checked")
+    );
+    assert_eq!(healthy.run(&checked).status.code(), Some(1));
+}

@@ -1,0 +1,144 @@
+//! The random incidents that `oracle/kafka-oracle incidents` has recorded. `oracle/README.md` has the format.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use super::{Incident, each, list, root};
+
+/// What a real run has lost, and a trial does not name. `gone` are the partitions that had no messages left before it.
+fn unnamed(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
+    let is_missing = |kind: &str, name: &str| {
+        list(&trial["missing"]).contains(&json!({ "kind": kind, "name": name }))
+    };
+    let is_named = |partition: &str, offset: Option<i64>| {
+        let covers = |loss: &Value| {
+            let range = loss["first_offset"].as_i64().unwrap_or(0)
+                ..=loss["last_offset"].as_i64().unwrap_or(i64::MAX);
+            loss["partition"] == partition && offset.is_none_or(|offset| range.contains(&offset))
+        };
+        is_missing("topic", partition.rsplit_once('-').unwrap().0)
+            || list(&trial["messages"]["losses"]).iter().any(covers)
+    };
+    let mut unnamed = Vec::new();
+    for (key, kind) in [
+        ("topics", "topic"),
+        ("acls", "acl"),
+        ("scram_users", "scram-user"),
+    ] {
+        let names = list(&run["lost"][key])
+            .iter()
+            .map(|name| name.as_str().unwrap());
+        unnamed.extend(
+            names
+                .filter(|name| !is_missing(kind, name))
+                .map(str::to_owned),
+        );
+    }
+    for (partition, range) in run["lost"]["messages"].as_object().unwrap() {
+        let mut offsets =
+            range["first_offset"].as_i64().unwrap()..=range["last_offset"].as_i64().unwrap();
+        unnamed.extend(
+            offsets
+                .any(|offset| !is_named(partition, Some(offset)))
+                .then(|| partition.clone()),
+        );
+    }
+    let gone = list(gone).iter().map(|name| name.as_str().unwrap());
+    unnamed.extend(gone.filter(|name| !is_named(name, None)).map(str::to_owned));
+    unnamed
+}
+
+fn is_serving(run: &Value) -> bool {
+    run["nodes"]
+        .as_object()
+        .unwrap()
+        .values()
+        .all(|state| state == "serving")
+}
+
+/// What the commands do.
+fn effects(procedure: &Value) -> Vec<[Value; 6]> {
+    let commands = list(&procedure["commands"]).iter();
+    commands
+        .map(|one| {
+            ["node", "action", "shell", "release", "until", "nodes"].map(|key| one[key].clone())
+        })
+        .collect()
+}
+
+/// Returns, for an incident that has harmed the real cluster, whether a cause of one of its mistakes was found.
+fn check(name: &str) -> Option<bool> {
+    let recording: Value = serde_json::from_slice(
+        &fs::read(root().join(format!("tests/incidents/{name}/result.json"))).unwrap(),
+    )
+    .unwrap();
+    let arguments: Vec<&str> = list(&recording["arguments"])
+        .iter()
+        .map(|word| word.as_str().unwrap())
+        .collect();
+    let (incident, line) = (
+        Incident::new(name),
+        format!("diagnose --seeds 32 --jobs 1 {}", arguments.join(" ")),
+    );
+    let (plain, gone) = (&recording["plain"], &recording["held"]["gone"]);
+    let document = incident.json(&line);
+    let verdict = &document["verdict"];
+    let nothing = json!({ "missing": [], "messages": { "losses": [] } });
+    let is_lossless = |run: &Value| unnamed(run, gone, &nothing).is_empty();
+    assert_eq!(unnamed(plain, gone, &document["now"]), [""; 0], "{name}");
+    assert!(verdict["lossless"] == false || is_lossless(plain), "{name}");
+    let is_broken = !is_serving(plain) || !is_lossless(plain);
+    assert!(
+        !is_broken || verdict["exit_status"] == 1,
+        "{name} is falsely green"
+    );
+
+    let (offered, pasted) = (&document["ways_out"][0], &recording["procedure"]);
+    assert_eq!(
+        offered.is_null(),
+        pasted.is_null(),
+        "{name}: record it again"
+    );
+    if !offered.is_null() {
+        assert_eq!(effects(offered), effects(pasted), "{name}: record it again");
+        assert!(
+            pasted["failure"].is_null() && is_serving(&pasted["result"]),
+            "{name}"
+        );
+        assert_eq!(
+            unnamed(&pasted["result"], gone, &offered["then"]),
+            [""; 0],
+            "{name}"
+        );
+        assert!(
+            offered["lossless"] == false || is_lossless(&pasted["result"]),
+            "{name}"
+        );
+    }
+    let causes = each(&document["findings"], "cause");
+    is_broken.then(|| {
+        list(&recording["causes"])
+            .iter()
+            .any(|cause| causes.contains(&cause.as_str().unwrap()))
+    })
+}
+
+#[test]
+fn no_incident_is_falsely_green_or_loses_more_than_was_said() {
+    let folders = fs::read_dir(root().join("tests/incidents")).unwrap();
+    let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    let explained: Vec<bool> = names
+        .filter(|name| name.starts_with("seed-"))
+        .filter_map(|name| check(&name))
+        .collect();
+    let count = explained
+        .iter()
+        .filter(|is_explained| **is_explained)
+        .count();
+    assert!(
+        explained.len() >= 20 && 5 * count >= 4 * explained.len(),
+        "{count} of {}",
+        explained.len()
+    );
+}
