@@ -46,15 +46,16 @@ fn merged(base: &Node, mut over: Node, key: &str) -> Node {
     over
 }
 
+/// The value that Compose compares. To it, a reference without a value is empty.
+fn seen(node: &Node) -> Option<&str> {
+    let text = node.text()?;
+    Some(if node.unset.is_empty() { text } else { "" })
+}
+
 /// Lets a variable remember the values that it overrides.
 pub(super) fn replacing(inherited: Option<&Node>, mut node: Node) -> Node {
     if let Some(inherited) = inherited {
-        // To Compose, a reference without a value is empty.
-        let is_known = inherited.unset.is_empty();
-        let value = inherited
-            .text()
-            .map(|text| if is_known { text } else { "" });
-        let value = value.map(Rc::from);
+        let value = seen(inherited).map(Rc::from);
         node.replaced = [&inherited.replaced[..], &[value], &node.replaced].concat();
         node.replaced.truncate(MAX_HISTORY);
     }
@@ -64,7 +65,7 @@ pub(super) fn replacing(inherited: Option<&Node>, mut node: Node) -> Node {
 /// Whether a variable gets a value again that had been overridden. The specification takes the last value, but Compose 5.5
 /// drops it as a duplicate.
 pub(super) fn is_restored(node: &Node) -> bool {
-    let is_same = |value: &Option<Rc<str>>| value.as_deref() == node.text();
+    let is_same = |value: &Option<Rc<str>>| value.as_deref() == seen(node);
     let mut since_first = node.replaced.iter().skip_while(|value| !is_same(value));
     node.replaced.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
 }

@@ -252,7 +252,7 @@ impl Loader<'_> {
                     let items = std::iter::from_fn(|| self.node(depth + 1).transpose());
                     (Value::List(items.collect::<Result<_, _>>()?), anchor)
                 }
-                EventData::MappingStart { anchor, .. } => (self.map(depth + 1)?, anchor),
+                EventData::MappingStart { anchor, .. } => (self.map(depth + 1, tag)?, anchor),
                 EventData::Alias { anchor } => {
                     let unknown =
                         || self.error(line, "an alias refers to itself, or to no earlier anchor");
@@ -289,7 +289,7 @@ impl Loader<'_> {
         Ok(None)
     }
 
-    fn map(&mut self, depth: usize) -> Result<Value, Diagnosis> {
+    fn map(&mut self, depth: usize, outer: Tag) -> Result<Value, Diagnosis> {
         let (mut map, mut merges) = (BTreeMap::new(), Vec::new());
         while let Some(Node {
             line, value: key, ..
@@ -325,7 +325,7 @@ impl Loader<'_> {
             for (key, node) in entries.iter() {
                 let own = map.entry(key.clone()).or_insert_with(|| node.clone());
                 // Compose removes a key with `!reset` before it merges.
-                if own.tag == Tag::Reset && node.tag != Tag::Reset {
+                if own.tag == Tag::Reset && node.tag != Tag::Reset && outer == Tag::None {
                     let tag = Tag::Override;
                     *own = Node {
                         tag,
