@@ -23,7 +23,7 @@ pub enum Assumption {
         nodes: Vec<NodeId>,
         release: Release,
     },
-    /// A part of the deployment that is not simulated, such as a custom command, does not keep a node from working.
+    /// The parts of the deployment that are not simulated, such as a custom command, do not keep a node from working.
     #[non_exhaustive]
     Deployment { what: String },
 }
@@ -96,7 +96,9 @@ impl fmt::Display for Assumption {
                 "all nodes can resolve the machine names of {}, which {release} advertises instead of the voter addresses (KAFKA-20380)",
                 nodes(ids)
             ),
-            Assumption::Deployment { what } => write!(f, "this does no harm: {what}"),
+            Assumption::Deployment { what } => {
+                write!(f, "these unchecked parts do no harm ({what})")
+            }
         }
     }
 }

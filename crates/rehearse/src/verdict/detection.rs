@@ -53,13 +53,12 @@ pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
 fn without_volume(given: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {
     let id = node.config.node_id();
     let input = given.nodes.get(&id)?;
-    let dir = input.without_volume.first()?.clone();
+    let has_data = !input.is_formatted_in_memory && node.disk.files_in("").next().is_some();
+    let dir = input.without_volume.first().filter(|_| has_data)?.clone();
     let changes = |(config, release): (&NodeConfig, Release)| {
         release != node.release || config.server().lines != node.config.server().lines
     };
-    let step = starts(plan, node)
-        .position(changes)
-        .filter(|_| !input.is_formatted_in_memory);
+    let step = starts(plan, node).position(changes);
     let is_replaced = step.is_some();
     Some(Problem {
         step,

@@ -1,6 +1,6 @@
 //! What a verdict is about.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use engine::describe::nodes;
@@ -136,11 +136,15 @@ impl Inputs {
     pub(crate) fn cross_check(&self, plan: &Plan) -> CrossCheck {
         let containers = self.nodes_with(|node| node.is_container);
         let mut check = CrossCheck::of(plan, &self.inventory, &containers);
-        for what in self.nodes.values().flat_map(|node| node.assumed.clone()) {
-            let assumption = Assumption::Deployment { what };
-            if !check.assumptions.contains(&assumption) {
-                check.assumptions.push(assumption);
-            }
+        let parts: BTreeSet<&str> = self
+            .nodes
+            .values()
+            .flat_map(|node| &node.assumed)
+            .map(String::as_str)
+            .collect();
+        if !parts.is_empty() {
+            let what = Vec::from_iter(parts).join("; ");
+            check.assumptions.push(Assumption::Deployment { what });
         }
         // No edit of files helps where the next new container draws or gets the wrong id again.
         let mut formatted = self

@@ -232,6 +232,16 @@ fn notes(given: &Inputs) -> Vec<String> {
                 .to_owned(),
         );
     }
+    if given.inventory.is_new_cluster()
+        && given.plans[0]
+            .nodes
+            .iter()
+            .all(|node| node.disk.files_in("").next().is_none())
+    {
+        notes.push(
+            "no directory is formatted; --new-cluster formats all nodes in memory".to_owned(),
+        );
+    }
     let confirmed = given
         .check
         .assumptions

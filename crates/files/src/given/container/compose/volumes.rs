@@ -120,6 +120,10 @@ impl Reader<'_> {
         let subpath = node
             .get("volume")
             .and_then(|options| self.field(options, "subpath"));
+        // Only the engine interprets it, and only since version 26.
+        if subpath.is_some() {
+            self.report("subpath", node);
+        }
         let below = |root: &str| {
             path::without_dots(&path::join(root, subpath.as_deref().unwrap_or_default()))
         };
