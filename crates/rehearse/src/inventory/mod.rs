@@ -114,9 +114,9 @@ impl Inventory {
             .flat_map(|held| held.deleted_topics.clone())
             .collect();
         let mut metadata = Metadata::default();
-        contents
-            .iter_mut()
-            .for_each(|held| held.add_to(&mut metadata, &deleted));
+        for held in &mut contents {
+            held.add_to(&mut metadata, &deleted);
+        }
         let registered_directories = metadata.directories.clone();
         let partitions = if has_broker {
             Partitions::read(metadata, &directories, segments)

@@ -143,10 +143,10 @@ impl Schedule {
     }
 
     fn start_all(&mut self, way: &RecoveryProcedure, hold: Hold) -> Option<()> {
-        let (held, is_last) = (self.held(0), |id: &NodeId| {
+        let (waiting, is_last) = (self.held(0), |id: &NodeId| {
             way.edits.contains(&Edit::StartLast(*id))
         });
-        let mut voting = held.clone();
+        let mut voting = waiting.clone();
         voting.retain(|id| {
             hold == Hold::AsController
                 && self.has_role(*id, ProcessRole::Controller)
@@ -155,12 +155,14 @@ impl Schedule {
         if hold == Hold::AsController && voting.is_empty() {
             return None;
         }
-        voting.iter().for_each(|id| self.set_roles(*id, false));
+        for id in &voting {
+            self.set_roles(*id, false);
+        }
         let early = self
             .releases
             .keys()
             .copied()
-            .filter(|id| !held.contains(id) || voting.contains(id));
+            .filter(|id| !waiting.contains(id) || voting.contains(id));
         let (last, first): (Vec<NodeId>, Vec<NodeId>) = early.partition(is_last);
         self.start(first);
         self.start(last);

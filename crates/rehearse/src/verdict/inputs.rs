@@ -43,11 +43,13 @@ pub struct EarlyExit {
     pub cause: Cause,
     /// The reason, and what to do.
     pub text: String,
+    pub is_container: bool,
 }
 
 impl EarlyExit {
+    /// That of a start script, until `is_container` is set.
     pub fn new(cause: Cause, text: String) -> Self {
-        EarlyExit { cause, text }
+        EarlyExit { cause, text, is_container: false }
     }
 }
 

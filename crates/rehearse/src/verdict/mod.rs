@@ -66,6 +66,7 @@ impl<'a> Verdict<'a> {
         verdict
     }
 
+    /// For what the runs cannot know, such as an interruption.
     pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>) {
         self.problems.extend(problems);
         self.problems
@@ -124,6 +125,7 @@ impl<'a> Verdict<'a> {
             .map_or(Status::Passed, |one| one.kind.status())
     }
 
+    /// Whether any problem is of such a kind.
     pub fn has(&self, is_meant: impl Fn(&ProblemKind) -> bool) -> bool {
         self.problems.iter().any(|one| is_meant(&one.kind))
     }

@@ -232,9 +232,41 @@ fn unmet(requirement: Requirement) -> String {
     format!("--require {} is not met", requirement.name())
 }
 
+fn times_of_loss(timings: &Timings) -> String {
+    let count =
+        timings.count_where(|run| run.phases.iter().any(crate::PhaseOutcome::loses_metadata));
+    words::times(count, timings)
+}
+
+fn partitions_lost(losses: &BTreeSet<MessageLoss>) -> String {
+    let is_certain = losses.iter().any(|loss| loss.certain);
+    let meant = losses.iter().filter(|loss| loss.certain == is_certain);
+    let names: BTreeSet<&str> = meant.map(|loss| loss.partition.as_str()).collect();
+    let what = if is_certain {
+        "LOSS of messages"
+    } else {
+        "messages are possibly lost"
+    };
+    format!("{what} in {}", counted(names.len() as u64, "partition"))
+}
+
+/// `step` is the one that replaces the container, or 0.
+fn without_volume(node: NodeId, step: usize) -> String {
+    match step {
+        0 => format!("node {node} keeps its data only as long as its container"),
+        _ => format!("LOSS: step {step} replaces the container of node {node}, and its data with it"),
+    }
+}
+
+fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
+    let who = if exit.is_container { "container" } else { "start script" };
+    format!("the {who} of node {node} exits before Kafka starts")
+}
+
 impl Problem {
     /// The problem in a few words.
     pub fn headline(&self, timings: &Timings) -> String {
+        use ProblemKind as Kind;
         let times = self
             .runs
             .map_or_else(String::new, |runs| words::times(runs, timings));
@@ -245,95 +277,62 @@ impl Problem {
             format!("after step {step}")
         };
         match &self.kind {
-            ProblemKind::Loss { .. } => format!(
-                "LOSS{}",
-                words::times(
-                    timings.count_where(|run| run
-                        .phases
-                        .iter()
-                        .any(crate::PhaseOutcome::loses_metadata)),
-                    timings
-                )
-            ),
-            ProblemKind::Messages(losses) => {
-                let is_certain = self.kind.status() == Status::Failed;
-                let meant = losses.iter().filter(|loss| loss.certain == is_certain);
-                let names: BTreeSet<&str> = meant.map(|loss| loss.partition.as_str()).collect();
-                let what = if is_certain {
-                    "LOSS of messages"
-                } else {
-                    "messages are possibly lost"
-                };
-                format!(
-                    "{what} in {}{times}",
-                    counted(names.len() as u64, "partition")
-                )
-            }
-            ProblemKind::NoVolume {
-                node,
-                is_replaced: true,
-                ..
-            } => format!(
-                "LOSS: step {step} replaces the container of node {node}, and its data with it"
-            ),
-            ProblemKind::NoVolume { node, .. } => {
-                format!("node {node} keeps its data only as long as its container")
-            }
-            ProblemKind::Fault(finding) | ProblemKind::Irregularity(finding) => {
+            Kind::Loss { .. } => format!("LOSS{}", times_of_loss(timings)),
+            Kind::Messages(losses) => format!("{}{times}", partitions_lost(losses)),
+            Kind::NoVolume { node, .. } => without_volume(*node, step),
+            Kind::Fault(finding) | Kind::Irregularity(finding) => {
                 finding.cause.meaning().to_owned()
             }
-            ProblemKind::Assumption(one) => format!("it is assumed that {one}"),
-            ProblemKind::Damage(one) if one.kind == DamageKind::TornTail => {
+            Kind::Assumption(one) => format!("it is assumed that {one}"),
+            Kind::Damage(one) if one.kind == DamageKind::TornTail => {
                 format!("the log of node {} ends in an incomplete batch", one.node)
             }
-            ProblemKind::Damage(one) => format!("DAMAGE in the files of node {}", one.node),
-            ProblemKind::EntryPoint(id, _) => {
-                format!("node {id} exits before Kafka starts")
-            }
-            ProblemKind::IgnoredProperty(property) => {
+            Kind::Damage(one) => format!("DAMAGE in the files of node {}", one.node),
+            Kind::EntryPoint(id, exit) => exits_early(*id, exit),
+            Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
-            ProblemKind::Violation(_) => format!("an invariant does not hold{times}"),
-            ProblemKind::Unmet(requirement, _) => unmet(*requirement),
-            ProblemKind::NoController => format!("no controller is active {when}{times}"),
-            ProblemKind::NoMetadataVersion => {
+            Kind::Violation(_) => format!("an invariant does not hold{times}"),
+            Kind::Unmet(requirement, _) => unmet(*requirement),
+            Kind::NoController => format!("no controller is active {when}{times}"),
+            Kind::NoMetadataVersion => {
                 format!("the leader knows no metadata.version {when}{times}")
             }
-            ProblemKind::MajorityBehind(ids) => format!(
+            Kind::MajorityBehind(ids) => format!(
                 "loss is possible: {} can elect a leader without another node's records",
                 nodes(ids)
             ),
-            ProblemKind::RollStopped => format!("a rolling restart stops halfway{times}"),
-            ProblemKind::NodesDown(ids) => {
+            Kind::RollStopped => format!("a rolling restart stops halfway{times}"),
+            Kind::NodesDown(ids) => {
                 let verb = if ids.len() == 1 { "is" } else { "are" };
                 format!(
                     "{} {verb} down or without a leader {when}{times}",
                     nodes(ids)
                 )
             }
-            ProblemKind::NotCompared => {
+            Kind::NotCompared => {
                 format!("the active controller has not loaded its metadata {when}{times}")
             }
-            ProblemKind::Refused => format!("what was asked for is refused{times}"),
-            ProblemKind::Degraded(cause) => {
+            Kind::Refused => format!("what was asked for is refused{times}"),
+            Kind::Degraded(cause) => {
                 format!("the quorum is degraded {when}{times}: {}", cause.meaning())
             }
-            ProblemKind::Interrupted => format!(
+            Kind::Interrupted => format!(
                 "interrupted after {} of the {}",
                 timings.count(),
                 words::unit(timings)
             ),
-            ProblemKind::BrokersDown(all) => format!(
+            Kind::BrokersDown(all) => format!(
                 "no client is served by {} {when}{times}",
                 brokers::named(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
             ),
-            ProblemKind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
-            ProblemKind::Partitions(one) => one.headline(step),
-            ProblemKind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
-            ProblemKind::Outage(_) | ProblemKind::Downtime => {
+            Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
+            Kind::Partitions(one) => one.headline(step),
+            Kind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
+            Kind::Outage(_) | Kind::Downtime => {
                 format!("the quorum is unavailable during step {step}")
             }
-            ProblemKind::NoRollback(release) => {
+            Kind::NoRollback(release) => {
                 format!("there is no rollback to {release} after step {step}")
             }
         }

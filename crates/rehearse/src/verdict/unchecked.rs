@@ -97,7 +97,7 @@ pub(super) fn all(given: &Inputs, timings: &Timings, messages: &Messages) -> Vec
     add_brokers(given, &mut add);
     if messages.unchecked > 0 {
         let what = format!(
-            "the messages of {}: that needs a leader, and the segments and leader epochs of every replica",
+            "the messages of {}: that needs a leader, and the whole folder of every replica",
             counted(messages.unchecked as u64, "partition")
         );
         add("messages", what, None);

@@ -65,10 +65,7 @@ fn node_input(subject: &mut Subject) -> NodeInput {
             node.without_volume.push(dir.clone());
         }
     }
-    node.exit = subject
-        .exit
-        .as_ref()
-        .map(|exit| EarlyExit::new(cause(exit), format!("{exit}; {}", exit.advice())));
+    node.exit = subject.exit.as_ref().map(early_exit);
     node.cluster_id_variable = subject.cluster_id_variable();
     node.is_container = subject.setting("node.id").service.is_some();
     let found = subject
@@ -84,11 +81,14 @@ fn node_input(subject: &mut Subject) -> NodeInput {
     node
 }
 
-fn cause(exit: &EntryPointExit) -> Cause {
-    match exit.name() {
+fn early_exit(exit: &EntryPointExit) -> EarlyExit {
+    let cause = match exit.name() {
         "script-has-other-cluster-id" | "image-has-other-cluster-id" => Cause::OtherClusterId,
         _ => Cause::Configuration,
-    }
+    };
+    let mut early = EarlyExit::new(cause, format!("{exit}; {}", exit.advice()));
+    early.is_container = exit.is_container();
+    early
 }
 
 /// The rules of every release that is named, in that order.

@@ -177,7 +177,7 @@ impl rehearse::recovery::Runner for Runner<'_> {
     fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings> {
         self.bar.inc_length(count);
         let mut timings = Timings::default();
-        for portion in Vec::from_iter(0..count).chunks(self.jobs.count()) {
+        for portion in (0..count).collect::<Vec<_>>().chunks(self.jobs.count()) {
             let runs = self.jobs.each(portion.to_vec(), run);
             runs.into_iter().flatten().for_each(|run| timings.add(run));
             self.bar.inc(portion.len() as u64);

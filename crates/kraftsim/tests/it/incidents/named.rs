@@ -93,7 +93,7 @@ fn two_empty_brokers_vote_as_controllers_until_the_survivor_leads() {
         "not-formatted",
     );
     let procedure = &document["ways_out"][0];
-    assert_eq!(starts(procedure), "1 2 3 E 1 2");
+    assert_eq!(starts(procedure), "1 2 3 E 1 2 E");
     assert_eq!(lost(&procedure["then"]), ["logs-0", "logs-1"]);
     assert_eq!(procedure["lost_brokers"], json!([1, 2]));
     let before_start = list(&procedure["commands"])

@@ -62,18 +62,18 @@ fn the_documented_commands_collect_what_is_needed() {
     case.sh(&line("kubectl ")
         .replace("kubectl exec POD -- ", "")
         .replace("/var/lib/kafka/data*/kafka-log*", "data-1"));
-    let verdict = |data: &str| {
-        let text = case.rehearse(&format!("-c c --data 1={data}"), 0, &[]);
-        text.split(" hash ").next().unwrap().to_owned()
-    };
+    let report = |data: &str| case.report(&format!("-c c --data 1={data}"), 0).0;
     for archive in ["host-1.tar.gz", "host-1.tar"] {
         let members = case.expect(
             &format!("tar -tf {archive}"),
             0,
-            &["orders-0/partition.metadata", "quorum-state"],
+            &["orders-0/partition.metadata", "orders-0/leader-epoch-checkpoint", "replication-offset-checkpoint", "quorum-state"],
         );
         assert!(!members.contains("orders-0/0"), "{members}");
-        assert_eq!(verdict(archive), verdict("data-1"));
+        let (collected, whole) = (report(archive), report("data-1"));
+        assert_eq!(collected["outcomes"][0]["phases"], whole["outcomes"][0]["phases"]);
+        let states = [collected, whole].map(|one| one["verdict"]["messages"]["state"].clone());
+        assert_eq!(states, ["unchecked", "kept"]);
     }
 }
 

@@ -101,7 +101,9 @@ pub(super) fn instructions(
             .files_in("")
             .for_each(|file| digest.write_bytes(file.name.as_bytes()));
     }
-    facts.iter().for_each(|facts| digest.write_i64(facts.log.1));
+    for facts in facts {
+        digest.write_i64(facts.log.1);
+    }
     let mut script = Script {
         inputs,
         deployment,
@@ -119,7 +121,9 @@ pub(super) fn instructions(
         packed: BTreeSet::new(),
         instructions: Vec::new(),
     };
-    steps.iter().for_each(|step| script.step(step));
+    for step in steps {
+        script.step(step);
+    }
     script.instructions
 }
 
