@@ -102,7 +102,8 @@ class Judge(unittest.TestCase):
         self.assert_fails(judge.COMMAND_FAILED)
 
     def test_a_procedure_must_leave_nodes_and_partitions_serving(self) -> None:
-        for self.procedure["result"] in real_run("stopped"), real_run(offline=("orders-0",)):
+        self.way_out["then"] = trial(offsets=(0, 19))
+        for self.procedure["result"] in real_run("stopped"), real_run("observer"), real_run(offline=("orders-0",)):
             self.assert_fails(judge.UNHEALTHY)
 
     def test_four_fifths_need_their_cause(self) -> None:

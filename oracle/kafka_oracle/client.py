@@ -28,6 +28,8 @@ class Quorum:
     epoch: int
     high_watermark: int
     voters: tuple[int, ...]
+    present: frozenset[int]
+    """The leader and the voters that have fetched from it. A node with another directory id does not fetch as the voter."""
 
 
 def string(text: str) -> bytes:
@@ -83,8 +85,8 @@ def describe_quorum(controller: Address) -> Quorum:
     _ = response.length(4), response.string(), response.length(4), response.integer()
     check(response)
     leader, epoch, high_watermark = response.integer(), response.integer(), response.integer(8)
-    voters = response.array(lambda: (response.integer(), response.take(8), response.tags())[0])
-    return Quorum(leader, epoch, high_watermark, tuple(sorted(voters)))
+    log_ends = dict(response.array(lambda: (response.integer(), response.integer(8), response.tags())[:2]))
+    return Quorum(leader, epoch, high_watermark, tuple(sorted(log_ends)), frozenset(voter for voter, end in log_ends.items() if end >= 0))
 
 
 def topics(broker: Address) -> set[str]:

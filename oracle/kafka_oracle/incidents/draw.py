@@ -3,6 +3,7 @@
 import random
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from fnmatch import fnmatch
 
 from ..servers import CLUSTER_ID
 from ..stored import METADATA_FOLDER
@@ -75,6 +76,10 @@ class Operator:
     def for_majority(self, nodes: Iterable[int], *causes: str) -> Sequence[str]:
         return causes if len(set(nodes) & set(self.base.controllers)) > 1 else ()
 
+    def for_replicas(self, node: int, pattern: str) -> list[str]:
+        hit = (replicas for name, replicas in self.base.partitions().items() if node in replicas and fnmatch(name, pattern))
+        return ["replicas-gone" if replicas == [node] else "replica-behind" for replicas in hit]
+
     def disk_lost(self) -> Mistake:
         nodes = self.some(self.disks)
         step = self.rng.choice(["rm -r data-{0}", "rm -r data-{0} && mkdir data-{0}"])
@@ -124,12 +129,12 @@ class Operator:
     def partition_folders_deleted(self) -> Mistake:
         node, partition = self.replica()
         pattern = self.rng.choice([partition, f"{partition.split('-')[0]}-*", "[a-z]*-[0-9]"])
-        return mistake("partition-folders-deleted", [f"rm -r data-{node}/{pattern}"], ["replica-behind"])
+        return mistake("partition-folders-deleted", [f"rm -r data-{node}/{pattern}"], self.for_replicas(node, pattern))
 
     def segments_deleted(self) -> Mistake:
         node, partition = self.replica(*OLD_TOPICS)
         pattern = self.rng.choice([f"{0:020}.*", f"{SECOND_SEGMENT:020}.*", f"{SECOND_SEGMENT:020}.*", "*.log"])
-        return mistake("segments-deleted", [f"rm data-{node}/{partition}/{pattern}"], ["replica-behind", "damaged-file"])
+        return mistake("segments-deleted", [f"rm data-{node}/{partition}/{pattern}"], self.for_replicas(node, partition), ["damaged-file"])
 
     def topic_id_deleted(self) -> Mistake:
         node, partition = self.replica()

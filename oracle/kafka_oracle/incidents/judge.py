@@ -122,8 +122,9 @@ def judge(recording: Json, report: Json) -> Judgement:
         if procedure and procedure["failure"]:
             judgement.fail(COMMAND_FAILED, way_out["kind"], [procedure["failure"]])
         elif procedure:
-            run, claim = procedure["result"], Claim(way_out["then"])
-            offline = [f"{partition} offline" for partition in run["offline"] if not claim.names(partition) and not down(run)]
+            run = procedure["result"]
+            # A partition needs a leader even if its messages are lost, because producers cannot write to it otherwise.
+            offline = [f"{partition} offline" for partition in run["offline"] if not down(run)]
             judgement.fail(UNHEALTHY, way_out["kind"], down(run) + offline)
             judgement.check_losses("procedure", run, gone, way_out["then"], way_out["lossless"])
     return judgement

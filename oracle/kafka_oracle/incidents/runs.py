@@ -155,4 +155,9 @@ def paste(folder: Path, base: bases.Base, before: dict[str, Any], commands: list
         except CommandError as error:
             errors = (f"; node {node}: {text}" for node in nodes.processes if not nodes.is_running(node) and (text := nodes.error(node)))
             return {"failure": f"{error}{''.join(errors)}", "result": None}
-        return {"failure": None, "result": count(nodes, executor.given, before)}
+        result = count(nodes, executor.given, before)
+        if quorum := nodes.view().quorum:
+            for node, config in nodes.configs.items():
+                if result["nodes"][str(node)] == "serving" and config.has_role("controller") and config.node_id not in quorum.present:
+                    result["nodes"][str(node)] = "observer"
+        return {"failure": None, "result": result}
