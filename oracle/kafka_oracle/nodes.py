@@ -105,7 +105,8 @@ class Nodes(Servers):
             state = json.loads((folder / "quorum-state").read_text())
         except (OSError, ValueError):
             return False
-        return (state["leaderId"], state["leaderEpoch"]) == (quorum.leader, quorum.epoch) and stored.log_end(folder) >= quorum.high_watermark
+        knows_leader = (state["leaderId"], state["leaderEpoch"]) == (quorum.leader, quorum.epoch)
+        return knows_leader and stored.log_end(folder) >= quorum.high_watermark
 
     def view(self) -> View:
         logs = {node: self.log(node) for node in sorted(self.processes) if self.is_running(node)}

@@ -43,7 +43,8 @@ def name_of(seed: int) -> str:
 
 def save(folder: Path, recording: Json) -> None:
     # A list or an object without nested ones takes one line, which keeps the files short.
-    text = re.sub(r"[\[{]\n(?:[^\n]*[^\[{\n]\n)*? *[\]}](?=,?\n)", lambda flat: json.dumps(json.loads(flat[0])), json.dumps(recording, indent=1))
+    without_nesting = r"[\[{]\n(?:[^\n]*[^\[{\n]\n)*? *[\]}](?=,?\n)"
+    text = re.sub(without_nesting, lambda flat: json.dumps(json.loads(flat[0])), json.dumps(recording, indent=1))
     (partial := folder / f"{RESULT}.part").write_text(text + "\n")
     partial.rename(folder / RESULT)
 
@@ -53,7 +54,8 @@ def load(incident: Incident, folder: Path) -> Json | None:
     if not (folder / RESULT).exists() or not (folder / ARCHIVE).exists():
         return None
     recording: Json = json.loads((folder / RESULT).read_text())
-    if (recording["base"], [one["shell"] for one in recording["mistakes"]]) != (incident.base.name, [one.shell for one in incident.mistakes]):
+    shells = [one["shell"] for one in recording["mistakes"]]
+    if recording["base"] != incident.base.name or shells != [one.shell for one in incident.mistakes]:
         return None
     return recording | mistakes_of(incident)
 

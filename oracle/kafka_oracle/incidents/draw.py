@@ -100,12 +100,14 @@ class Operator:
         if self.rng.random() < 0.3:
             return mistake("disk-cloned", steps, ["duplicate-directory-id", "other-node-id"])
         steps.append(set_property(f"data-{node}/meta.properties", "node.id", node))
-        return mistake("disk-cloned-and-renumbered", steps, ["duplicate-directory-id"], self.for_stored_voters([node], "other-directory-id"))
+        causes = ["duplicate-directory-id"], self.for_stored_voters([node], "other-directory-id")
+        return mistake("disk-cloned-and-renumbered", steps, *causes)
 
     def reformat(self, cluster_id: str) -> tuple[list[int], str, list[str]]:
         nodes, option = self.some(self.disks), ""
         if self.for_stored_voters(nodes, "any"):
-            option = self.rng.choice([" --no-initial-controllers", " --standalone", f" --initial-controllers {self.base.initial_controllers()}"])
+            voters = self.base.initial_controllers()
+            option = self.rng.choice([" --no-initial-controllers", " --standalone", f" --initial-controllers {voters}"])
         return nodes, option, [f"rm -r data-{n} && kafka-storage.sh format -c {n}.properties -t {cluster_id}{option}" for n in nodes]
 
     def reformatted(self) -> Mistake:

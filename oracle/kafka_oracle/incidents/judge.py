@@ -96,7 +96,8 @@ class Judgement:
 
 def comparable(commands: list[Json]) -> str:
     """What the commands do. The tag in the names of backups changes with every input."""
-    text = json.dumps([[command.get(key) or None for key in ("node", "action", "shell", "release", "until", "nodes")] for command in commands])
+    keys = "node", "action", "shell", "release", "until", "nodes"
+    text = json.dumps([[command.get(key) or None for key in keys] for command in commands])
     tag = re.search(r"\bbackup-([0-9a-f]{6,})\b", text)
     return text.replace(tag[1], "TAG") if tag else text
 
@@ -134,13 +135,13 @@ def summary(judgements: list[Judgement]) -> tuple[list[str], bool]:
     """The lines, and whether the incidents pass: none has a failure, and four fifths of the broken ones get a cause."""
     broken = [one for one in judgements if one.is_broken]
     explained, mistakes = sum(any(one.explained) for one in broken), [found for one in broken for found in one.explained]
-    has_enough_causes = 5 * explained >= 4 * len(broken)
+    has_enough_causes, procedures = 5 * explained >= 4 * len(broken), [one.procedure for one in judgements]
     lines = [f"incidents: {len(judgements)}, of which broken: {len(broken)}"]
     lines += [f"{kind}: {sum(kind in dict(one.failures) for one in judgements)}" for kind in FAILURES]
     lines += [
         f"cause found: {explained} of {len(broken)} broken incidents{'' if has_enough_causes else ', which is less than four fifths'}"
         f" ({sum(mistakes)} of their {len(mistakes)} mistakes)",
         f"no procedure offered: {sum(one.procedure == 'none' for one in broken)} of {len(broken)} broken incidents",
-        f"procedures run: {sum(one.procedure == 'run' for one in judgements)}, not run: {sum(one.procedure == 'not run' for one in judgements)}",
+        f"procedures run: {procedures.count('run')}, not run: {procedures.count('not run')}",
     ]
     return lines, has_enough_causes and not any(one.failures for one in judgements)
