@@ -3,6 +3,7 @@
 import random
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from fnmatch import fnmatch
 
 from ..servers import CLUSTER_ID
 from ..stored import METADATA_FOLDER
@@ -75,6 +76,10 @@ class Operator:
     def for_majority(self, nodes: Iterable[int], *causes: str) -> Sequence[str]:
         return causes if len(set(nodes) & set(self.base.controllers)) > 1 else ()
 
+    def for_replicas(self, node: int, pattern: str) -> list[str]:
+        hit = (replicas for name, replicas in self.base.partitions().items() if node in replicas and fnmatch(name, pattern))
+        return ["replicas-gone" if replicas == [node] else "replica-behind" for replicas in hit]
+
     def disk_lost(self) -> Mistake:
         nodes = self.some(self.disks)
         step = self.rng.choice(["rm -r data-{0}", "rm -r data-{0} && mkdir data-{0}"])
@@ -95,12 +100,14 @@ class Operator:
         if self.rng.random() < 0.3:
             return mistake("disk-cloned", steps, ["duplicate-directory-id", "other-node-id"])
         steps.append(set_property(f"data-{node}/meta.properties", "node.id", node))
-        return mistake("disk-cloned-and-renumbered", steps, ["duplicate-directory-id"], self.for_stored_voters([node], "other-directory-id"))
+        causes = ["duplicate-directory-id"], self.for_stored_voters([node], "other-directory-id")
+        return mistake("disk-cloned-and-renumbered", steps, *causes)
 
     def reformat(self, cluster_id: str) -> tuple[list[int], str, list[str]]:
         nodes, option = self.some(self.disks), ""
         if self.for_stored_voters(nodes, "any"):
-            option = self.rng.choice([" --no-initial-controllers", " --standalone", f" --initial-controllers {self.base.initial_controllers()}"])
+            voters = self.base.initial_controllers()
+            option = self.rng.choice([" --no-initial-controllers", " --standalone", f" --initial-controllers {voters}"])
         return nodes, option, [f"rm -r data-{n} && kafka-storage.sh format -c {n}.properties -t {cluster_id}{option}" for n in nodes]
 
     def reformatted(self) -> Mistake:
@@ -124,12 +131,12 @@ class Operator:
     def partition_folders_deleted(self) -> Mistake:
         node, partition = self.replica()
         pattern = self.rng.choice([partition, f"{partition.split('-')[0]}-*", "[a-z]*-[0-9]"])
-        return mistake("partition-folders-deleted", [f"rm -r data-{node}/{pattern}"], ["replica-behind"])
+        return mistake("partition-folders-deleted", [f"rm -r data-{node}/{pattern}"], self.for_replicas(node, pattern))
 
     def segments_deleted(self) -> Mistake:
         node, partition = self.replica(*OLD_TOPICS)
         pattern = self.rng.choice([f"{0:020}.*", f"{SECOND_SEGMENT:020}.*", f"{SECOND_SEGMENT:020}.*", "*.log"])
-        return mistake("segments-deleted", [f"rm data-{node}/{partition}/{pattern}"], ["replica-behind", "damaged-file"])
+        return mistake("segments-deleted", [f"rm data-{node}/{partition}/{pattern}"], self.for_replicas(node, partition), ["damaged-file"])
 
     def topic_id_deleted(self) -> Mistake:
         node, partition = self.replica()

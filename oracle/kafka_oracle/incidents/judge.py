@@ -96,7 +96,8 @@ class Judgement:
 
 def comparable(commands: list[Json]) -> str:
     """What the commands do. The tag in the names of backups changes with every input."""
-    text = json.dumps([[command.get(key) or None for key in ("node", "action", "shell", "release", "until", "nodes")] for command in commands])
+    keys = "node", "action", "shell", "release", "until", "nodes"
+    text = json.dumps([[command.get(key) or None for key in keys] for command in commands])
     tag = re.search(r"\bbackup-([0-9a-f]{6,})\b", text)
     return text.replace(tag[1], "TAG") if tag else text
 
@@ -122,8 +123,9 @@ def judge(recording: Json, report: Json) -> Judgement:
         if procedure and procedure["failure"]:
             judgement.fail(COMMAND_FAILED, way_out["kind"], [procedure["failure"]])
         elif procedure:
-            run, claim = procedure["result"], Claim(way_out["then"])
-            offline = [f"{partition} offline" for partition in run["offline"] if not claim.names(partition) and not down(run)]
+            run = procedure["result"]
+            # A partition needs a leader even if its messages are lost, because producers cannot write to it otherwise.
+            offline = [f"{partition} offline" for partition in run["offline"] if not down(run)]
             judgement.fail(UNHEALTHY, way_out["kind"], down(run) + offline)
             judgement.check_losses("procedure", run, gone, way_out["then"], way_out["lossless"])
     return judgement
@@ -133,13 +135,13 @@ def summary(judgements: list[Judgement]) -> tuple[list[str], bool]:
     """The lines, and whether the incidents pass: none has a failure, and four fifths of the broken ones get a cause."""
     broken = [one for one in judgements if one.is_broken]
     explained, mistakes = sum(any(one.explained) for one in broken), [found for one in broken for found in one.explained]
-    has_enough_causes = 5 * explained >= 4 * len(broken)
+    has_enough_causes, procedures = 5 * explained >= 4 * len(broken), [one.procedure for one in judgements]
     lines = [f"incidents: {len(judgements)}, of which broken: {len(broken)}"]
     lines += [f"{kind}: {sum(kind in dict(one.failures) for one in judgements)}" for kind in FAILURES]
     lines += [
         f"cause found: {explained} of {len(broken)} broken incidents{'' if has_enough_causes else ', which is less than four fifths'}"
         f" ({sum(mistakes)} of their {len(mistakes)} mistakes)",
         f"no procedure offered: {sum(one.procedure == 'none' for one in broken)} of {len(broken)} broken incidents",
-        f"procedures run: {sum(one.procedure == 'run' for one in judgements)}, not run: {sum(one.procedure == 'not run' for one in judgements)}",
+        f"procedures run: {procedures.count('run')}, not run: {procedures.count('not run')}",
     ]
     return lines, has_enough_causes and not any(one.failures for one in judgements)
