@@ -28,6 +28,10 @@ class NoVerdictError(Exception):
     """`diagnose` refused the input, or crashed."""
 
 
+class RefusedError(Exception):
+    """`diagnose` refused the configuration of a node that real Kafka did not start either."""
+
+
 def seeds(text: str) -> list[int]:
     found: list[int] = []
     for part in text.split(","):
@@ -95,6 +99,9 @@ def diagnose(kraftsim: Path, recording: Json, copy: Path) -> Json:
             (copy / "diagnose.json").write_text(done.stdout)
             report: Json = json.loads(done.stdout)
             return report
+        refused = re.search(r"the configuration cannot be used.*\bat:\s+(\d+)\.properties", done.stderr, re.DOTALL)
+        if done.returncode == 2 and refused and recording["plain"]["nodes"].get(refused[1]) == "exited":
+            raise RefusedError
         asked = re.search(r"--unformatted (\d+)", done.stderr)
         if not asked or asked[1] in arguments:
             raise NoVerdictError(f"exit status {done.returncode}: {' '.join(done.stderr.split())[:400]}")
@@ -105,6 +112,8 @@ def examine(incident: Incident, recording: Json, args: Namespace, work: Path) ->
     archive = args.out / name_of(incident.seed) / ARCHIVE
     try:
         report = diagnose(args.kraftsim, recording, runs.unpack(archive, work / "given"))
+    except RefusedError:
+        return Judgement(True, judge.REFUSED, explained=["configuration" in one.causes for one in incident.mistakes])
     except NoVerdictError as error:
         return Judgement(judge.is_broken(recording), failures=[(judge.NO_VERDICT, str(error))], explained=[False] * len(incident.mistakes))
     if not args.verdicts_only:

@@ -116,7 +116,7 @@ class Operator:
             " --no-initial-controllers": ["other-directory-id", "started-too-early", *self.for_majority(nodes, "no-voter-known")],
             " --standalone": ["other-directory-id", "other-voters"],
         }
-        causes = self.for_controllers(nodes, "logs-apart", "empty-log"), self.for_brokers(nodes, "replica-behind")
+        causes = self.for_controllers(nodes, "logs-apart", "empty-log"), self.for_brokers(nodes, "replica-behind", "other-directory-id")
         return mistake("reformatted", steps, of_voters.get(option, []), *causes)
 
     def reformatted_with_new_id(self) -> Mistake:

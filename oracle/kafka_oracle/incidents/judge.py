@@ -9,6 +9,7 @@ Json = dict[str, Any]
 
 FALSELY_GREEN, LOSES_MORE = "falsely green", "loses more than the verdict said"
 COMMAND_FAILED, UNHEALTHY, NO_VERDICT = "a pasted command failed", "unhealthy after the procedure", "no verdict"
+REFUSED = "configuration refused"
 FAILURES = (FALSELY_GREEN, LOSES_MORE, COMMAND_FAILED, UNHEALTHY, NO_VERDICT)
 # The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
 ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
@@ -141,6 +142,7 @@ def summary(judgements: list[Judgement]) -> tuple[list[str], bool]:
     lines += [
         f"cause found: {explained} of {len(broken)} broken incidents{'' if has_enough_causes else ', which is less than four fifths'}"
         f" ({sum(mistakes)} of their {len(mistakes)} mistakes)",
+        f"no verdict, because Kafka refuses a configuration too: {sum(one.status == REFUSED for one in judgements)}",
         f"no procedure offered: {sum(one.procedure == 'none' for one in broken)} of {len(broken)} broken incidents",
         f"procedures run: {procedures.count('run')}, not run: {procedures.count('not run')}",
     ]
