@@ -12,7 +12,8 @@ use tempfile::TempDir;
 
 /// The path of the log directory on every host.
 const ON_HOST: &str = "var/lib/kafka/data";
-const ACTIVE: &str = "a controller is active at the end in each of 2 timings, and nothing is lost";
+const ACTIVE: &str =
+    "a controller is active at the end in each of 2 timings, and the metadata is kept";
 
 /// The directory of a real controller in the repository.
 fn data_of(node: u32) -> String {
@@ -49,7 +50,14 @@ fn rehearse(configs: &[String], data: &[String]) -> Answer {
 }
 
 fn assert_active(answer: &Answer) {
-    assert!(answer.out.starts_with(ACTIVE), "{answer:?}");
+    assert!(
+        answer
+            .out
+            .lines()
+            .next()
+            .is_some_and(|line| line.contains(ACTIVE)),
+        "{answer:?}"
+    );
     assert_eq!(answer.code, 0, "{answer:?}");
 }
 

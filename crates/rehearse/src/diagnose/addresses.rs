@@ -98,9 +98,11 @@ enum Fit {
 fn fit(config: &NodeConfig, address: &Address) -> Fit {
     let mut listeners = config.server().controller_listeners();
     let listener = listeners.find(|listener| listener.port == i32::from(address.port));
-    // The simulation itself shows what a wrong port does.
-    let Some(listener) = listener.filter(|_| !has_address(config, address)) else {
-        return Fit::Own;
+    let listener = match listener {
+        // An advertised port needs a forwarding. The simulation itself shows what any other wrong port does.
+        None if config.reached_at(address) != Reach::No => return Fit::Assumed,
+        Some(listener) if !has_address(config, address) => listener,
+        _ => return Fit::Own,
     };
     let bound = listener
         .host

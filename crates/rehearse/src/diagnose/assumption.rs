@@ -10,7 +10,7 @@ use releases::Release;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Assumption {
-    /// Each of these addresses reaches its voter, although the voter's configuration does not have it.
+    /// Each of these addresses reaches its voter, although the voter's listener has another.
     #[non_exhaustive]
     VoterAddresses {
         addresses: Vec<(NodeId, String)>,
@@ -84,7 +84,7 @@ impl fmt::Display for Assumption {
                 };
                 write!(
                     f,
-                    "the nodes reach {}, which their configurations do not have{otherwise}",
+                    "the nodes reach {}, although the listeners have other addresses{otherwise}",
                     each.join(", ")
                 )
             }

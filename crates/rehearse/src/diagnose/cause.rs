@@ -85,7 +85,7 @@ const TEXTS: [(&str, &str); 23] = [
     ),
     (
         "other-directory-id",
-        "the voters record names another directory id than meta.properties",
+        "the voters or a registration name another directory id than meta.properties",
     ),
     (
         "other-address",

@@ -16,7 +16,7 @@ use records::NodeId;
 
 pub(crate) use self::elections::Stage;
 pub use self::partitions::Segments;
-pub(crate) use self::partitions::{Metadata, Partitions, Placement};
+pub(crate) use self::partitions::{Metadata, Partitions, Placement, has_new_disks};
 pub(crate) use self::replication::Replication;
 
 /// The comparison of each partition's leader with the given replicas.

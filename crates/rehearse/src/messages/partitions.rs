@@ -37,6 +37,8 @@ pub(crate) struct Partitions {
     pub(super) without_brokers: usize,
     /// Brokers of which only the metadata was copied.
     pub(crate) not_copied: BTreeSet<NodeId>,
+    /// The given node that has the disk of a broker, if its configuration has another `node.id`.
+    misplaced: BTreeMap<NodeId, NodeId>,
     is_live: bool,
 }
 
@@ -172,6 +174,10 @@ impl Partitions {
         Partitions {
             not_copied: not_copied.map(|node| node.config.node_id()).collect(),
             all: by_name.into_values().collect(),
+            misplaced: dirs
+                .iter()
+                .filter_map(|(node, _)| Some((other_owner(node)?, node.config.node_id())))
+                .collect(),
             ..Partitions::default()
         }
     }
@@ -223,7 +229,17 @@ impl Partitions {
             return Origin::Empty;
         }
         let Some((node, dirs)) = placement.brokers.get(&broker) else {
-            return Origin::Unknown;
+            let disk = self
+                .misplaced
+                .get(&broker)
+                .filter(|node| !self.not_copied.contains(node));
+            let is_gone =
+                disk.is_some_and(|node| partition.traces.iter().all(|trace| trace.node != *node));
+            return if is_gone {
+                Origin::Empty
+            } else {
+                Origin::Unknown
+            };
         };
         let is_loaded = |trace: &Trace| {
             let is_repaired = || {
@@ -278,8 +294,19 @@ impl Partitions {
     }
 }
 
+fn other_owner(node: &PlannedNode) -> Option<NodeId> {
+    let file = path::join(
+        node.config.server().log_dirs.first()?,
+        meta_properties::FILE_NAME,
+    );
+    let owner = MetaProperties::parse(&file, &node.disk.look(&file)?)
+        .ok()?
+        .node_id?;
+    (owner != node.config.node_id()).then_some(owner)
+}
+
 /// Whether none of the node's log directories is one that its broker has registered.
-fn has_new_disks(node: &PlannedNode, registered: &BTreeMap<NodeId, Vec<Uuid>>) -> bool {
+pub(crate) fn has_new_disks(node: &PlannedNode, registered: &BTreeMap<NodeId, Vec<Uuid>>) -> bool {
     let known = registered
         .get(&node.config.node_id())
         .map_or(&[][..], Vec::as_slice);

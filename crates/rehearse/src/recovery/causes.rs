@@ -7,6 +7,7 @@ use records::NodeId;
 
 use super::search::{findings_of, is_healthy};
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
+use crate::messages::{Placement, has_new_disks};
 use crate::verdict::{Inputs, ProblemKind, Status, Verdict};
 use crate::words::first_of;
 
@@ -22,7 +23,7 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
         ))
     });
     let mut found: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
-    found.extend(empty_disks(inputs));
+    found.extend(new_disks(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
     found.extend(findings_of(verdict.timings).cloned());
     let before = diagnose::before_start(plan, inventory);
     let logs_agree = before.is_empty() && inventory.differences().is_empty();
@@ -57,22 +58,18 @@ pub(super) fn shown(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Ve
     shown
 }
 
-fn empty_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
-    let nodes = inputs.plans[0]
-        .nodes
-        .iter()
-        .filter(|_| !inputs.inventory.is_new_cluster());
-    let empty = nodes.filter(|node| {
-        node.disk
-            .files_in("")
-            .all(|file| disk::path::file_name(file.name).starts_with('.'))
-    });
-    empty.map(|node| {
-        Finding::of(
-            Cause::NotFormatted,
-            node.config.node_id(),
-            "has only empty directories: its disk is new, or not mounted",
-        )
+/// The nodes whose directories are empty, and the brokers whose directories were formatted again.
+fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
+    let (plan, inventory) = (&inputs.plans[0], &inputs.inventory);
+    let empty_brokers = inventory.partitions.empty_brokers(&Placement::of(plan));
+    plan.nodes.iter().filter(|_| !inventory.is_new_cluster()).filter_map(move |node| {
+        let id = node.config.node_id();
+        if node.disk.files_in("").all(|file| disk::path::file_name(file.name).starts_with('.')) {
+            return Some(Finding::of(Cause::NotFormatted, id, "has only empty directories: its disk is new, or not mounted"));
+        }
+        let fact = "has no partition, and another directory.id than its broker has registered: its disk was formatted again";
+        let is_formatted = empty_brokers.contains(&id) && has_new_disks(node, &inventory.registered_directories);
+        is_formatted.then(|| Finding::of(Cause::OtherDirectoryId, id, fact).ways([RecoveryProcedure::default()]))
     })
 }
 

@@ -91,24 +91,32 @@ impl Schedule {
         Some(schedule)
     }
 
+    /// Whether some replica must be kept from leading.
+    pub(super) fn has_stages(&self) -> bool {
+        !self.stages.is_empty()
+    }
+
     /// The elections and the order of the brokers, in words.
     pub(super) fn elections(&self) -> Option<String> {
         let count: usize = self.stages.iter().map(|stage| stage.elect.len()).sum();
-        let held = self.held(0);
-        let elect = (count > 0).then(|| {
-            format!(
-                "elect the best replicas of {}",
-                counted(count as u64, "partition")
-            )
-        });
-        let start =
-            (!held.is_empty()).then(|| format!("start {} after the others", named_brokers(&held)));
-        match (elect, start) {
-            (Some(elect), Some(_)) => {
-                Some(format!("{elect} before starting {}", named_brokers(&held)))
+        let (partitions, held) = (counted(count as u64, "partition"), self.held(0));
+        Some(match (count, held.is_empty()) {
+            (0, true)
+                if self
+                    .steps
+                    .iter()
+                    .any(|step| matches!(step, ProcedureStep::Elect(_))) =>
+            {
+                "elect leaders for the partitions that begin empty".to_owned()
             }
-            (elect, start) => elect.or(start),
-        }
+            (0, true) => return None,
+            (0, false) => format!("start {} after the others", named_brokers(&held)),
+            (_, true) => format!("elect the best replicas of {partitions}"),
+            (_, false) => format!(
+                "elect the best replicas of {partitions} before starting {}",
+                named_brokers(&held)
+            ),
+        })
     }
 
     /// The brokers of the stages after this one.

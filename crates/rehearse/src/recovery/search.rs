@@ -181,7 +181,10 @@ impl Search<'_> {
         let (before, after) = (cost(self.now), cost(&remedy.trial));
         // A cluster that has a leader is not helped by losing more.
         let is_worse = self.now.always_leads() && self.now.without_version == 0 && after > before;
-        let helps = !self.works_now || after < before || !remedy.trial.has_losses();
+        let helps = !self.works_now
+            || remedy.trial.offline < self.now.offline
+            || after < before
+            || !remedy.trial.has_losses();
         // If a log has everything, a procedure that keeps it exists, even if none was found.
         let is_needless = !remedy.trial.losses.is_empty() && self.inputs.inventory.has_whole_log();
         (helps && !is_worse && !is_needless).then_some(remedy)
@@ -294,7 +297,7 @@ impl Search<'_> {
     ) -> Vec<ProcedureStep> {
         let (touched, plan) = (schedule.touched(self.plan()), self.plan());
         let all = || plan.nodes.iter().map(|node| node.config.node_id());
-        let is_safe = is_harmless(trial) && schedule.elections().is_none();
+        let is_safe = is_harmless(trial) && !schedule.has_stages();
         let others: Vec<NodeId> = all().filter(|id| !touched.contains(id)).collect();
         let may_run = |timings: Timings| is_healthy(&timings) && is_harmless(&Trial::of(&timings));
         let is_partial = is_safe

@@ -49,7 +49,11 @@ pub struct EarlyExit {
 impl EarlyExit {
     /// That of a start script, until `is_container` is set.
     pub fn new(cause: Cause, text: String) -> Self {
-        EarlyExit { cause, text, is_container: false }
+        EarlyExit {
+            cause,
+            text,
+            is_container: false,
+        }
     }
 }
 

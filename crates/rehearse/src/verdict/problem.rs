@@ -254,12 +254,18 @@ fn partitions_lost(losses: &BTreeSet<MessageLoss>) -> String {
 fn without_volume(node: NodeId, step: usize) -> String {
     match step {
         0 => format!("node {node} keeps its data only as long as its container"),
-        _ => format!("LOSS: step {step} replaces the container of node {node}, and its data with it"),
+        _ => {
+            format!("LOSS: step {step} replaces the container of node {node}, and its data with it")
+        }
     }
 }
 
 fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
-    let who = if exit.is_container { "container" } else { "start script" };
+    let who = if exit.is_container {
+        "container"
+    } else {
+        "start script"
+    };
     format!("the {who} of node {node} exits before Kafka starts")
 }
 

@@ -93,18 +93,27 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
         .findings
         .iter()
         .any(|one| one.cause == Cause::DamagedFile);
-    let problems = diagnosis.verdict.problems.iter();
-    let lines = problems.flat_map(|problem| match &problem.kind {
-        ProblemKind::Fault(_) | ProblemKind::Irregularity(_) | ProblemKind::EntryPoint(..) => {
-            Vec::new()
-        }
-        ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if is_explained => Vec::new(),
-        ProblemKind::Violation(violation) => vec![line(Tone::Bad, visible(&violation.what))],
-        ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
-            Vec::new()
-        }
-        _ => lines_of(problem).collect(),
+    let mut problems: Vec<_> = diagnosis.verdict.problems.iter().collect();
+    // The runs differ in which partitions are unavailable, and one list is enough.
+    problems.dedup_by(|a, b| {
+        matches!(
+            (&a.kind, &b.kind),
+            (ProblemKind::Partitions(_), ProblemKind::Partitions(_))
+        )
     });
+    let lines = problems
+        .into_iter()
+        .flat_map(|problem| match &problem.kind {
+            ProblemKind::Fault(_) | ProblemKind::Irregularity(_) | ProblemKind::EntryPoint(..) => {
+                Vec::new()
+            }
+            ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if is_explained => Vec::new(),
+            ProblemKind::Violation(violation) => vec![line(Tone::Bad, visible(&violation.what))],
+            ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
+                Vec::new()
+            }
+            _ => lines_of(problem).collect(),
+        });
     lines.collect()
 }
 

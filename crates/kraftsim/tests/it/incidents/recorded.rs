@@ -57,14 +57,16 @@ fn is_serving(run: &Value) -> bool {
         .all(|state| state == "serving")
 }
 
-/// What the commands do.
-fn effects(procedure: &Value) -> Vec<[Value; 6]> {
+/// What the commands do, without the tag in the names of their files.
+fn effects(procedure: &Value) -> String {
     let commands = list(&procedure["commands"]).iter();
-    commands
-        .map(|one| {
-            ["node", "action", "shell", "release", "until", "nodes"].map(|key| one[key].clone())
-        })
-        .collect()
+    let effects = commands
+        .map(|one| ["node", "action", "shell", "release", "until", "nodes"].map(|key| &one[key]));
+    let text = json!(effects.collect::<Vec<_>>()).to_string();
+    let tag = ["backup-", "elect-"]
+        .iter()
+        .find_map(|name| Some(&text.split_once(name)?.1[..8]));
+    tag.map_or(text.clone(), |tag| text.replace(tag, "TAG"))
 }
 
 /// Returns, for an incident that has harmed the real cluster, whether a cause of one of its mistakes was found.
@@ -82,7 +84,22 @@ fn check(name: &str) -> Option<bool> {
         format!("diagnose --seeds 32 --jobs 1 {}", arguments.join(" ")),
     );
     let (plain, gone) = (&recording["plain"], &recording["held"]["gone"]);
-    let document = incident.json(&line);
+    let output = incident.run(&format!("{line} --json"));
+    if output.status.code() == Some(2) {
+        let (error, nodes) = (
+            String::from_utf8(output.stderr).unwrap(),
+            plain["nodes"].as_object().unwrap(),
+        );
+        assert!(
+            nodes
+                .iter()
+                .any(|(id, state)| state == "exited"
+                    && error.contains(&format!(" {id}.properties:"))),
+            "{name}: {error}"
+        );
+        return Some(list(&recording["causes"]).contains(&json!("configuration")));
+    }
+    let document: Value = serde_json::from_slice(&output.stdout).unwrap();
     let verdict = &document["verdict"];
     let nothing = json!({ "missing": [], "messages": { "losses": [] } });
     let is_lossless = |run: &Value| unnamed(run, gone, &nothing).is_empty();

@@ -67,11 +67,19 @@ fn the_documented_commands_collect_what_is_needed() {
         let members = case.expect(
             &format!("tar -tf {archive}"),
             0,
-            &["orders-0/partition.metadata", "orders-0/leader-epoch-checkpoint", "replication-offset-checkpoint", "quorum-state"],
+            &[
+                "orders-0/partition.metadata",
+                "orders-0/leader-epoch-checkpoint",
+                "replication-offset-checkpoint",
+                "quorum-state",
+            ],
         );
         assert!(!members.contains("orders-0/0"), "{members}");
         let (collected, whole) = (report(archive), report("data-1"));
-        assert_eq!(collected["outcomes"][0]["phases"], whole["outcomes"][0]["phases"]);
+        assert_eq!(
+            collected["outcomes"][0]["phases"],
+            whole["outcomes"][0]["phases"]
+        );
         let states = [collected, whole].map(|one| one["verdict"]["messages"]["state"].clone());
         assert_eq!(states, ["unchecked", "kept"]);
     }
