@@ -72,9 +72,9 @@ behaviours! {
     }
     /// Whether tiered storage works with several log directories.
     TieredLogDirs {
-        /// The configuration is refused.
+        /// One. A configuration with several is refused.
         One,
-        /// It does.
+        /// Several.
         Several,
     }
 }

@@ -49,7 +49,7 @@ behaviours! {
         /// It does. `zookeeper.metadata.migration.enable` and the state record decide about refusals, log messages
         /// and the pre-migration mode.
         Supported,
-        /// Migrations do not exist any more.
+        /// It does not: migrations do not exist any more.
         Gone,
     }
     /// Whether an activation writes `min.insync.replicas` for the whole cluster.
@@ -118,10 +118,10 @@ rules! {
         /// Does an activation write the state of the ZooKeeper migration?
         zk_state_record: ZkStateRecord = InTransaction, since V4_0 Never;
             "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
-        /// Are ZooKeeper migrations supported?
+        /// Does an activation check and report the ZooKeeper migration?
         zk_migration: ZkMigration = Supported, since V4_0 Gone;
             "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
-        /// Does an activation write min.insync.replicas?
+        /// When does an activation write min.insync.replicas?
         elr_config_record: ElrConfigRecord = Never, since V4_0 WhenElrEnabled;
             "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
         /// What is the effect of a feature record for kraft.version?

@@ -30,7 +30,7 @@ behaviours! {
     FetchSnapshotLimit {
         /// All of them.
         Unlimited,
-        /// As many as [`FetchLimit`] says.
+        /// As many as the rule `raft.fetch_limit` says.
         Limited,
     }
     /// Whether a controller can add itself to the voters.
@@ -321,7 +321,7 @@ behaviours! {
 rules! {
     /// Rules of raft.
     RaftRules, "raft" {
-        /// Does a replica ask for pre-votes?
+        /// What does a replica do first when it stands for election?
         pre_vote: PreVote = Absent, since V4_0 Asked;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// How does the only voter become leader?
@@ -361,7 +361,7 @@ rules! {
             since V4_2 AutoJoin,
             since V4_4 CheckedIdentity;
             "clients/src/main/resources/common/message";
-        /// What does a candidate do if it cannot win?
+        /// What does a candidate do after a rejection by a majority, or after an election timeout?
         election_loss: ElectionLoss = BacksOff,
             since V4_0 BacksOffAfterRejection,
             since V4_1 WaitsForTimeout;
@@ -399,7 +399,7 @@ rules! {
         /// Where does a replica continue to look for voters after its log was truncated?
         voters_after_truncation: VotersAfterTruncation = ReadFromTheCut;
             "raft/src/main/java/org/apache/kafka/raft/internals/KRaftControlRecordStateMachine.java";
-        /// Which old voter set does a replica remember after it created a checkpoint?
+        /// Which old voters does a replica remember after it created a checkpoint?
         voters_after_checkpoint: VotersAfterCheckpoint = LastInCheckpoint;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// In which order are the granting voters written to the log?
@@ -411,16 +411,16 @@ rules! {
         /// From which fields is the hash of a node computed?
         node_hash: NodeHash = AddressAndId, since V4_0 WithFencing;
             "clients/src/main/java/org/apache/kafka/common/Node.java";
-        /// Does a replica use the leader's address in a response to `UPDATE_RAFT_VOTER`?
+        /// When does a replica use the leader's address in a response to `UPDATE_RAFT_VOTER`?
         update_voter_leader_address: UpdateVoterLeaderAddress = WhenAbsent, since V4_1 WhenPresent;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does a replica check the error in a response to `FETCH_SNAPSHOT`?
+        /// What is the effect of an error in a response to `FETCH_SNAPSHOT`?
         fetch_snapshot_error: FetchSnapshotError = Overlooked, since V4_1 Checked;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// What does an observer do after a fetch timeout?
         observer_fetch_timeout: ObserverFetchTimeout = NoChange;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Can the log contain voter sets?
+        /// What does a replica do with voter sets in the log?
         voter_records: VoterRecords = Unsupported, since V3_9 Followed;
             "3.7:raft/src/main/java/org/apache/kafka/raft/internals/RecordsIterator.java";
         /// In which order is a request sent to several voters?
@@ -438,10 +438,10 @@ rules! {
         /// When does a leader append its batches?
         batch_drain: BatchDrain = AfterLinger, since V3_9 WhenComplete;
             "3.8:raft/src/main/java/org/apache/kafka/raft/internals/BatchAccumulator.java";
-        /// Can a listener append no records?
+        /// What happens if a listener appends no records?
         empty_append: EmptyAppend = Accepted, since V3_9 Refused;
             "3.9:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does appending no records to a snapshot take a buffer?
+        /// What happens if no records are appended to a snapshot?
         empty_snapshot_append: EmptySnapshotAppend = Ignored, since V3_9 TakesBuffer;
             "3.8:raft/src/main/java/org/apache/kafka/snapshot/RecordsSnapshotWriter.java";
         /// How long does a follower wait if it is not named as a successor?

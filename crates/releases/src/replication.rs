@@ -157,7 +157,7 @@ rules! {
         /// What happens to the partitions of a broker that returns as a new process?
         new_incarnation: NewIncarnation = UncleanWithElrRecords, since V4_0 ByShutdown;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
-        /// Do partitions have eligible leader replicas?
+        /// When do partitions have eligible leader replicas?
         eligible_leaders: EligibleLeaders = Never, since V4_0 ByFeature;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
         /// What happens to eligible leader replicas when a replica is assigned to a log directory?
@@ -172,7 +172,7 @@ rules! {
         /// When is a reassignment complete?
         reassignment_end: ReassignmentEnd = OnlyAddedInSync, since V3_8 AllInSync, since V4_3 AddedInSync;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionReassignmentReplicas.java";
-        /// Can a configuration value be very long?
+        /// What happens to very long configuration values?
         long_config_values: LongConfigValues = Accepted, since V4_1 Refused;
             "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
         /// Which nodes can have their own configuration?
