@@ -6,7 +6,8 @@ use kraftsim::upgrade::{CRASH_POINTS, Path, PathError, run};
 use kraftsim::{NodeId, Release};
 
 pub fn main() -> Result<(), PathError> {
-    for (seed, point) in (1..).zip(CRASH_POINTS) {
+    // The first point is the creation of a segment, which a roll does not need.
+    for (seed, point) in (2..).zip(CRASH_POINTS.into_iter().skip(1)) {
         let path = Path::builder(Release::V3_9_2)
             .roll(Release::V4_4_0)
             .with_crash(NodeId(2), point)
@@ -14,6 +15,7 @@ pub fn main() -> Result<(), PathError> {
             .build()?;
         let outcome = run(&path, seed);
         assert!(outcome.is_as_asked(), "{outcome}");
+        assert!(outcome.unfired_faults().is_empty(), "{outcome}");
         println!("{}: {}", outcome.ending.name(), outcome.path);
     }
     Ok(())

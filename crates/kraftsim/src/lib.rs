@@ -4,7 +4,8 @@
 //!
 //! * [`Cluster`]: controllers that are formatted, started, killed, rolled to other releases and asked, while simulated time passes.
 //! * [`upgrade::Path`]: a whole upgrade as a value. [`upgrade`] draws such paths and judges how they end: ten lines make a property.
-//! * [`Invariants`]: what must hold after every event; an [`Invariant`] of your own is added with [`Cluster::must_hold`].
+//! * [`Invariants`]: what must hold after every event; an [`Invariant`] of your own is added with [`Cluster::must_hold`]
+//!   or [`upgrade::run_with_invariants`], and finds the types of records in [`metadata`].
 //! * [`Scenario`]: a text file that says what happens and carries its own expected output; [`play`] runs one.
 //! * [`Release`]: what runs. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
 //!
@@ -26,6 +27,7 @@
 //! * `proptest` (on as well): the strategies of [`upgrade`].
 
 mod cluster;
+pub mod metadata;
 mod scenario;
 pub mod upgrade;
 
@@ -36,7 +38,8 @@ pub use upgrade::Path;
 pub use records::NodeId;
 pub use releases::{Release, Rules};
 pub use simulator::invariants::{
-    Breach, Invariant, Invariants, Observation, Observed, Symptom, Violation, logs::Logs,
+    Breach, Invariant, Invariants, Observation, Observed, OwnInvariant, Symptom, Violation,
+    logs::Logs,
 };
 pub use simulator::observer::{EventData, ResponseCode};
 pub use simulator::run::action::QuorumKind;

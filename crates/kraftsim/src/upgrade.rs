@@ -20,17 +20,17 @@ mod strategy;
 #[cfg(feature = "proptest")]
 pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
 
-pub use simulator::rehearse::Step;
+pub use simulator::rehearse::{PhaseFault, Step};
 pub use simulator::run::Quirks;
 pub use simulator::upgrade::{
     Beyond, BrokerPath, CRASH_POINTS, Checkpoints, Ending, Leg, Outcome, Path, PathBuilder,
-    PathError, Scope, Standing, Start, Topology, run, run_with,
+    PathError, Scope, Standing, Start, Topology, run, run_with, run_with_invariants,
 };
 
 /// Writes the run as a scenario with its output into `file`, and says what went wrong. While a path is shrunk each shorter one
 /// that fails replaces the one before it.
 ///
-/// `kraftsim run` repeats the file, and fails only if the run has a violation.
+/// `kraftsim run` repeats the file, and fails only if the run violates a built-in invariant.
 pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     let text = outcome.scenario().to_string();
     let blessed = crate::play(&text)

@@ -14,7 +14,7 @@ use super::messages::{Placement, Replication};
 use super::outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,
 };
-use super::plan::{LookBack, Plan};
+use super::plan::{LookBack, PhaseFault, Plan};
 use super::rollback::{Went, ways_back};
 use super::tools;
 use engine::observer;
@@ -149,7 +149,9 @@ fn phase(
         quiet = journey.settle();
     }
     let mut outcome = looked_at(journey, &before, quiet);
-    outcome.troubled = troubled;
+    // A new disk has no armed crash either, although none has happened.
+    let is_crash = matches!(trouble, Some(PhaseFault::Crash(..)));
+    outcome.troubled = troubled && (!is_crash || crashed_at_disk(journey, &before));
     let (brokers, old_brokers) = journey.brokers.end_phase(&journey.cluster.run);
     outcome.audit = Audit {
         brokers,
@@ -164,6 +166,15 @@ fn phase(
         outcome.tools = tools::outputs(journey);
     }
     outcome
+}
+
+/// Whether a process has crashed at a disk operation in this phase.
+fn crashed_at_disk(journey: &Journey<'_>, before: &Before) -> bool {
+    let crashed = Down::Ended(node::Ended::CrashedAtDisk).to_string();
+    let mut entries = journey.run().observer().journal()[before.journal..].iter();
+    entries.any(|entry| {
+        matches!(&entry.what, JournalEvent::Ended(why) | JournalEvent::Refused(why) if *why == crashed)
+    })
 }
 
 /// Removes the directory id behind the id of a replica, such as `2@…`: it is random, and different in each run.

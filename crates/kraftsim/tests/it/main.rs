@@ -10,4 +10,5 @@ mod examples;
 mod incidents;
 mod inputs;
 mod live_nodes;
+mod own_paths;
 mod terminal_and_signals;

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use engine::run::Quirks;
+use invariants::OwnInvariant;
 use records::NodeId;
 use search::cluster::FIRST_BROKER;
 
@@ -27,7 +28,17 @@ impl BrokerPath {
 
     /// Runs it like [`run_with`](super::run_with). It ends as asked only if every broker is unfenced and every ISR is full.
     pub fn run(&self, seed: u64, quirks: &Quirks) -> Outcome {
-        run_in(&self.whole(), self.topology, seed, quirks)
+        self.run_with_invariants(seed, quirks, &[])
+    }
+
+    /// Runs it like [`run_with_invariants`](super::run_with_invariants).
+    pub fn run_with_invariants(
+        &self,
+        seed: u64,
+        quirks: &Quirks,
+        invariants: &[&dyn OwnInvariant],
+    ) -> Outcome {
+        run_in(&self.whole(), self.topology, seed, quirks, invariants)
     }
 
     /// The path with a topic, a roll of the brokers beside each roll, and the brokers in each restart.

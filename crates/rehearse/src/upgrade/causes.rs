@@ -127,7 +127,7 @@ impl Outcome {
         })?;
         let mut path = self.path.clone();
         path.legs.truncate(leg);
-        let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks);
+        let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks, &[]);
         let mut causes = before.explained(depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);
         is_independent_of_mutants(self, failure).then_some(causes)
@@ -147,6 +147,10 @@ impl Outcome {
     /// stated, or for known causes. A finding counts if its exit reason or symptom matches, the path does what the finding
     /// needs, and the releases fail in the same way without the added bugs.
     pub fn causes(&self) -> Vec<&'static str> {
+        // The runs that look for a cause lack the caller's invariants, so any change would seem to cure their violation.
+        if self.own_violations().next().is_some() {
+            return Vec::new();
+        }
         self.explained(MAX_DEPTH).unwrap_or_default()
     }
 
@@ -183,7 +187,13 @@ impl Outcome {
         if !self.quirks.with.is_empty() {
             let mut published = self.quirks.clone();
             published.with.clear();
-            let published = run_in(&self.path, self.topology, self.rehearsal.seed, &published);
+            let published = run_in(
+                &self.path,
+                self.topology,
+                self.rehearsal.seed,
+                &published,
+                &[],
+            );
             published
                 .failures()
                 .iter()
@@ -205,7 +215,7 @@ impl Outcome {
         quirks
             .without
             .extend(bugs.iter().map(|id| (*id).to_owned()));
-        run_in(&self.path, self.topology, seed, &quirks)
+        run_in(&self.path, self.topology, seed, &quirks, &[])
     }
 }
 

@@ -3,13 +3,14 @@ use std::fmt;
 use node::ExitReason;
 
 use super::beyond::Beyond;
+use super::own::Own;
 use super::path::Path;
 use super::standing::Standing;
 use super::topology::Topology;
-use crate::{PhaseVerdict, Rehearsal, rehearse_in};
+use crate::{PhaseFault, PhaseVerdict, Rehearsal, rehearse_in};
 use engine::observer::ResponseCode;
 use engine::run::Quirks;
-use invariants::Violation;
+use invariants::{Breach, OwnInvariant, Violation};
 use scenario::document::Scenario;
 
 /// What became of a path under one seed.
@@ -186,10 +187,28 @@ pub fn run(path: &Path, seed: u64) -> Outcome {
 ///
 /// If [`Path::check`] fails, or if a name in `quirks` is not known.
 pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
-    run_in(path, Topology::default(), seed, quirks)
+    run_with_invariants(path, seed, quirks, &[])
 }
 
-pub(super) fn run_in(path: &Path, topology: Topology, seed: u64, quirks: &Quirks) -> Outcome {
+/// Like [`run_with`], and a copy of each of these invariants must hold from the first start on.
+///
+/// A violation of one of them ends the path as [`Ending::Violated`], and has no known [cause](Outcome::causes).
+pub fn run_with_invariants(
+    path: &Path,
+    seed: u64,
+    quirks: &Quirks,
+    invariants: &[&dyn OwnInvariant],
+) -> Outcome {
+    run_in(path, Topology::default(), seed, quirks, invariants)
+}
+
+pub(super) fn run_in(
+    path: &Path,
+    topology: Topology,
+    seed: u64,
+    quirks: &Quirks,
+    invariants: &[&dyn OwnInvariant],
+) -> Outcome {
     if let Err(error) = path.check() {
         panic!("{error}");
     }
@@ -197,7 +216,10 @@ pub(super) fn run_in(path: &Path, topology: Topology, seed: u64, quirks: &Quirks
     if let Err(error) = quirks.rules(path.tool) {
         panic!("{error}");
     }
-    let cluster = path.cluster(topology, seed, quirks);
+    let mut cluster = path.cluster(topology, seed, quirks);
+    for invariant in invariants {
+        cluster.run.add_invariant(Own(invariant.copied()));
+    }
     let rehearsal = rehearse_in(cluster, &path.plan(seed, quirks));
     Outcome {
         path: path.clone(),
@@ -210,7 +232,7 @@ pub(super) fn run_in(path: &Path, topology: Topology, seed: u64, quirks: &Quirks
 }
 
 impl Outcome {
-    /// Whether the cluster is what was asked for.
+    /// Whether the cluster is what was asked for. This does not say that its faults happened: see [`Self::unfired_faults`].
     pub fn is_as_asked(&self) -> bool {
         self.ending == Ending::AsAsked
     }
@@ -220,12 +242,38 @@ impl Outcome {
         &self.rehearsal.violations
     }
 
-    /// The run as a scenario, which has the same events and the same hash.
+    /// The violations of the caller's invariants.
+    pub(super) fn own_violations(&self) -> impl Iterator<Item = &Violation> {
+        let all = self.violations().iter();
+        all.filter(|one| matches!(one.breach, Breach::Own { .. }))
+    }
+
+    /// The faults of the path that did not happen, such as a crash at a disk operation that the node never performed. Each
+    /// comes with the number of its step: 0 is the first start, and 1 the first of [`Path::legs`].
+    pub fn unfired_faults(&self) -> Vec<(usize, &PhaseFault)> {
+        let is_unfired = |(step, _): &(usize, _)| !self.rehearsal.phases[*step].troubled;
+        self.path.faults().filter(is_unfired).collect()
+    }
+
+    fn unfired_lines(&self) -> impl Iterator<Item = String> {
+        self.unfired_faults().into_iter().map(|(step, fault)| {
+            let during = step.checked_sub(1).map_or_else(
+                || "the first start".to_owned(),
+                |leg| format!("step {step} ({})", self.path.legs[leg].step),
+            );
+            format!("did not happen during {during}: {fault}")
+        })
+    }
+
+    /// The run as a scenario, which has the same events and the same hash. Its comment names the faults that did not fire, and
+    /// the violations that it cannot check.
     pub fn scenario(&self) -> Scenario {
-        Scenario::made(
-            &format!("{}{}", self.topology, self.path),
-            &self.rehearsal.script,
-        )
+        let own = self.own_violations().map(|one| {
+            format!("this file does not check an invariant of the program that wrote it: {one}")
+        });
+        let mut comment = vec![format!("{}{}", self.topology, self.path)];
+        comment.extend(self.unfired_lines().chain(own));
+        Scenario::made(&comment.join("\n"), &self.rehearsal.script)
     }
 }
 
@@ -234,6 +282,9 @@ impl fmt::Display for Outcome {
         writeln!(f, "{}: {}{}", self.ending.name(), self.topology, self.path)?;
         for violation in self.violations() {
             writeln!(f, "  {violation}")?;
+        }
+        for line in self.unfired_lines() {
+            writeln!(f, "  {line}")?;
         }
         for phase in &self.rehearsal.phases {
             for (id, node) in &phase.nodes {

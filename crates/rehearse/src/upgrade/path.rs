@@ -1,4 +1,4 @@
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt;
 
 use determinism::Time;
@@ -80,6 +80,14 @@ impl Path {
         exchanged.chain([self.tool, self.start.release]).collect()
     }
 
+    /// The faults, each with the number of its phase.
+    pub(super) fn faults(&self) -> impl Iterator<Item = (usize, &PhaseFault)> {
+        let of_legs = self.legs.iter().map(|leg| &leg.trouble);
+        let all = std::iter::once(&self.start.trouble).chain(of_legs);
+        all.enumerate()
+            .filter_map(|(at, fault)| Some((at, fault.as_ref()?)))
+    }
+
     pub(super) fn plan(&self, seed: u64, quirks: &Quirks) -> Plan {
         let mut plan = Plan::new(Vec::new());
         plan.seed = seed;
@@ -87,12 +95,8 @@ impl Path {
         plan.phase_limit = PHASE_LIMIT;
         plan.attempts = ATTEMPTS;
         plan.steps = self.legs.iter().map(|leg| leg.step.clone()).collect();
-        let troubles = std::iter::once(&self.start.trouble);
-        let troubles = troubles.chain(self.legs.iter().map(|leg| &leg.trouble));
-        let troubles = troubles.enumerate();
-        plan.troubles = troubles
-            .filter_map(|(at, trouble)| Some((at, trouble.clone()?)))
-            .collect::<BTreeMap<_, _>>();
+        let faults = self.faults().map(|(at, fault)| (at, fault.clone()));
+        plan.troubles = faults.collect();
         plan
     }
 

@@ -1,0 +1,23 @@
+//! The batches, records and images that an [`Invariant`](crate::Invariant) finds in an [`Observed`](crate::Observed) and in the
+//! [`Logs`](crate::Logs).
+//!
+//! [`CommittedBatch::metadata`] has the records of a committed batch, and [`records`](fn@records) decodes any other batch. The
+//! records have the names of Kafka's schemas.
+
+pub use ::records::control::VotersRecord;
+pub use ::records::metadata::{
+    AbortTransactionRecord, AccessControlEntryRecord, BeginTransactionRecord, BrokerEndpoint,
+    BrokerFeature, BrokerRegistrationChangeRecord, ClearElrRecord, ClientQuotaRecord, ConfigRecord,
+    ControllerEndpoint, ControllerFeature, DelegationTokenRecord, EndTransactionRecord, EntityData,
+    FeatureLevelRecord, FenceBrokerRecord, MetadataRecord, NoOpRecord, PartitionChangeRecord,
+    PartitionRecord, ProducerIdsRecord, RecordKind, RegisterBrokerRecord, RegisterControllerRecord,
+    RemoveAccessControlEntryRecord, RemoveDelegationTokenRecord, RemoveTopicRecord,
+    RemoveUserScramCredentialRecord, TopicRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
+    UnregisterControllerRecord, UserScramCredentialRecord, VersionedRecord, ZkMigrationStateRecord,
+};
+pub use ::records::{OffsetAndEpoch, ReplicaKey, Uuid};
+pub use image::MetadataImage;
+pub use raft_log::batch::Batch;
+pub use simulator::invariants::logs::ReplicaLog;
+pub use simulator::invariants::observation::{KnownUpTo, ObservedActivation};
+pub use simulator::invariants::{CommittedBatch, records};
