@@ -1,11 +1,13 @@
 //! The events that led to a violation, out of all events of a run.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use determinism::Time;
 use records::NodeId;
 
-use engine::observer::{JournalEntry, JournalEvent, Weight};
+use super::may_go::{ends_fault, is_fault};
+use engine::observer::{EventData, JournalEntry, JournalEvent, Weight};
+use scenario::{Command, parse_command};
 use world::TraceEvent;
 
 /// For each node, the position of its last change in the journal.
@@ -24,6 +26,9 @@ struct Message {
 /// of messages leads from them to the violation. The triggering event is always there: what the node did at that moment, the last
 /// message that it received, and the last change of its role and of that message's sender. The journal must contain messages
 /// ([`Detail`](world::Detail)); otherwise only events of the node that violated the invariant are found.
+///
+/// A fault acts through the messages that it prevents, so it needs no such chain: every earlier exit of a process is there, every
+/// command that causes or ends a fault, if the journal has commands, and the first loss on each link of a node that had an influence.
 pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
     let Some(violation) = journal.iter().position(is_violation) else {
@@ -56,10 +61,35 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
             cause.push(at);
         }
     }
+    cause.extend(faults(&journal[..violation], &until));
     cause.extend(trigger(&journal[..=violation]));
     cause.sort_unstable();
     cause.dedup();
     cause
+}
+
+/// The positions of the faults. `until` says up to which position each node could influence the violation.
+fn faults(journal: &[JournalEntry], until: &Known) -> Vec<usize> {
+    let mut losing = BTreeSet::new();
+    let mut counts = |at: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
+        (JournalEvent::Saw(TraceEvent::Lost { to, .. }), Some(from)) => {
+            let matters = |node| until.get(node).is_some_and(|until| at <= *until);
+            losing.insert((from, *to)) && (matters(&from) || matters(to))
+        }
+        (JournalEvent::Saw(TraceEvent::Sent { to, .. }), Some(from)) => {
+            losing.remove(&(from, *to));
+            false
+        }
+        // The journal has the commands in the scenario language.
+        (JournalEvent::Acted(command), _) => matches!(
+            parse_command(command),
+            Ok(Command::Action(action)) if is_fault(&action) || ends_fault(&action)
+        ),
+        (JournalEvent::BrokerExited(..), _) => true,
+        _ => matches!(entry.data, EventData::Exit(_)),
+    };
+    let places = 0..journal.len();
+    places.filter(|at| counts(*at, &journal[*at])).collect()
 }
 
 /// The positions of the entries that led directly to the last entry, which is a violation.

@@ -7,7 +7,7 @@
 //!
 //! Reading order: [`Failure`] (what two failing runs have in common), [`shrink`](fn@shrink) (fewer commands), `script` (the
 //! commands, and smaller versions of them), `fewer_nodes` (the commands without one node), `may_go` (the commands that may be
-//! removed), `attribution` and [`Signature`] (which known bug is the cause), [`cause_of_violation`].
+//! removed), [`shrink_expectation`], `attribution` and [`Signature`] (which known bug is the cause), [`cause_of_violation`].
 //!
 //! ```
 //! use scenario::parse;
@@ -27,6 +27,7 @@ mod cause;
 #[doc(hidden)]
 pub mod cluster;
 pub mod exhaust;
+mod expectation;
 pub mod explore;
 mod failure;
 mod fewer_nodes;
@@ -42,6 +43,7 @@ mod tests;
 pub use attribution::{Evidence, Subject, attribute, is_independent_of_mutants};
 pub use cause::cause_of_violation;
 pub use engine::playback::Given;
+pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;
 pub(crate) use known_bugs::known_causes_of_seed;
 pub use known_bugs::{known_bugs, known_causes, triage};

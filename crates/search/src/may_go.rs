@@ -49,7 +49,19 @@ impl MayGo {
     }
 }
 
-fn is_fault(action: &Action) -> bool {
+/// Whether an action takes back a fault that lasts.
+pub(super) fn ends_fault(action: &Action) -> bool {
+    match action {
+        Action::Process(process) => {
+            matches!(process, ProcessAction::Resume(_) | ProcessAction::Disarm(_))
+        }
+        Action::Network(NetworkAction::Resolve { name, to, .. }) => to.as_ref() == Some(name),
+        Action::Network(_) | Action::Machine(_) => !is_fault(action),
+        Action::Disk(_) | Action::Client(_) => false,
+    }
+}
+
+pub(super) fn is_fault(action: &Action) -> bool {
     match action {
         Action::Process(process) => matches!(
             process,

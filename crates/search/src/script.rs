@@ -69,7 +69,7 @@ impl Script {
         named.flatten().map(|id| id.value).collect()
     }
 
-    fn all_nodes(&self) -> Vec<NodeId> {
+    pub(super) fn all_nodes(&self) -> Vec<NodeId> {
         self.nodes(|declaration| match declaration {
             Declaration::Controllers(ids)
             | Declaration::Observers(ids)
@@ -370,7 +370,7 @@ fn write_out(lines: &[ScenarioLine], commands: &mut Vec<Command>) {
     }
 }
 
-fn only_prints_or_judges(command: &Command) -> bool {
+pub(super) fn only_prints_or_judges(command: &Command) -> bool {
     matches!(
         command,
         Command::Declaration(

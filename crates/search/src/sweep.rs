@@ -6,12 +6,14 @@ use std::fmt;
 use determinism::Time;
 use records::NodeId;
 
+use super::expectation::without_time;
 use super::failure::Failure;
+use super::may_go::MayGo;
 use super::script::action_of;
 use super::shrink::files_of;
 use crate::Given;
 use engine::describe::without_numbers;
-use engine::observer::{JournalEntry, JournalEvent};
+use engine::observer::{EventData, JournalEntry, JournalEvent};
 use engine::playback::{Options, ScenarioOutcome, run};
 use scenario::Problem;
 use scenario::action::{
@@ -58,6 +60,8 @@ pub enum SweepEnding {
     Unmet(String),
     /// The scenario cannot go on with this fault.
     Stuck(String),
+    /// The scenario ended before the crashed process started again, so the run neither held nor failed.
+    BeforeRestart,
 }
 
 /// How a run with one fault ended.
@@ -133,6 +137,10 @@ impl<'a> Sweep<'a> {
     pub fn run(&self, point: &SweepPoint) -> SweepRun {
         let scenario = self.with(point);
         match run(&scenario, &Options::default(), &mut files_of(self.given)) {
+            Ok(outcome) if ends_before_restart(point, &outcome) => SweepRun {
+                ending: SweepEnding::BeforeRestart,
+                text: "the scenario ended before the restart".to_owned(),
+            },
             Ok(outcome) => ending(&outcome),
             Err(problem) => SweepRun {
                 ending: SweepEnding::Stuck(without_numbers(&problem.message)),
@@ -180,6 +188,21 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
     points
 }
 
+/// Whether the run says nothing about the recovery from its crash. Safety has to hold even while the node is down.
+fn ends_before_restart(point: &SweepPoint, outcome: &ScenarioOutcome) -> bool {
+    let SweepPoint::Crash { node, at, .. } = point else {
+        return false;
+    };
+    // The scenario itself may have started the node again.
+    let last_change = outcome.journal.iter().rfind(|one| {
+        one.node == Some(*node) && matches!(one.data, EventData::Start(_) | EventData::Exit(_))
+    });
+    let is_liveness = |violation| MayGo::of(&Failure::of(violation)) == MayGo::Faults;
+    outcome.simulated < *at + DOWN
+        && last_change.is_some_and(|one| one.at == *at && one.data == EventData::Exit(None))
+        && outcome.unexpected_violations().all(is_liveness)
+}
+
 fn ending(outcome: &ScenarioOutcome) -> SweepRun {
     if let Some(violation) = outcome.unexpected_violations().next() {
         return SweepRun {
@@ -193,12 +216,17 @@ fn ending(outcome: &ScenarioOutcome) -> SweepRun {
             text: "held".to_owned(),
         };
     };
-    // The simulated time stands at the end of the message.
-    let what = failure.message.rsplit_once(" (after ");
-    let what = what.map_or(failure.message.as_str(), |(what, _)| what);
+    let what = without_time(&failure.message);
     SweepRun {
         ending: SweepEnding::Unmet(without_numbers(what)),
         text: what.to_owned(),
+    }
+}
+
+impl SweepEnding {
+    /// Whether the run shows that the scenario does not survive its fault.
+    pub fn is_failure(&self) -> bool {
+        !matches!(self, SweepEnding::Held | SweepEnding::BeforeRestart)
     }
 }
 

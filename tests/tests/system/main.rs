@@ -10,6 +10,7 @@ mod chance;
 mod command_line;
 mod control_oracle;
 mod crash_points;
+mod debugging;
 mod edges;
 mod every_record;
 mod exhaust;

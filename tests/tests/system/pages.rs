@@ -145,6 +145,7 @@ fn a_sweep_shows_the_first_run_of_each_ending() {
         .as_array()
         .unwrap()
         .iter()
+        .filter(|one| one["held"] == true || one["failed"] == true)
         .map(|one| one["ending"].as_str().unwrap())
         .collect();
     let page = fs::read_to_string(file).unwrap();

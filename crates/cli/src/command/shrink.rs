@@ -6,8 +6,11 @@ use std::time::Instant;
 use clap::Args;
 use engine::describe::{counted, visible};
 use scenario::{Problem, Scenario, versioned, without_secrets};
-use search::{EFFORT, Given, Shrunk, one_by_one, shrink_violation, triage};
-use serde_json::json;
+use search::{
+    EFFORT, FirstOf, Given, Shrunk, ShrunkExpectation, one_by_one, shrink_expectation,
+    shrink_violation, triage,
+};
+use serde_json::{Value, json};
 
 use super::run::{self, report::RunReport, report::cause_words};
 use crate::output_args::{OutputArgs, OutputForm};
@@ -22,10 +25,10 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use terminal::{progress_bar, until_interrupted};
 
 const AFTER_HELP: &str = "\
-The first violation that no known bug explains stays, or else the first one: the same invariant, broken in the same way. Whatever is not needed \
-for it goes: commands, nodes, settings, the seed. Times become round. The same scenario always becomes the same one, however \
+The first violation that no known bug explains stays, or else the first one: the same invariant, broken in the same way. Without a violation, the first \
+failed expectation stays, and finds the same. Whatever is not needed for it goes: commands, nodes, settings, the seed. Times become round. The same scenario always becomes the same one, however \
 many jobs there are. Ctrl-C ends the search, and the shortest scenario so far is the result.\n\n\
-Exit status: 0 a shorter scenario was found, or there is none; 1 nothing is violated; 2 the scenario cannot be read, or bad \
+Exit status: 0 a shorter scenario was found, or there is none; 1 nothing fails; 2 the scenario cannot be read, or bad \
 usage; 130 interrupted.";
 
 /// How long shorter scenarios are looked for.
@@ -46,7 +49,7 @@ fn events(text: &str) -> Result<u64, String> {
 #[command(after_help = AFTER_HELP)]
 #[command(arg = crate::secrets_arg::flag("Print the scenario with its passwords; the file of --write always has them"))]
 pub struct ShrinkArgs {
-    /// The scenario in which an invariant is violated; or a folder, of which each such scenario becomes a line of a table
+    /// The scenario in which an invariant is violated or an expectation fails; or a folder, of which each such scenario becomes a line of a table
     #[arg(value_name = "FILE")]
     pub scenario: PathBuf,
     /// Write the scenario into a new file instead of printing it
@@ -61,6 +64,55 @@ pub struct ShrinkArgs {
     /// How it is printed.
     #[command(flatten)]
     pub output: OutputArgs,
+}
+
+/// The result for a violation or for a failed expectation, as it is printed.
+struct Shortest {
+    /// The scenario below a comment that names its failure.
+    text: String,
+    /// The last line of the output.
+    verdict: String,
+    invariant: Option<&'static str>,
+    violation: Value,
+    bugs: Vec<&'static str>,
+    expectation: Option<String>,
+    commands_before: usize,
+    commands: usize,
+    runs: u64,
+    is_given: bool,
+}
+
+impl Shortest {
+    fn of_violation(shrunk: &Shrunk, bugs: Vec<&'static str>) -> Self {
+        Shortest {
+            text: commented(shrunk),
+            verdict: format!("{}: {}", shrunk.violation.id, cause_words(&bugs)),
+            invariant: Some(shrunk.violation.id),
+            violation: json!(files::json::attributed(&shrunk.violation, &bugs)),
+            bugs,
+            expectation: None,
+            commands_before: shrunk.commands_before,
+            commands: shrunk.commands,
+            runs: shrunk.runs,
+            is_given: shrunk.is_given,
+        }
+    }
+
+    fn of_expectation(shrunk: &ShrunkExpectation) -> Self {
+        let verdict = visible(&shrunk.failure).into_owned();
+        Shortest {
+            text: format!("# {verdict}.\n{}", shrunk.scenario),
+            verdict,
+            invariant: None,
+            violation: Value::Null,
+            bugs: Vec::new(),
+            expectation: Some(shrunk.failure.clone()),
+            commands_before: shrunk.commands_before,
+            commands: shrunk.commands,
+            runs: shrunk.runs,
+            is_given: shrunk.is_given,
+        }
+    }
 }
 
 /// Runs the command.
@@ -89,14 +141,18 @@ pub(crate) fn run_with(
             return Ok(Exit::BadInput);
         }
     };
-    let Some((shrunk, bugs)) = shrunk else {
-        writeln!(console.err, "{}: no invariant is violated", source.name)?;
+    let Some(shrunk) = shrunk else {
+        writeln!(
+            console.err,
+            "{}: no invariant is violated, and no expectation fails",
+            source.name
+        )?;
         return Ok(Exit::Failed);
     };
     let text = if shrunk.is_given {
         source.text.clone()
     } else {
-        versioned(&report_of(&shrunk, source)?.blessed())
+        versioned(&report_with(&shrunk.text, source)?.blessed())
     };
     let written = match &args.write {
         Some(path) => moved(&text, &source.path, path)
@@ -117,13 +173,14 @@ pub(crate) fn run_with(
         OutputForm::Json => {
             let document = json!({
                 "file": source.name,
-                "violation": files::json::attributed(&shrunk.violation, &bugs),
+                "violation": shrunk.violation,
                 "commands_before": shrunk.commands_before,
                 "commands": shrunk.commands,
                 "runs": shrunk.runs,
                 "is_given": shrunk.is_given,
                 "interrupted": interrupted,
                 "scenario": text,
+                "expectation": shrunk.expectation,
             });
             files::json::print(console, &document)?;
         }
@@ -137,19 +194,14 @@ pub(crate) fn run_with(
                 }
             }
             writeln!(console.err, "{}", summary(&shrunk, interrupted))?;
-            writeln!(
-                console.err,
-                "{}: {}",
-                shrunk.violation.id,
-                cause_words(&bugs)
-            )?;
+            writeln!(console.err, "{}", shrunk.verdict)?;
         }
     }
     written?;
     Ok(Exit::interrupted_if(interrupted))
 }
 
-fn summary(shrunk: &Shrunk, interrupted: bool) -> String {
+fn summary(shrunk: &Shortest, interrupted: bool) -> String {
     let before = counted(shrunk.commands_before as u64, "command");
     let line = if shrunk.is_given {
         format!("nothing shorter was found, so this is the given scenario with its {before}")
@@ -164,7 +216,7 @@ fn summary(shrunk: &Shrunk, interrupted: bool) -> String {
     }
 }
 
-/// Shrinks all scenarios of a folder that violate an invariant, and prints a line for each.
+/// Shrinks all scenarios of a folder that fail, and prints a line for each.
 fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let sources = scenarios::find(std::slice::from_ref(&args.scenario))?;
     let jobs = Jobs::new(args.jobs)?;
@@ -181,21 +233,22 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
         if jobs.interrupted() {
             return Ok(Exit::Interrupted);
         }
-        let Some((shrunk, bugs)) = shrunk else {
+        let Some(shrunk) = shrunk else {
             continue;
         };
         let seconds = began.elapsed().as_secs_f64();
         rows.push(json!({
             "file": source.name,
-            "violation": shrunk.violation.id,
-            "known_bugs": bugs,
+            "violation": shrunk.invariant,
+            "known_bugs": shrunk.bugs,
             "commands_before": shrunk.commands_before,
             "commands": shrunk.commands,
             "seconds": seconds,
+            "expectation": shrunk.expectation,
         }));
         if args.output.form() == OutputForm::Text {
-            let Shrunk {
-                violation,
+            let Shortest {
+                invariant,
                 commands_before,
                 commands,
                 ..
@@ -203,7 +256,7 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
             writeln!(
                 console.out,
                 "{commands_before:>3} commands became {commands:>2} in {seconds:>4.1} s  {:<8} {}",
-                violation.id,
+                invariant.unwrap_or("expect"),
                 visible(&source.name)
             )?;
         }
@@ -214,23 +267,17 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
     Ok(Exit::Held)
 }
 
-/// The shortest scenario, and the known bugs that cause its failure. `None` if Ctrl-C came before a violation, or there is none.
+/// The shortest scenario. `None` if Ctrl-C came before a failure, or there is none.
 fn shrink(
     source: &ScenarioText,
     jobs: &Jobs,
     effort: u64,
-) -> Result<Option<(Shrunk, Vec<&'static str>)>, LocatedProblem> {
+) -> Result<Option<Shortest>, LocatedProblem> {
     let (scenario, given) = with_files(source)?;
     let located = |problem| LocatedProblem::new(source, problem);
     let Some(failures) = until_interrupted(|| triage(&scenario, &given)) else {
         return Ok(None);
     };
-    let Some((failure, bugs)) = failures.iter().min_by_key(|(_, bugs)| !bugs.is_empty()) else {
-        // There is no violation, or the scenario is impossible. Its run says which.
-        let none = until_interrupted(|| shrink_violation(&scenario, None, &given, &one_by_one, 0));
-        return none.transpose().map(|_| None).map_err(located);
-    };
-    let bugs: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
     let what = format!("looking for a shorter {}", visible(&source.name));
     let search = Shrinking {
         jobs,
@@ -238,10 +285,23 @@ fn shrink(
         until: None,
         what,
     };
+    let Some((failure, bugs)) = failures.iter().min_by_key(|(_, bugs)| !bugs.is_empty()) else {
+        let shrunk = search
+            .with_progress(|first_of| shrink_expectation(&scenario, &given, first_of, effort));
+        return match shrunk {
+            // Ctrl-C ends the first run with an error.
+            Err(_) if jobs.interrupted() => Ok(None),
+            shrunk => Ok(shrunk
+                .map_err(located)?
+                .as_ref()
+                .map(Shortest::of_expectation)),
+        };
+    };
+    let bugs: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
     let shrunk = search
         .run(&scenario, &given, (failure.id, &bugs))
         .map_err(located)?;
-    Ok(shrunk.map(|shrunk| (shrunk, bugs)))
+    Ok(shrunk.map(|shrunk| Shortest::of_violation(&shrunk, bugs)))
 }
 
 /// A search for a shorter scenario, which ends with its effort, at Ctrl-C or at a deadline.
@@ -258,6 +318,19 @@ impl Shrinking<'_> {
         self.jobs.interrupted() || self.until.is_some_and(|until| Instant::now() >= until)
     }
 
+    /// Lets a search try its candidates on the jobs.
+    fn with_progress<T>(&self, search: impl FnOnce(&FirstOf<'_>) -> T) -> T {
+        let progress = progress_bar(0, "{msg}, {elapsed}");
+        progress.set_message(self.what.clone());
+        let result = search(&|count, fails| {
+            progress.tick();
+            self.jobs
+                .first_of(count, &|at| !self.is_over() && fails(at))
+        });
+        progress.finish_and_clear();
+        result
+    }
+
     /// Shrinks the violation of an invariant that these known bugs cause. If the shorter scenario has another cause, the
     /// result is the given one.
     pub(crate) fn run(
@@ -266,15 +339,9 @@ impl Shrinking<'_> {
         given: &Given,
         (id, bugs): (&'static str, &[&str]),
     ) -> Result<Option<Shrunk>, Problem> {
-        let progress = progress_bar(0, "{msg}, {elapsed}");
-        progress.set_message(self.what.clone());
-        let first_of = |count: usize, fails: &(dyn Fn(usize) -> bool + Sync)| {
-            progress.tick();
-            self.jobs
-                .first_of(count, &|at| !self.is_over() && fails(at))
-        };
-        let shrunk = shrink_violation(scenario, Some(id), given, &first_of, self.effort);
-        progress.finish_and_clear();
+        let shrunk = self.with_progress(|first_of| {
+            shrink_violation(scenario, Some(id), given, first_of, self.effort)
+        });
         let has_same_cause = |shrunk: &Shrunk| {
             let causes = triage(&shrunk.scenario, given)
                 .into_iter()
@@ -292,21 +359,28 @@ impl Shrinking<'_> {
 
 /// Runs the shrunk scenario, with its violation as a comment above it.
 pub(crate) fn report_of(shrunk: &Shrunk, source: &ScenarioText) -> Result<RunReport, Diagnosis> {
+    report_with(&commented(shrunk), source)
+}
+
+fn commented(shrunk: &Shrunk) -> String {
     let Shrunk {
         violation,
         scenario,
         ..
     } = shrunk;
-    let text = format!(
+    format!(
         "# {}.\n# {}: {}\n{scenario}",
         visible(&violation.to_string()),
         violation.id,
         violation.sentence
-    );
+    )
+}
+
+fn report_with(text: &str, source: &ScenarioText) -> Result<RunReport, Diagnosis> {
     let source = ScenarioText {
         path: source.path.clone(),
         name: source.name.clone(),
-        text,
+        text: text.to_owned(),
     };
     run::report(source, &viewer::options()).map_err(|_| {
         Diagnosis::new("the shrunk scenario cannot be read again")

@@ -27,8 +27,9 @@ const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. \
 Runs that end in the same way share a row: the number of these runs, and how they end. `held` means that every expectation and \
 every invariant held. Below each other row stand the first run that ends so, and the commands that repeat it: add them to the \
-scenario before its first `start`, or let --write do it. The rarest ending comes last.\n\n\
-Exit status: 0 every run held, the one without a fault too; 1 some did not; 2 the scenario cannot be read, or bad usage; 130 interrupted.";
+scenario before its first `start`, or let --write do it. The rarest failure comes last. Runs that end before the restart neither \
+hold nor fail, and have their own row.\n\n\
+Exit status: 0 no run failed, nor did the one without a fault; 1 some failed, or all ended before the restart; 2 the scenario cannot be read, or bad usage; 130 interrupted.";
 
 /// The kinds of faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -50,7 +51,7 @@ pub struct SweepArgs {
     /// Only this kind of fault
     #[arg(long, value_name = "KIND")]
     pub only: Option<SweepKind>,
-    /// Write the first scenario of each ending that did not hold into this new folder
+    /// Write the first scenario of each ending that failed into this new folder
     #[arg(long, value_name = "DIR")]
     pub write: Option<PathBuf>,
     /// Write an interactive page with the first run of each ending: one HTML file that needs no network
@@ -110,25 +111,14 @@ pub(crate) fn run_with(
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
     let runs = run_each(&sweep, &points, &jobs);
-    let mut rows: BTreeMap<SweepEnding, Ended<'_>> = BTreeMap::new();
-    for (point, run) in points.iter().zip(runs) {
-        let Some(SweepRun { ending, text }) = run else {
-            continue;
-        };
-        let row = rows.entry(ending).or_insert(Ended {
-            count: 0,
-            first: point,
-            text,
-        });
-        row.count += 1;
-    }
-    let mut rows: Vec<(SweepEnding, Ended<'_>)> = rows.into_iter().collect();
-    rows.sort_by_key(|(ending, row)| (*ending != SweepEnding::Held, std::cmp::Reverse(row.count)));
+    let rows = by_ending(&points, runs);
     let is_interrupted = rows.iter().map(|(_, row)| row.count).sum::<usize>() < points.len();
     let endings = rows.iter().map(|(ending, _)| ending);
     let failed = endings.chain([&sweep.without.ending]);
-    let failed = failed.filter(|ending| **ending != SweepEnding::Held);
-    let exit = Exit::failed_if(failed.count() as u64).max(Exit::interrupted_if(is_interrupted));
+    let failed = failed.filter(|ending| ending.is_failure()).count() as u64;
+    let has_no_result = matches!(rows[..], [(SweepEnding::BeforeRestart, _)]) && !is_interrupted;
+    let exit = Exit::failed_if(failed + u64::from(has_no_result))
+        .max(Exit::interrupted_if(is_interrupted));
     // If something cannot be written, the results are printed first.
     let written = args
         .write
@@ -136,7 +126,15 @@ pub(crate) fn run_with(
         .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(&source, &sweep, &rows)?;
-        let details = failure_without_fault(&sweep).into_iter().collect();
+        let undecided = rows
+            .iter()
+            .filter(|(ending, _)| *ending == SweepEnding::BeforeRestart);
+        let undecided =
+            undecided.map(|(_, row)| format!("{}: {}", counted(row.count as u64, "run"), row.text));
+        let details = failure_without_fault(&sweep)
+            .into_iter()
+            .chain(undecided)
+            .collect();
         let page = viewed::PageOptions {
             typed: Some(&console.typed),
             secrets,
@@ -169,6 +167,31 @@ fn run_each(sweep: &Sweep<'_>, points: &[&SweepPoint], jobs: &Jobs) -> Vec<Optio
     }
     progress.finish_and_clear();
     runs
+}
+
+/// The rows of the table: the runs that held, the failures with the rarest last, and the runs without a result.
+fn by_ending<'a>(
+    points: &[&'a SweepPoint],
+    runs: Vec<Option<SweepRun>>,
+) -> Vec<(SweepEnding, Ended<'a>)> {
+    let mut rows: BTreeMap<SweepEnding, Ended<'_>> = BTreeMap::new();
+    for (point, run) in points.iter().zip(runs) {
+        let Some(SweepRun { ending, text }) = run else {
+            continue;
+        };
+        let row = rows.entry(ending).or_insert(Ended {
+            count: 0,
+            first: point,
+            text,
+        });
+        row.count += 1;
+    }
+    let mut rows: Vec<(SweepEnding, Ended<'_>)> = rows.into_iter().collect();
+    rows.sort_by_key(|(ending, row)| {
+        let kind = (*ending == SweepEnding::BeforeRestart, ending.is_failure());
+        (kind, std::cmp::Reverse(row.count))
+    });
+    rows
 }
 
 fn failure_without_fault(sweep: &Sweep<'_>) -> Option<String> {
@@ -204,6 +227,7 @@ fn print(
     for (ending, row) in rows {
         let tone = match ending {
             SweepEnding::Held => Tone::Good,
+            SweepEnding::BeforeRestart => Tone::Strong,
             _ => Tone::Bad,
         };
         let text = visible(&row.text).into_owned();
@@ -218,6 +242,11 @@ fn print(
         }
         let first = row.first.to_string();
         writeln!(console.out, "         first: {}", visible(&first))?;
+        if *ending == SweepEnding::BeforeRestart {
+            let advice = "these runs neither held nor failed; a longer scenario would decide them";
+            writeln!(console.out, "         {advice}")?;
+            continue;
+        }
         for command in row.first.commands() {
             writeln!(console.out, "           {command}")?;
         }
@@ -234,6 +263,7 @@ fn document(source: &ScenarioText, sweep: &Sweep<'_>, rows: &[(SweepEnding, Ende
             "runs": row.count,
             "first": row.first.to_string(),
             "commands": commands.iter().map(ToString::to_string).collect::<Vec<_>>(),
+            "failed": ending.is_failure(),
         })
     });
     json!({
@@ -243,13 +273,16 @@ fn document(source: &ScenarioText, sweep: &Sweep<'_>, rows: &[(SweepEnding, Ende
     })
 }
 
-/// The first run of each ending, for a page. A scenario that is impossible with its fault has no run.
+/// The first run of each ending, for a page. A scenario that is impossible with its fault has no run, and a page would
+/// show one that ends before its restart as held or as failed.
 fn reports(
     source: &ScenarioText,
     sweep: &Sweep<'_>,
     rows: &[(SweepEnding, Ended<'_>)],
 ) -> Result<Vec<RunReport>, Diagnosis> {
-    let is_run = |(ending, _): &&(SweepEnding, Ended<'_>)| !matches!(ending, SweepEnding::Stuck(_));
+    let is_run = |(ending, _): &&(SweepEnding, Ended<'_>)| {
+        !matches!(ending, SweepEnding::Stuck(_) | SweepEnding::BeforeRestart)
+    };
     let reports = rows.iter().filter(is_run).map(|(_, row)| {
         let title = Declaration::Title(visible(&row.text).into_owned());
         let scenario = untitled(&sweep.with(row.first).to_string());
@@ -283,9 +316,7 @@ fn write(
     rows: &[(SweepEnding, Ended<'_>)],
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let failed = rows
-        .iter()
-        .filter(|(ending, _)| *ending != SweepEnding::Held);
+    let failed = rows.iter().filter(|(ending, _)| ending.is_failure());
     let access = scenarios::access_for(&source.text);
     NewFolder::with_access(dir, "--write", access, |folder| {
         for (at, (_, row)) in failed.enumerate() {

@@ -1,0 +1,368 @@
+//! Shrinks a scenario in which an expectation fails.
+//!
+//! Nearly every expectation fails in a cluster that never started, or that had no time. A shorter scenario therefore has
+//! to fail in the same [`Circumstances`], and keeps the commands that the expectation may rely on.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::{Discriminant, discriminant};
+use std::ops::Range;
+
+use engine::observer::{EventData, JournalEvent, ResponseCode};
+use engine::playback::{Given, Options, Trial, trial};
+use records::NodeId;
+use scenario::action::{Action, ClientAction, Declaration};
+use scenario::condition::Fact;
+use scenario::document::{ScenarioLine, Statement, statements};
+use scenario::verbs::judging::Judging;
+use scenario::verbs::time::Timing;
+use scenario::{Command, Problem, Scenario, Span};
+use world::Down;
+
+use super::fewer_nodes::without_node;
+use super::may_go::{MayGo, ends_fault};
+use super::script::{Script, action_of, commands_of, only_prints_or_judges};
+use super::shrink::{FirstOf, files_of};
+
+/// The shortest scenario that was found in which the same expectation fails and finds the same.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ShrunkExpectation {
+    /// The shorter scenario, or else the given one.
+    pub scenario: Scenario,
+    /// What was expected, and what was found.
+    pub failure: String,
+    /// How many commands it had, without those that only print or judge.
+    pub commands_before: usize,
+    /// How many it has.
+    pub commands: usize,
+    /// How many scenarios were tried for it.
+    pub runs: u64,
+    /// Whether this is the given scenario, because the search found nothing shorter.
+    pub is_given: bool,
+}
+
+/// Shrinks the first failed expectation of a scenario, within `effort` events. `None` if there is none, or if an invariant
+/// is violated: [`shrink`](fn@crate::shrink) is for that.
+///
+/// # Errors
+///
+/// If the scenario is invalid.
+pub fn shrink_expectation(
+    scenario: &Scenario,
+    given: &Given,
+    first_of: &FirstOf<'_>,
+    effort: u64,
+) -> Result<Option<ShrunkExpectation>, Problem> {
+    let whole = run(scenario, u64::MAX, given)?;
+    let Some(failure) = whole.failures.first().filter(|_| !is_violated(&whole)) else {
+        return Ok(None);
+    };
+    let mut search = Search {
+        best: Vec::new(),
+        span: failure.span.clone(),
+        message: without_time(&failure.message).to_owned(),
+        circumstances: None,
+        events: whole.run.world().events(),
+        given,
+        first_of,
+        effort,
+        runs: 1,
+    };
+    search.write_out(&scenario.lines);
+    let is_repeated = search.all().is_some();
+    let (shorter, commands_before) = (scenario_of(&search.best), commands_of(scenario));
+    let is_given = !is_repeated || commands_of(&shorter) >= commands_before;
+    let scenario = if is_given { scenario.clone() } else { shorter };
+    Ok(Some(ShrunkExpectation {
+        commands: commands_of(&scenario),
+        scenario,
+        failure: search.message,
+        commands_before,
+        runs: search.runs,
+        is_given,
+    }))
+}
+
+/// The message of a failed expectation without the simulated time at its end.
+pub(super) fn without_time(message: &str) -> &str {
+    let parts = message.rsplit_once(" (after ");
+    parts.map_or(message, |(what, _)| what)
+}
+
+fn run(scenario: &Scenario, most_events: u64, given: &Given) -> Result<Trial, Problem> {
+    let (options, end) = (Options::default(), (None, most_events));
+    trial(scenario, &options, end, &mut files_of(given))
+}
+
+fn is_violated(trial: &Trial) -> bool {
+    !trial.run.observer().invariants().violations().is_empty()
+}
+
+fn scenario_of(statements: &[Statement]) -> Scenario {
+    let lines = statements.iter().cloned().map(ScenarioLine::Statement);
+    Scenario {
+        lines: lines.collect(),
+    }
+}
+
+/// The state of the cluster that can explain a failure, beyond what its message says.
+struct Circumstances {
+    had_active_controller: bool,
+    down: BTreeMap<NodeId, Discriminant<Down>>,
+    /// Each request, as a command, with the code of its response.
+    responses: BTreeSet<(String, ResponseCode)>,
+}
+
+impl Circumstances {
+    fn of(trial: &Trial) -> Self {
+        let (machines, observer) = (trial.run.world().machines(), trial.run.observer());
+        let down = machines.filter_map(|one| Some((one.id(), discriminant(one.down()?))));
+        let codes = observer
+            .journal()
+            .iter()
+            .filter_map(|one| match (&one.what, &one.data) {
+                (JournalEvent::Answered { command, .. }, EventData::Response(_, code)) => {
+                    Some((command.clone(), *code))
+                }
+                _ => None,
+            });
+        Circumstances {
+            had_active_controller: !observer.activations().is_empty(),
+            down: down.collect(),
+            responses: codes.collect(),
+        }
+    }
+
+    /// Whether the run of these statements gives the expectation no new reason to fail.
+    fn add_nothing_to(&self, original: &Self, statements: &[Statement]) -> bool {
+        let actions = statements
+            .iter()
+            .filter_map(|one| action_of(&one.command.value));
+        let actions: BTreeSet<String> = actions.map(ToString::to_string).collect();
+        let mut unanswered = original.responses.difference(&self.responses);
+        let was_down = |(id, how)| original.down.get(id) == Some(how);
+        self.had_active_controller == original.had_active_controller
+            && self.down.iter().all(was_down)
+            && self.responses.is_subset(&original.responses)
+            && unanswered.all(|(request, _)| !actions.contains(request))
+    }
+}
+
+type Candidate<'a> = dyn Fn(&Search<'_>, usize) -> Option<Vec<Statement>> + Sync + 'a;
+
+struct Search<'a> {
+    /// The statements keep their positions in the given text, which tell equal expectations apart.
+    best: Vec<Statement>,
+    span: Span,
+    message: String,
+    /// Known once the commands after the failure are gone.
+    circumstances: Option<Circumstances>,
+    /// The number of events of the given scenario.
+    events: u64,
+    given: &'a Given,
+    first_of: &'a FirstOf<'a>,
+    /// How many events are left.
+    effort: u64,
+    runs: u64,
+}
+
+impl Search<'_> {
+    fn is_failed(&self, statement: &Statement) -> bool {
+        statement.command.span.contains(&self.span.start)
+    }
+
+    /// Unrolls each `repeat`, and leaves out transcripts, comments, and what only prints or judges something else.
+    fn write_out(&mut self, lines: &[ScenarioLine]) {
+        for statement in statements(lines) {
+            let command = &statement.command.value;
+            let is_version = matches!(command, Command::Declaration(Declaration::Version(_)));
+            if let Command::Timing(Timing::Repeat(times, body)) = command {
+                (0..*times).for_each(|_| self.write_out(body));
+            } else if self.is_failed(statement) || is_version || !only_prints_or_judges(command) {
+                let mut bare = statement.clone();
+                bare.comment = None;
+                bare.expected.value.clear();
+                self.best.push(bare);
+            }
+        }
+    }
+
+    /// `None` if the failure does not occur again, as after Ctrl-C.
+    fn all(&mut self) -> Option<()> {
+        let lengths: Vec<usize> = (0..=self.best.len()).collect();
+        let length = lengths.partition_point(|length| {
+            self.runs += 1;
+            self.failing(&self.best[..*length]).is_none()
+        });
+        self.best.truncate(length);
+        let failed = self.failing(&self.best)?;
+        self.circumstances = Some(Circumstances::of(&failed));
+        // Waits go last: which of them give the cluster time to recover depends on the actions that remain.
+        self.remove(false);
+        loop {
+            let before = self.best.len();
+            self.remove(true);
+            self.remove_what_does_nothing();
+            if self.best.len() == before {
+                break;
+            }
+        }
+        self.remove_other_nodes();
+        while self.take(self.best.len(), &|search, at| search.with_waits_joined(at)) {}
+        Some(())
+    }
+
+    /// The run of these statements, if it fails as the given scenario does.
+    fn failing(&self, statements: &[Statement]) -> Option<Trial> {
+        let most_events = self.events * 4 + 10_000;
+        let trial = run(&scenario_of(statements), most_events, self.given).ok()?;
+        let failure = trial.failures.first()?;
+        let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
+        let is_fair = |original| Circumstances::of(&trial).add_nothing_to(original, statements);
+        (is_same && !is_violated(&trial) && self.circumstances.as_ref().is_none_or(is_fair))
+            .then_some(trial)
+    }
+
+    /// Takes the first of so many candidates that fails in the same way. Returns whether there was one.
+    fn take(&mut self, count: usize, candidate: &Candidate<'_>) -> bool {
+        let cost = self.events + 100;
+        let affordable = usize::try_from(self.effort / cost).unwrap_or(usize::MAX);
+        let possible = (0..count).filter(|at| candidate(self, *at).is_some());
+        let possible: Vec<usize> = possible.take(affordable).collect();
+        let fails = |at: usize| {
+            candidate(self, possible[at]).is_some_and(|one| self.failing(&one).is_some())
+        };
+        let taken = (self.first_of)(possible.len(), &fails);
+        let tried = taken.map_or(possible.len(), |at| at + 1) as u64;
+        self.runs += tried;
+        self.effort -= tried * cost;
+        let better = taken.and_then(|at| candidate(self, possible[at]));
+        better.map(|better| self.best = better).is_some()
+    }
+
+    /// Removes ever shorter ranges. The shortest ones overlap, since a crash, a wait and a start can only go together.
+    fn remove(&mut self, waits_too: bool) {
+        let mut size = self.best.len();
+        while size > 0 {
+            let step = if size > 4 { size } else { 1 };
+            let without = |search: &Search<'_>, at: usize| {
+                search.without(at * step..at * step + size, waits_too)
+            };
+            while self.take(self.best.len().div_ceil(step), &without) {}
+            size = if size > 4 {
+                (size / 2).max(4)
+            } else {
+                size - 1
+            };
+        }
+    }
+
+    /// The statements without those of a range that may go; `None` if there are none.
+    fn without(&self, range: Range<usize>, waits_too: bool) -> Option<Vec<Statement>> {
+        let acts = |one: &Statement| !is_wait(&one.command.value) && !self.is_failed(one);
+        let last_action = self.best.iter().rposition(acts).unwrap_or(0);
+        let failed = self.best.iter().find(|one| self.is_failed(one))?;
+        let goes = |at: usize, one: &Statement| {
+            let command = &one.command.value;
+            let is_needed = |action| ends_fault(action) || relies_on(&failed.command.value, action);
+            range.contains(&at)
+                && !self.is_failed(one)
+                && may_ever_go(command)
+                && (!is_wait(command) || (waits_too && at < last_action))
+                && !action_of(command).is_some_and(is_needed)
+        };
+        let left = self.best.iter().enumerate();
+        let left = left.filter(|(at, one)| !goes(*at, one));
+        let left: Vec<Statement> = left.map(|(_, one)| one.clone()).collect();
+        (left.len() < self.best.len()).then_some(left)
+    }
+
+    /// Removes the commands without which the very same happens, such as a `heal` whose `cut` is gone.
+    fn remove_what_does_nothing(&mut self) {
+        let hash = |search: &Self, statements: &[Statement]| {
+            let trial = search.failing(statements)?;
+            Some((trial.run.world().hash(), trial.run.now()))
+        };
+        let original = hash(self, &self.best);
+        for at in (0..self.best.len()).rev() {
+            let mut less = self.best.clone();
+            if !may_ever_go(&less.remove(at).command.value) {
+                continue;
+            }
+            let Some(effort) = self.effort.checked_sub(self.events + 100) else {
+                return;
+            };
+            (self.effort, self.runs) = (effort, self.runs + 1);
+            if original.is_some() && hash(self, &less) == original {
+                self.best = less;
+            }
+        }
+    }
+
+    /// Voters stay, because their number decides what a majority is.
+    fn remove_other_nodes(&mut self) {
+        let script = Script::of(&scenario_of(&self.best));
+        let mut others = script.all_nodes();
+        others.retain(|id| !script.voters().contains(id));
+        for id in others {
+            let without = |one: &Statement| {
+                let mut one = one.clone();
+                one.command.value = without_node(&one.command.value, id)?;
+                Some(one)
+            };
+            self.take(1, &|search, _| {
+                Some(search.best.iter().filter_map(without).collect())
+            });
+        }
+    }
+
+    /// One `run` instead of the two that begin here.
+    fn with_waits_joined(&self, at: usize) -> Option<Vec<Statement>> {
+        let length = |at: usize| match self.best.get(at)?.command.value {
+            Command::Timing(Timing::RunFor(length)) => Some(length),
+            _ => None,
+        };
+        let both = length(at)? + length(at + 1)?;
+        let mut joined = self.best.clone();
+        joined.remove(at);
+        joined[at].command.value = Timing::RunFor(both).into();
+        Some(joined)
+    }
+}
+
+fn may_ever_go(command: &Command) -> bool {
+    MayGo::Anything.takes(command)
+        && !matches!(command, Command::Declaration(Declaration::Version(_)))
+}
+
+fn is_wait(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..))
+    )
+}
+
+/// Whether the expectation may be about the effect of this request. A request that failed and one that was never sent
+/// leave the same metadata.
+fn relies_on(expectation: &Command, action: &Action) -> bool {
+    let (Command::Judging(Judging::Expect(condition, _))
+    | Command::Timing(Timing::RunUntil(condition, ..) | Timing::RunWhile(condition, ..))) =
+        expectation.deferred().unwrap_or(expectation)
+    else {
+        return false;
+    };
+    let Action::Client(request) = action else {
+        return false;
+    };
+    condition.clauses.iter().any(|clause| match clause.fact {
+        Fact::Feature(..) | Fact::MetadataVersion(..) => {
+            matches!(request, ClientAction::UpdateFeature { .. })
+        }
+        Fact::Voter(_) | Fact::NonVoter(_) => matches!(
+            request,
+            ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. }
+        ),
+        Fact::Records(..) | Fact::Partitions(..) => true,
+        _ => false,
+    })
+}

@@ -1,0 +1,160 @@
+//! `shrink`, `sweep`, `explain` and the list of causes blame what is to blame.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::fs;
+
+use kraftsim_tests::cli::ask;
+use serde_json::Value;
+use simulator::observer::JournalEvent;
+use simulator::scenario::{parse, run as scenarios};
+use simulator::search::cause_of_violation;
+
+/// The exit status and the document of a command on this scenario.
+fn json(command: &[&str], scenario: &str) -> (u8, Value) {
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("case.scenario").display().to_string();
+    fs::write(&file, scenario).unwrap();
+    let answer = ask(&[command, &[&file, "--json"]].concat());
+    let document = serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}"));
+    (answer.code, document)
+}
+
+const STARTED: &str = "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\n";
+const NOISE: &str = "cut 1 2\nrun 1s\nheal\nrun 1s\ncreate-topic noise\nrun 1s\nexpect running all\n\
+                     crash 3\nrun until down 3 within 1s\nstart 3\nrun 3s\n";
+
+/// The commands that remain of a scenario, after a check that they fail as it does.
+fn shrunk(scenario: &str) -> Vec<String> {
+    let (code, document) = json(&["shrink"], scenario);
+    assert_eq!((code, &document["violation"]), (0, &Value::Null));
+    let text = document["scenario"].as_str().unwrap();
+    for text in [scenario, text] {
+        let failure = &kraftsim::play(text).unwrap().failures[0].message;
+        let shown = document["expectation"].as_str().unwrap();
+        assert!(failure.starts_with(shown), "{failure}\n{text}");
+    }
+    let is_command = |line: &&str| !line.starts_with(['#', '|']) && !line.starts_with("version");
+    text.lines().filter(is_command).map(str::to_owned).collect()
+}
+
+#[test]
+fn a_shrunk_expectation_keeps_its_cause() {
+    for ending in [
+        "crash 1\ncrash 2\nrun 10s\nexpect active",
+        "crash 1\ncrash 2\nrun 10s\nrun until active within 5s",
+        "never down 1 2\ncrash 1\ncrash 2\nrun 10s",
+    ] {
+        let left = shrunk(&format!("{STARTED}{NOISE}{ending}\nstart 1\nrun 1s\n"));
+        let has = |line: &str| left.iter().any(|one| one == line);
+        assert!(
+            ["start all", "crash 1", "crash 2"].map(has) == [true; 3],
+            "{left:#?}"
+        );
+        assert!(
+            left.len() <= 9 && !has("heal") && !has("crash 3"),
+            "{left:#?}"
+        );
+    }
+}
+
+#[test]
+fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
+    let left = shrunk(&format!(
+        "{STARTED}{NOISE}remove-voter 3\nrun 1s\nrun 2s\nexpect non-voter 3\n"
+    ));
+    assert_eq!(
+        left[left.len() - 3..],
+        ["remove-voter 3", "run 3s", "expect non-voter 3"]
+    );
+    assert!(left.len() <= 7, "{left:#?}");
+}
+
+#[test]
+fn a_sweep_lists_runs_that_end_before_their_restart_apart() {
+    let endings = |scenario: &str| {
+        let (code, document) = json(&["sweep", "--only", "crashes"], scenario);
+        let rows = document["endings"].as_array().unwrap().iter();
+        let rows = rows.map(|row| (row["held"] == true, row["failed"] == true));
+        (code, rows.collect::<Vec<_>>())
+    };
+    let (held, undecided, failed) = ((true, false), (false, false), (false, true));
+    let start = "controllers 1\nformat 1 with 4.3.1 scram alice\nstart 1 on 4.4.0\n";
+    let quiet = format!("{start}run until quiet within 20s\nrun 2s\n");
+    for ending in ["expect records FeatureLevelRecord 6\n", ""] {
+        assert_eq!(
+            endings(&format!("{quiet}{ending}")),
+            (0, vec![held, undecided])
+        );
+    }
+    assert_eq!(
+        endings(&format!("{start}run 500ms\n")),
+        (1, vec![undecided])
+    );
+    // The scenario restarts the node itself, so what follows counts.
+    let (code, rows) = endings(&format!(
+        "{start}run 300ms\nstop 1\nstart 1\nrun 300ms\nexpect epoch 2\n"
+    ));
+    assert!(code == 1 && rows.contains(&failed), "{rows:?}");
+}
+
+#[test]
+fn the_causes_contain_the_fault() {
+    let start = "controllers 1 2 3\nsmall appends 3\nset controller.quorum.fetch.max.bytes 100\n\
+                 format all with 4.3.1 scram alice\nstart all on 4.4.0\nwhen log-end at-least 4 on 2";
+    // A report has messages and commands.
+    let mut options = scenarios::Options::default();
+    (options.detail.messages, options.states) = (true, scenarios::States::Recorded);
+    for (fault, event) in [("crash", "exit"), ("isolate", "message")] {
+        let text = format!("{start} {fault} leader\nrun 15s\n");
+        let outcome = scenarios::run(
+            &parse(&text).unwrap(),
+            &options,
+            &mut |_| Err(String::new()),
+        );
+        let journal = outcome.unwrap().journal;
+        let is_command =
+            |at: &usize| journal[*at].what == JournalEvent::Acted(format!("{fault} leader"));
+        let causes = cause_of_violation(&journal);
+        let command = causes.iter().position(is_command).unwrap();
+        let effect = causes[command + 1..]
+            .iter()
+            .map(|at| &journal[*at])
+            .find(|one| {
+                matches!(
+                    one.what,
+                    JournalEvent::Ended(_) | JournalEvent::Saw(simulator::TraceEvent::Lost { .. })
+                )
+            });
+        let effect = effect.unwrap();
+        assert_eq!(effect.what.kind(), event);
+        let (_, document) = json(&["run"], &text);
+        let printed = format!("{}  {effect}", effect.at);
+        assert!(
+            document.to_string().contains(&printed),
+            "{printed}\n{document:#}"
+        );
+    }
+}
+
+#[test]
+fn only_a_closed_question_is_answered_with_yes_or_no() {
+    let closed = [
+        "Yes",
+        "No;",
+        "It does.",
+        "It does not.",
+        "It can.",
+        "It cannot.",
+    ];
+    let open = [
+        "How many", "What", "Which", "When", "Where", "To which", "At which",
+    ];
+    for row in kraftsim::Release::V4_4_0.rules().rows() {
+        let is_open = open.iter().any(|word| row.question.starts_with(word));
+        for answer in row.behaviours.iter().map(|one| one.sentence) {
+            let is_closed = closed.iter().any(|words| answer.starts_with(words));
+            assert!(!(is_open && is_closed), "{} {answer}", row.question);
+            assert!(!answer.contains("[`"), "a link of rustdoc: {answer}");
+        }
+    }
+}
