@@ -75,6 +75,7 @@ def record(incident: Incident, folder: Path, work: Path) -> Json:
         runs.break_cluster(incident, work, archive)
         copy = runs.unpack(archive, work / "plain")
         now, held = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), runs.held(copy, base.partitions())
+        held["diminished"] = runs.diminished(base, held)
         configs = stored.configs(copy)
         arguments = ["--on", base.release, "--now", now, *(word for config in configs.values() for word in ("-c", config.path.name))]
         # `diagnose` takes a missing directory for a wrong path, unless it is told otherwise.

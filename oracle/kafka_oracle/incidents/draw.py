@@ -138,6 +138,33 @@ class Operator:
         pattern = self.rng.choice([f"{0:020}.*", f"{SECOND_SEGMENT:020}.*", f"{SECOND_SEGMENT:020}.*", "*.log"])
         return mistake("segments-deleted", [f"rm data-{node}/{partition}/{pattern}"], self.for_replicas(node, partition), ["damaged-file"])
 
+    def segment_cut(self) -> Mistake:
+        node, partition = self.replica(*OLD_TOPICS)
+        size, base = self.rng.choice([("0", 0), ("0", 0), ("-20", SECOND_SEGMENT)])
+        step = f"truncate -s {size} data-{node}/{partition}/{base:020}.log"
+        return mistake("segment-cut", [step], self.for_replicas(node, partition))
+
+    def checkpoint_damaged(self) -> Mistake:
+        node, partition = self.replica()
+        names = ["replication-offset", "recovery-point-offset", "log-start-offset", "cleaner-offset", f"{partition}/leader-epoch"]
+        step = f"head -c 64 /dev/zero > data-{node}/{self.rng.choice(names)}-checkpoint"
+        return mistake("checkpoint-damaged", [step], ["damaged-file"])
+
+    def folder_renamed(self) -> Mistake:
+        node, partition = self.replica()
+        step = f"mv data-{node}/{partition} data-{node}/{partition}.bak"
+        return mistake("folder-renamed", [step], ["partitions-elsewhere", "broker-exits"])
+
+    def protocol_changed(self) -> Mistake:
+        [node] = self.take(self.configs, self.base.brokers)
+        step = f"echo listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:SSL >> {node}.properties"
+        return mistake("protocol-changed", [step], ["configuration"])
+
+    def broker_address_copied(self) -> Mistake:
+        node, other = self.take(self.configs, self.base.brokers, 2)
+        step = f"sed -i '/^listeners=/s/{self.base.broker_address(node)}/{self.base.broker_address(other)}/' {node}.properties"
+        return mistake("broker-address-copied", [step], ["configuration"])
+
     def topic_id_deleted(self) -> Mistake:
         node, partition = self.replica()
         folder = self.rng.choice([partition, "[a-z]*-[0-9]"])
@@ -215,11 +242,16 @@ KINDS: dict[Callable[[Operator], Mistake], int] = {
     Operator.reformatted_with_new_id: 2,
     Operator.partition_folders_deleted: 3,
     Operator.segments_deleted: 3,
+    Operator.segment_cut: 2,
+    Operator.checkpoint_damaged: 2,
+    Operator.folder_renamed: 1,
     Operator.topic_id_deleted: 2,
     Operator.meta_properties_deleted: 2,
     Operator.metadata_log_deleted: 3,
     Operator.quorum_state_deleted: 1,
     Operator.stray_folder: 1,
+    Operator.protocol_changed: 1,
+    Operator.broker_address_copied: 1,
     Operator.voters_changed: 1,
     Operator.role_changed: 2,
     Operator.addresses_swapped: 1,

@@ -117,6 +117,9 @@ def judge(recording: Json, report: Json) -> Judgement:
         # Offline partitions lose nothing, so a warning is enough for them.
         offline = [f"{partition} offline" for partition in plain["offline"] if verdict["status"] == "passed" and not down(plain)]
         judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(plain["lost"]) + without_replica(gone) + offline)
+    for trial in [report["now"], *(way_out["then"] for way_out in report["ways_out"][:1])]:
+        if trial.get("messages", {}).get("state") == "kept":
+            judgement.fail(FALSELY_GREEN, "messages are called kept", recording["held"].get("diminished", []))
     judgement.check_losses("plain start", plain, gone, report["now"], verdict["lossless"])
     for way_out in report["ways_out"][:1]:
         procedure = stored_run(recording, way_out)

@@ -46,7 +46,10 @@ def span(offsets: list[int]) -> dict[str, int]:
 
 
 def replicas(configs: dict[int, Config], partition: str) -> dict[int, list[int]]:
-    return {node: [one for path in config.log_dirs for one in stored.log_offsets(path / partition)] for node, config in configs.items()}
+    def offsets(path: Path) -> list[int]:
+        return stored.log_offsets(path / partition) + stored.log_offsets(path / f"{partition}.bak")
+
+    return {node: [one for path in config.log_dirs for one in offsets(path)] for node, config in configs.items()}
 
 
 def on_disks(configs: dict[int, Config], partition: str) -> list[int]:
@@ -70,6 +73,14 @@ def held(folder: Path, partitions: Iterable[str]) -> dict[str, Any]:
         elif judge.topic_of(partition) in found["topics"]:
             gone.append(partition)
     return found | {"messages": messages, "gone": gone}
+
+
+def diminished(base: bases.Base, now: dict[str, Any]) -> list[str]:
+    """The partitions that the mistakes themselves have left with fewer messages. A whole backup shows nothing of later ones."""
+    if set(now["topics"]) == set(bases.OLD_TOPICS):
+        return []
+    healthy = held(bases.cached(base) / "final", base.partitions())["messages"]
+    return [name for name, span in now["messages"].items() if span["count"] < healthy[name]["count"]]
 
 
 def consumed(nodes: Nodes, view: View, partition: str) -> list[int] | None:
