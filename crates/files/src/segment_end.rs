@@ -12,17 +12,29 @@ const HEADER_BYTES: usize = 27;
 const MAGIC_AT: usize = 16;
 const INDEX_ENTRY_BYTES: u64 = 8;
 
-/// The offset after the last complete batch of `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
+/// Where a segment ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct End {
+    /// The offset after its last complete batch.
+    pub(crate) offset: i64,
+    /// The offset after an incomplete batch behind that, as far as its header tells.
+    pub(crate) torn: Option<i64>,
+}
+
+/// The end of `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
 /// log ends before the first invalid header. `None` for the message formats before version 2.
 fn walk<R: Read>(
     input: &mut R,
     mut left: u64,
     mut end: i64,
     skip: impl Fn(&mut R, u64) -> io::Result<()>,
-) -> Option<i64> {
-    let mut header = [0; HEADER_BYTES];
-    while left >= BATCH_OVERHEAD as u64 {
-        input.read_exact(&mut header).ok()?;
+) -> Option<End> {
+    let mut torn = None;
+    while left > 0 {
+        let mut header = [0; HEADER_BYTES];
+        input
+            .read_exact(&mut header[..left.min(HEADER_BYTES as u64) as usize])
+            .ok()?;
         let base = i64::from_be_bytes(header[..8].try_into().ok()?);
         let [length, delta] =
             [8, 23].map(|at| i32::from_be_bytes([0, 1, 2, 3].map(|byte| header[at + byte])));
@@ -35,22 +47,30 @@ fn walk<R: Read>(
             || delta < 0
             || !(BATCH_OVERHEAD as u64..=left).contains(&size)
         {
+            // A preallocated segment ends with zeros.
+            let records = if (header[MAGIC_AT], base) == (2, end) {
+                delta.max(0)
+            } else {
+                0
+            };
+            torn =
+                (header != [0; HEADER_BYTES]).then(|| end.saturating_add(i64::from(records) + 1));
             break;
         }
         skip(input, size - HEADER_BYTES as u64).ok()?;
         (left, end) = (left - size, base.checked_add(i64::from(delta) + 1)?);
     }
-    Some(end)
+    Some(End { offset: end, torn })
 }
 
-pub(crate) fn of_stream(mut input: &mut dyn Read, size: u64, base: i64) -> Option<i64> {
+pub(crate) fn of_stream(mut input: &mut dyn Read, size: u64, base: i64) -> Option<End> {
     walk(&mut input, size, base, |input, bytes| {
         io::copy(&mut input.take(bytes), &mut io::sink()).map(drop)
     })
 }
 
 /// Begins at the last entry of the offset index, so that a full segment costs a few reads.
-pub(crate) fn of_file(path: &Path, base: i64) -> Option<i64> {
+pub(crate) fn of_file(path: &Path, base: i64) -> Option<End> {
     let Regular { file, metadata } = regular::open(path).ok()?;
     let mut input = BufReader::new(file);
     let mut from = |position: u64| {
@@ -66,7 +86,7 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Option<i64> {
     // After a crash, the index can point behind the end of the segment.
     let indexed = last_entry(&path.with_extension("index"));
     let indexed = indexed.and_then(|(delta, position)| {
-        from(position.into()).filter(|end| end - base > delta.into())
+        from(position.into()).filter(|end| end.offset - base > delta.into())
     });
     indexed.or_else(|| from(0))
 }
@@ -112,7 +132,13 @@ mod tests {
             std::fs::write(segment.with_extension("index"), entries).unwrap();
             for size in 0..=whole.len() {
                 std::fs::write(&segment, &whole[..size]).unwrap();
-                let expected = Some(20 + 5 * (size as i64 / 100));
+                let offset = 20 + 5 * (size as i64 / 100);
+                let torn = match size % 100 {
+                    ..8 => None,
+                    8..HEADER_BYTES => Some(offset + 1),
+                    _ => Some(offset + 5),
+                };
+                let expected = Some(End { offset, torn });
                 assert_eq!(of_file(&segment, 20), expected, "{size} {index:?}");
                 assert_eq!(of_stream(&mut &whole[..size], size as u64, 20), expected);
             }

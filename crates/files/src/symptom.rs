@@ -72,9 +72,11 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "the partition.metadata of a replica is damaged or missing, so the broker cannot tell which topic the folder belongs to";
     ["below high watermark"] => ["replica-behind"]
         "a replica deletes committed records, because its leader lacks them; stop the brokers and copy their log directories";
+    ["line in checkpoint file", "reading checkpoint file"] => ["damaged-file"]
+        "a checkpoint file is damaged, and the broker takes its log directory offline";
     ["CORRUPT_MESSAGE", "CorruptRecordException"] 2 => ["damaged-file"]
         "a batch has a wrong checksum or size";
-    ["KAFKA_STORAGE_ERROR", "KafkaStorageException"] 56 => ["damaged-file", "broker-exits"]
+    ["KAFKA_STORAGE_ERROR", "KafkaStorageException", "Shutdown broker because all log dirs"] 56 => ["damaged-file", "broker-exits"]
         "a log directory cannot be read or written, and is offline";
     ["AuthorizerNotReadyException"] => ["authorizer-blocks-votes"]
         "until it has loaded the metadata, the authorizer admits only super.users, and loading needs a leader";

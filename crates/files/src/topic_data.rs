@@ -18,9 +18,14 @@ pub(crate) fn is_partition_name(name: &str) -> bool {
 
 /// Whether a file is named like one of a partition other than the metadata log.
 pub(crate) fn is_topic_file(file: &str) -> bool {
+    is_partition_name(path::file_name(path::parent(file))) && is_of_partition(file)
+}
+
+/// The same, whatever the name of its folder is.
+pub(crate) fn is_of_partition(file: &str) -> bool {
     use FileKind::{Index, LeaderEpochs, PartitionMetadata, Producers, Segment};
     let (folder, name) = (path::file_name(path::parent(file)), path::file_name(file));
-    is_partition_name(folder)
+    !folder.is_empty()
         && !folder.starts_with("__cluster_metadata")
         && (matches!(
             FileKind::of_name(name),

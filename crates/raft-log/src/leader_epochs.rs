@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use crate::Corrupt;
-use crate::text::{lines, number, quoted};
+use crate::text::{checkpoint_entries, number, quoted};
 
 /// Name of the file in the partition's directory.
 pub const FILE_NAME: &str = "leader-epoch-checkpoint";
@@ -17,55 +17,22 @@ pub struct EpochEntry {
 
 /// The entries in the file, in their order.
 pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<EpochEntry>, Corrupt> {
-    let lines = lines(file, bytes)?;
-    let mut lines = lines.into_iter();
-    let Some(version) = lines.next() else {
-        return Ok(Vec::new());
-    };
-    let found: i32 = number(file, version.position, "the version", version.text)?;
-    if found != 0 {
-        return Err(Corrupt::invalid(file, 0, "version 0", found.to_string()));
-    }
-    let Some(count) = lines.next() else {
-        return Ok(Vec::new());
-    };
-    let expected: i32 = number(file, count.position, "the number of entries", count.text)?;
-    let mut entries = Vec::new();
-    for line in lines {
-        let words: Vec<&str> = line.text.split_ascii_whitespace().collect();
+    checkpoint_entries(file, bytes, |at, line| {
+        let invalid = |expected| Corrupt::invalid(file, at as u64, expected, quoted(line));
+        let words: Vec<&str> = line.split_ascii_whitespace().collect();
         let [epoch, offset] = words[..] else {
-            let expected = "an epoch and its start offset";
-            return Err(Corrupt::invalid(
-                file,
-                line.position as u64,
-                expected,
-                quoted(line.text),
-            ));
+            return Err(invalid("an epoch and its start offset"));
         };
-        let epoch = number(file, line.position, "the epoch", epoch)?;
-        let start_offset = number(file, line.position, "the start offset", offset)?;
+        let epoch = number(file, at, "the epoch", epoch)?;
+        let start_offset = number(file, at, "the start offset", offset)?;
         if epoch < 0 || start_offset < 0 {
-            let expected = "an epoch and an offset of 0 or more";
-            return Err(Corrupt::invalid(
-                file,
-                line.position as u64,
-                expected,
-                quoted(line.text),
-            ));
+            return Err(invalid("an epoch and an offset of 0 or more"));
         }
-        entries.push(EpochEntry {
+        Ok(EpochEntry {
             epoch,
             start_offset,
-        });
-    }
-    if i32::try_from(entries.len()) != Ok(expected) {
-        let found = entries.len().to_string();
-        let expected = format!("the {} entries that follow", entries.len());
-        return Err(
-            Corrupt::invalid(file, count.position as u64, expected, found).counting(count.text),
-        );
-    }
-    Ok(entries)
+        })
+    })
 }
 
 /// The content of a file with these entries.
@@ -215,16 +182,6 @@ impl LeaderEpochs {
 pub struct EpochEnd {
     pub epoch: i32,
     pub end_offset: i64,
-}
-
-impl Corrupt {
-    /// An error for a count that does not match the following lines. The error shows the count.
-    fn counting(self, text: &str) -> Corrupt {
-        Corrupt {
-            found: quoted(text),
-            ..self
-        }
-    }
 }
 
 #[cfg(test)]

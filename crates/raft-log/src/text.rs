@@ -74,6 +74,40 @@ pub(crate) fn padded(number: i64, width: usize) -> String {
     [sign, &"00000000000000000000"[..zeros], &digits].concat()
 }
 
+/// The entries of a checkpoint file, which follow a version and a count (`4.4:server-common/…/CheckpointFile.java`). `entry` gets
+/// the position and the text of a line.
+pub(crate) fn checkpoint_entries<T>(
+    file: &str,
+    bytes: &[u8],
+    entry: impl Fn(usize, &str) -> Result<T, Corrupt>,
+) -> Result<Vec<T>, Corrupt> {
+    let mut lines = lines(file, bytes)?.into_iter();
+    let Some(version) = lines.next() else {
+        return Ok(Vec::new());
+    };
+    let found: i32 = number(file, version.position, "the version", version.text)?;
+    if found != 0 {
+        return Err(Corrupt::invalid(file, 0, "version 0", found.to_string()));
+    }
+    let Some(count) = lines.next() else {
+        return Ok(Vec::new());
+    };
+    let expected: i32 = number(file, count.position, "the number of entries", count.text)?;
+    let entries: Result<Vec<T>, Corrupt> =
+        lines.map(|line| entry(line.position, line.text)).collect();
+    let entries = entries?;
+    if i32::try_from(entries.len()) != Ok(expected) {
+        let expected = format!("the {} entries that follow", entries.len());
+        return Err(Corrupt::invalid(
+            file,
+            count.position as u64,
+            expected,
+            quoted(count.text),
+        ));
+    }
+    Ok(entries)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

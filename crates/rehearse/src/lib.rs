@@ -45,6 +45,7 @@ pub use plan::{
     Beat, CrashPoint, Edit, Exchange, LookBack, PhaseFault, Plan, PlannedNode, RollOrder,
     StartOrder, Step,
 };
+pub use raft_log::SegmentOffsets;
 pub(crate) use run::rehearse_in;
 pub use run::{first_leader, rehearse, rehearse_against};
 pub use timings::{Ending, RunKey, Timings};

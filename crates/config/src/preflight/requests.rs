@@ -1,4 +1,4 @@
-//! Whether a controller accepts the requests of another one.
+//! Whether a controller accepts the requests of another node.
 
 use super::lines::{is_unresolved, items, line};
 use super::security::{Channel, EARLY_START, SERVER_HANDLER, has_standard_authorizer, super_users};
@@ -30,6 +30,7 @@ pub fn may_reject(config: &ServerConfig) -> bool {
     has_standard_authorizer(config)
         || config
             .controller_listeners()
+            .chain(&config.controller_channel())
             .any(|listener| listener.security_protocol != "PLAINTEXT")
         || config
             .quorum_voters
@@ -54,7 +55,11 @@ pub(super) fn security_rejection(
     port: Option<u16>,
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Option<Cause> {
-    let client = Channel::outbound(sender)?;
+    let listener = &sender.controller_channel()?;
+    let client = Channel {
+        config: sender,
+        listener,
+    };
     let server = client.peer(receiver, port)?;
     let (used, expected) = (
         client.listener.security_protocol,

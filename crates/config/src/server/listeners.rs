@@ -13,7 +13,7 @@ use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole};
 
 const SECURITY_PROTOCOLS: [&str; 4] = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
-const PROTOCOL_MAP: &str = "listener.security.protocol.map";
+pub(super) const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 
 /// One item of `listeners` or `advertised.listeners`.
 #[derive(Clone, Debug, PartialEq, Eq)]

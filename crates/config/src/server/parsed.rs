@@ -8,6 +8,7 @@ use releases::Release;
 use releases::config::UnadvertisedController;
 
 use super::listeners::Listener;
+use super::listeners::{PROTOCOL_MAP, security_protocol};
 use super::quorum::HostAndPort;
 use super::role::ProcessRole;
 use super::settings::{MetadataLogSettings, QuorumSettings, TopicSettings};
@@ -163,5 +164,51 @@ impl ServerConfig {
 
     fn is_controller_listener(&self, listener: &Listener) -> bool {
         self.controller_listener_names.contains(&listener.name)
+    }
+
+    /// The name of the listener over which this broker replicates; `None` without that role.
+    pub fn inter_broker_listener_name(&self) -> Option<String> {
+        let keys = [
+            "inter.broker.listener.name",
+            "security.inter.broker.protocol",
+        ];
+        let name = keys.iter().find_map(|key| self.lines.get(*key));
+        let name = name.map_or("PLAINTEXT", |name| name.trim());
+        self.has_role(ProcessRole::Broker)
+            .then(|| name.to_uppercase())
+    }
+
+    /// The listener with this name, as the broker registers it.
+    pub fn advertised_broker_listener(&self, name: &str) -> Option<&Listener> {
+        let mut all = self
+            .advertised_listeners
+            .as_ref()
+            .unwrap_or(&self.listeners)
+            .iter();
+        let is_of_broker = self.has_role(ProcessRole::Broker)
+            && self
+                .controller_listener_names
+                .iter()
+                .all(|other| other != name);
+        all.find(|listener| is_of_broker && listener.name == name)
+    }
+
+    /// The settings with which a node connects to controllers. A broker has no listener of this name
+    /// (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
+    pub(crate) fn controller_channel(&self) -> Option<Listener> {
+        let name = self.controller_listener_names.first()?;
+        if let Some(own) = self.listeners.iter().find(|own| own.name == *name) {
+            return Some(own.clone());
+        }
+        let map = self.lines.get(PROTOCOL_MAP).map_or("", String::as_str);
+        let mut entries = map.split(',').filter_map(|entry| entry.split_once(':'));
+        let entry = entries.rfind(|(key, _)| key.trim().eq_ignore_ascii_case(name));
+        let protocol = entry.map_or(name.as_str(), |(_, protocol)| protocol.trim());
+        Some(Listener {
+            name: name.clone(),
+            security_protocol: security_protocol(PROTOCOL_MAP, protocol).unwrap_or("PLAINTEXT"),
+            host: None,
+            port: 0,
+        })
     }
 }

@@ -152,14 +152,20 @@ fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
 fn doubtful_route(from: &Node, to: &Node) -> Option<NotChecked> {
     let (client, server) = (isolated(from)?, isolated(to)?);
     let service = server.name.clone()?;
-    // Brokers connect to each other too.
-    let are_brokers = [from, to]
-        .iter()
-        .all(|node| node.1.has_role(ProcessRole::Broker));
-    let host = host_of(from, to)
-        .or(are_brokers.then_some(service.as_str()))?
-        .to_owned();
-    (!server.is_reached(client, &host)).then_some(NotChecked::HostName { host, service })
+    let is_doubtful = |host: &&str| !server.is_reached(client, host);
+    if let Some(host) = host_of(from, to).filter(is_doubtful).map(str::to_owned) {
+        return Some(NotChecked::HostName { host, service });
+    }
+    let listener =
+        to.1.advertised_broker_listener(&from.1.inter_broker_listener_name()?)?;
+    // A loopback address is no doubt, but a fault that the cross-check reports.
+    let host = listener
+        .host
+        .as_deref()
+        .filter(|host| !is_loopback(host))
+        .unwrap_or(&service);
+    let host = Some(host).filter(is_doubtful)?.to_owned();
+    Some(NotChecked::BrokerHostName { host, service })
 }
 
 /// A broker without static voters finds the quorum only through its bootstrap servers.

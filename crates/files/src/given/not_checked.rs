@@ -32,6 +32,8 @@ pub enum NotChecked {
     },
     /// The host of a voter is none of the names of its service.
     HostName { host: String, service: String },
+    /// The same for the listener over which brokers replicate.
+    BrokerHostName { host: String, service: String },
     /// A log directory that no volume of its service contains.
     NoVolume { dir: String },
     /// A log directory in a volume without a name. `docker compose up` keeps it, and `down` abandons it.
@@ -55,7 +57,7 @@ impl NotChecked {
             NotChecked::ImageChecks { .. } => "image-checks",
             NotChecked::ComposeParts { .. } => "compose-parts",
             NotChecked::ClusterId { .. } => "container-cluster-id",
-            NotChecked::HostName { .. } => "service-host-name",
+            NotChecked::HostName { .. } | NotChecked::BrokerHostName { .. } => "service-host-name",
             NotChecked::NoVolume { .. } => "directory-without-volume",
             NotChecked::AnonymousVolume { .. } => "anonymous-volume",
             NotChecked::NoContainer { .. } => "service-without-container",
@@ -72,6 +74,7 @@ impl NotChecked {
             | NotChecked::ComposeParts { .. }
             | NotChecked::ClusterId { .. }
             | NotChecked::HostName { .. }
+            | NotChecked::BrokerHostName { .. }
             | NotChecked::AnonymousVolume { .. }
             | NotChecked::NoContainer { .. }
             | NotChecked::QuorumFlag => true,
@@ -100,7 +103,8 @@ impl fmt::Display for NotChecked {
                     "that the container gets {variable}={stored} (it exits otherwise)"
                 );
             }
-            NotChecked::HostName { host, service } => {
+            NotChecked::HostName { host, service }
+            | NotChecked::BrokerHostName { host, service } => {
                 return write!(f, "that the host name {host} reaches service {service}");
             }
             NotChecked::ImageChecks { image } => {

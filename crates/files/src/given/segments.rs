@@ -1,17 +1,18 @@
 //! The offsets that the segments of each partition folder hold.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::path::Path;
 
 use disk::tree::Candidate;
 use disk::{EntryKind, path};
-use raft_log::FileKind;
+use raft_log::{FileKind, SegmentOffsets};
 
 use super::container::mounts::Mount;
 use super::directories::Directories;
-use crate::topic_data::is_topic_file;
-use crate::{archive, segment_end};
+use crate::archive;
+use crate::segment_end::{self, End};
+use crate::topic_data::is_of_partition;
 
 /// The files of topics that a reading has passed, by directory and folder.
 #[derive(Default)]
@@ -19,8 +20,8 @@ pub(super) struct SeenSegments(BTreeMap<(String, String), Seen>);
 
 #[derive(Default)]
 struct Seen {
-    /// The base offsets of the first and the last segment.
-    bases: Option<(i64, i64)>,
+    /// By base offset. The ends are read last.
+    segments: BTreeMap<i64, Option<End>>,
     /// An index or a producer snapshot shows that the folder was copied whole.
     has_side_files: bool,
 }
@@ -28,7 +29,10 @@ struct Seen {
 impl SeenSegments {
     pub(super) fn add(&mut self, dir: &str, found: &Candidate) {
         let folder = path::parent(found.path);
-        if found.kind == EntryKind::Directory || folder.contains('/') || !is_topic_file(found.path)
+        // A partition folder may have been renamed.
+        if found.kind == EntryKind::Directory
+            || folder.contains('/')
+            || !is_of_partition(found.path)
         {
             return;
         }
@@ -46,34 +50,29 @@ impl SeenSegments {
             .and_then(|base| base.parse::<i64>().ok())
             .filter(|base| *base >= 0)
         {
-            seen.bases = Some(seen.bases.map_or((base, base), |(first, last)| {
-                (first.min(base), last.max(base))
-            }));
+            seen.segments.insert(base, None);
         }
     }
 
     /// By the path of the folder. A folder without segments is empty if the copy has those of others, or their side files.
-    pub(super) fn offsets(self, directories: &Directories) -> BTreeMap<String, Range<i64>> {
-        let is_whole = self
-            .0
-            .values()
-            .any(|seen| seen.bases.is_some() || seen.has_side_files);
-        let (mut offsets, mut members, mut archive) = (BTreeMap::new(), BTreeMap::new(), None);
-        for ((dir, folder), seen) in self.0.iter().filter(|_| is_whole) {
-            let key = path::clean(&path::join(dir, folder));
-            let Some((first, last)) = seen.bases else {
-                offsets.insert(key, 0..0);
-                continue;
-            };
+    pub(super) fn offsets(mut self, directories: &Directories) -> BTreeMap<String, SegmentOffsets> {
+        let mut all = self.0.values();
+        if !all.any(|seen| !seen.segments.is_empty() || seen.has_side_files) {
+            return BTreeMap::new();
+        }
+        let (mut members, mut archive) = (BTreeMap::new(), None);
+        for ((dir, folder), seen) in &mut self.0 {
             let Some((packed, place)) = location(directories, dir) else {
                 continue;
             };
-            let segment = path::clean(&path::join(&place, &format!("{folder}/{last:020}.log")));
-            if packed.is_some() {
-                archive = packed;
-                members.insert(segment, (key, first, last));
-            } else if let Some(end) = segment_end::of_file(Path::new(&segment), last) {
-                offsets.insert(key, first..end);
+            for (base, end) in &mut seen.segments {
+                let segment = path::clean(&path::join(&place, &format!("{folder}/{base:020}.log")));
+                if packed.is_some() {
+                    archive = packed;
+                    members.insert(segment, (*base, Cell::from_mut(end)));
+                } else {
+                    *end = segment_end::of_file(Path::new(&segment), *base);
+                }
             }
         }
         if let Some(archive) = archive {
@@ -81,15 +80,33 @@ impl SeenSegments {
                 archive,
                 |name| members.contains_key(name),
                 |name, size, content| {
-                    let (key, first, last) = &members[name];
-                    offsets.extend(
-                        segment_end::of_stream(content, size, *last)
-                            .map(|end| (key.clone(), *first..end)),
-                    );
+                    let (base, end) = members[name];
+                    end.set(segment_end::of_stream(content, size, base));
                 },
             );
         }
-        offsets
+        let each = self.0.iter().filter_map(|((dir, folder), seen)| {
+            Some((path::clean(&path::join(dir, folder)), seen.offsets()?))
+        });
+        each.collect()
+    }
+}
+
+impl Seen {
+    /// `None` if the last segment cannot be read.
+    fn offsets(&self) -> Option<SegmentOffsets> {
+        let (Some(first), Some(last)) =
+            (self.segments.keys().next(), self.segments.values().last())
+        else {
+            return Some(SegmentOffsets::default());
+        };
+        let last = (*last)?;
+        let mut offsets = SegmentOffsets::from(*first..last.offset);
+        let pairs = self.segments.values().zip(self.segments.keys().skip(1));
+        let gaps = pairs.filter_map(|(end, next)| Some((*end)?.offset..*next));
+        offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
+        offsets.torn_end = last.torn;
+        Some(offsets)
     }
 }
 

@@ -1,7 +1,6 @@
 //! A node with its configuration and its data.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use config::ServerConfig;
 use disk::tree::Budget;
@@ -11,6 +10,7 @@ use world::{LoadedNode, load};
 
 use super::container::image::Image;
 use super::container::mounts::Mount;
+use super::container::service::Service;
 use super::directories::Directories;
 use super::entry_point_exit::EntryPointExit;
 use super::node_source::{NodeSource, Presence};
@@ -26,7 +26,7 @@ pub struct Subject {
     pub config_path: String,
     pub loaded: LoadedNode,
     /// The offsets in the segments of each partition folder, by its path, as far as they are given.
-    pub segments: BTreeMap<String, Range<i64>>,
+    pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     pub found: Vec<StandingFile>,
     /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
     pub other_directories: Vec<String>,
@@ -92,6 +92,20 @@ impl Subject {
             .cluster_id_variables()
             .last()
             .copied()
+    }
+
+    /// Whether its container runs a command that does not visibly start Kafka.
+    pub fn has_unknown_command(&self) -> bool {
+        let is_custom = |one: &NotChecked| matches!(one, NotChecked::CustomCommand { .. });
+        let starts_kafka = |service: &Service| {
+            let is_wrapped = self.source.entry_point().is_some();
+            is_wrapped
+                || service
+                    .words()
+                    .iter()
+                    .any(|word| word.contains("kafka-server-start"))
+        };
+        self.not_checked.iter().any(is_custom) && !self.source.service().is_some_and(starts_kafka)
     }
 
     /// A path of the configuration as the host sees it.

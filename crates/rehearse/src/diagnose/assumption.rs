@@ -25,12 +25,24 @@ pub enum Assumption {
     },
     /// The parts of the deployment that are not simulated, such as a custom command, do not keep a node from working.
     #[non_exhaustive]
-    Deployment { what: String },
+    Deployment {
+        what: String,
+        /// Whether the controllers without such parts are no majority.
+        decides_leader: bool,
+    },
+    /// Each of these advertised addresses is forwarded to the port on which its broker listens for other brokers.
+    #[non_exhaustive]
+    BrokerAddresses { addresses: Vec<(NodeId, String)> },
 }
 
 impl Assumption {
     /// The names of all kinds.
-    pub const NAMES: &[&str] = &["voter-addresses", "machine-names", "deployment"];
+    pub const NAMES: &[&str] = &[
+        "voter-addresses",
+        "machine-names",
+        "deployment",
+        "broker-addresses",
+    ];
 
     /// Its name in `--json` and for `--assume`.
     pub fn name(&self) -> &'static str {
@@ -38,6 +50,7 @@ impl Assumption {
             Assumption::VoterAddresses { .. } => 0,
             Assumption::MachineNames { .. } => 1,
             Assumption::Deployment { .. } => 2,
+            Assumption::BrokerAddresses { .. } => 3,
         }]
     }
 
@@ -46,6 +59,9 @@ impl Assumption {
         matches!(
             self,
             Assumption::VoterAddresses {
+                decides_leader: true,
+                ..
+            } | Assumption::Deployment {
                 decides_leader: true,
                 ..
             }
@@ -96,8 +112,19 @@ impl fmt::Display for Assumption {
                 "all nodes can resolve the machine names of {}, which {release} advertises instead of the voter addresses (KAFKA-20380)",
                 nodes(ids)
             ),
-            Assumption::Deployment { what } => {
+            Assumption::Deployment { what, .. } => {
                 write!(f, "these unchecked parts do no harm ({what})")
+            }
+            Assumption::BrokerAddresses { addresses } => {
+                let each: Vec<String> = addresses
+                    .iter()
+                    .map(|(id, at)| format!("broker {id} at {at}"))
+                    .collect();
+                write!(
+                    f,
+                    "the brokers reach {}, although the listeners have other ports",
+                    each.join(", ")
+                )
             }
         }
     }

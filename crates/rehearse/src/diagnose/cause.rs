@@ -121,7 +121,7 @@ const TEXTS: [(&str, &str); 23] = [
     ),
     (
         "configuration",
-        "the configuration prevents a start or an election, or allows two leaders",
+        "the configuration prevents a start, an election or a connection, or allows two leaders",
     ),
     (
         "log-elsewhere",

@@ -3,24 +3,26 @@
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
-use disk::path;
-use engine::describe::{counted, nodes};
-use raft_log::partition_metadata::{self, PartitionMetadata};
+use engine::describe::nodes;
+use node::NodeConfig;
 use records::{NodeId, Uuid};
 
 use super::addresses;
 use super::assumption::Assumption;
 use super::cause::Cause;
+use super::connections;
 use super::directories::resync;
 use super::facts::{NodeFacts, Position};
-use super::finding::{Finding, RecoveryProcedure};
+use super::finding::Finding;
+use super::partition_folders::{
+    damaged_checkpoints, renamed_folders, replicas_behind, with_holes, without_topic_id,
+};
 use super::quorum::{Quorum, stored_in};
 use super::remedies::meta_properties;
 use crate::inventory::Inventory;
 use crate::journey::Journey;
-use crate::messages::Placement;
-use crate::plan::{Edit, Plan, Step};
-use crate::words::{first_of, sequence};
+use crate::plan::{Plan, Step};
+use crate::words::sequence;
 
 /// A formatted voters record stands at most at this offset of the zero checkpoint, and of the log that its first leader writes.
 const LAST_FORMATTED_OFFSET: i64 = 2;
@@ -67,11 +69,35 @@ impl CrossCheck {
         );
         faults.extend(missing_roles(&quorum, inventory));
         faults.extend(replicas_behind(plan, inventory));
-        let warnings = without_topic_id(inventory);
+        faults.extend(damaged_checkpoints(&quorum, inventory));
+        let mut warnings = renamed_folders(inventory);
+        warnings.extend(with_holes(inventory));
+        warnings.extend(without_topic_id(inventory));
         CrossCheck {
             faults,
             warnings,
             assumptions,
+        }
+    }
+
+    /// Checks the connections of brokers, with the configurations of the start and of each later step.
+    pub(crate) fn add_connections(&mut self, plan: &Plan, isolated: &[NodeId]) {
+        let edited = plan.nodes.iter().map(|node| {
+            plan.edited_config(node)
+                .unwrap_or_else(|| node.config.clone())
+        });
+        let mut configs: BTreeMap<NodeId, NodeConfig> =
+            edited.map(|config| (config.node_id(), config)).collect();
+        let later = plan.steps.iter().filter_map(|step| match step {
+            Step::Restart(exchange, _) | Step::Roll(exchange, _) => Some(exchange.configs.clone()),
+            _ => None,
+        });
+        for changed in std::iter::once(BTreeMap::new()).chain(later) {
+            configs.extend(changed);
+            let all: Vec<_> = configs.values().map(NodeConfig::server).collect();
+            self.faults.extend(connections::faults(&all, isolated));
+            let new = connections::forwarded(&all).filter(|new| !self.assumptions.contains(new));
+            self.assumptions.extend(new);
         }
     }
 }
@@ -173,51 +199,6 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
         let was_broker = brokers.contains(&id) && !inventory.partition_dirs(id).is_empty();
         let fact = "has partition folders, but process.roles does not contain broker: add that role and its listeners again";
         (was_broker && !machine.has_role(ProcessRole::Broker)).then(|| Finding::of(Cause::PartitionsElsewhere, id, fact))
-    });
-    each.collect()
-}
-
-/// Which of the in-sync replicas is elected after a shutdown depends on the order in which their sessions expire.
-fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
-    let behind = inventory
-        .partitions
-        .wrongly_in_sync(&Placement::of(plan))
-        .into_iter();
-    let each = behind.map(|(id, names)| {
-        let fact = format!(
-            "is in the ISR of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs",
-            counted(names.len() as u64, "partition"),
-            first_of(&names)
-        );
-        Finding::of(Cause::ReplicaBehind, id, &fact).ways([RecoveryProcedure::default()])
-    });
-    each.collect()
-}
-
-fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
-    let mut by_node: BTreeMap<NodeId, (Vec<String>, Vec<Edit>)> = BTreeMap::new();
-    for (node, folder, topic_id) in inventory.partitions.without_topic_id() {
-        let (names, edits) = by_node.entry(node).or_default();
-        names.push(path::file_name(&folder).to_owned());
-        let content = PartitionMetadata {
-            version: 0,
-            topic_id,
-        }
-        .to_bytes();
-        edits.push(Edit::Put {
-            node,
-            file: path::join(&folder, partition_metadata::FILE_NAME),
-            content,
-        });
-    }
-    let each = by_node.into_iter().map(|(node, (names, edits))| {
-        let names = first_of(&names);
-        let fact = format!(
-            "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
-        );
-        let way = RecoveryProcedure::new(format!("write partition.metadata of {names} on node {node}"), edits);
-        let way = way.only_if("these folders are not left from deleted topics of the same names");
-        Finding::of(Cause::PartitionWithoutTopicId, node, &fact).ways([way])
     });
     each.collect()
 }

@@ -302,7 +302,8 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
     })
 }
 
-/// Moves the folders away that keep a broker from starting, such as `lost+found`.
+/// Moves the folders away that keep a broker from starting, such as `lost+found`. One with a topic id may be the only copy of a
+/// partition, unless the folder that it is named after is there too.
 pub(super) fn without_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
     let is_foreign = |name: &str| {
         let renamed = ["-delete", "-future", "-stray"]
@@ -317,9 +318,23 @@ pub(super) fn without_foreign_folders(machine: &Machine) -> Option<RecoveryProce
     let (id, mut disk, mut folders) = (machine.id(), machine.disk().clone(), Vec::new());
     for dir in &machine.config().server().log_dirs {
         let entries = disk.list(dir).unwrap_or_default().into_iter();
-        let foreign =
-            entries.filter(|entry| entry.kind == EntryKind::Directory && is_foreign(&entry.name));
-        folders.extend(foreign.map(|entry| path::join(dir, &entry.name)));
+        let names = entries
+            .filter(|entry| entry.kind == EntryKind::Directory)
+            .map(|entry| entry.name);
+        let (foreign, known): (Vec<String>, Vec<String>) = names.partition(|name| is_foreign(name));
+        let is_spare = |name: &&String| {
+            let topic_id = path::join(
+                &path::join(dir, name),
+                raft_log::partition_metadata::FILE_NAME,
+            );
+            disk.look(&topic_id).is_none() || known.iter().any(|original| name.contains(original))
+        };
+        folders.extend(
+            foreign
+                .iter()
+                .filter(is_spare)
+                .map(|name| path::join(dir, name)),
+        );
     }
     let words = format!(
         "move {} of node {id} out of {LOG_DIRS}",

@@ -41,7 +41,9 @@ pub(super) struct Contents {
     pub(super) deleted_topics: BTreeSet<Uuid>,
     /// `None` if no broker is given, because a large cluster has millions of changes.
     pub(super) partitions: Option<BTreeMap<(Uuid, i32), PartitionRecord>>,
-    directories: BTreeMap<NodeId, Vec<Uuid>>,
+    /// The broker epoch and the directory ids in each registration.
+    registrations: BTreeMap<NodeId, (i64, Vec<Uuid>)>,
+    compacted: BTreeSet<String>,
     /// The records of an open transaction. The next active controller aborts it.
     transaction: Option<Vec<MetadataRecord>>,
 }
@@ -85,9 +87,11 @@ impl Contents {
                     .or_insert(record);
             }
         }
-        for (broker, directories) in std::mem::take(&mut self.directories) {
+        for (broker, (epoch, directories)) in std::mem::take(&mut self.registrations) {
             metadata.directories.entry(broker).or_insert(directories);
+            metadata.broker_epochs.entry(broker).or_insert(epoch);
         }
+        metadata.compacted.append(&mut self.compacted);
     }
 
     /// The entities that changed at `offset` or later, and that have not expired.
@@ -112,6 +116,15 @@ impl Contents {
     }
 
     fn apply(&mut self, offset: i64, record: MetadataRecord) {
+        // The gaps of a compaction outlive a change of the policy.
+        if let MetadataRecord::Config(r) = &record
+            && (r.resource_type, r.name.as_str()) == (TOPIC, "cleanup.policy")
+            && r.value
+                .as_ref()
+                .is_some_and(|value| value.contains("compact"))
+        {
+            self.compacted.insert(r.resource_name.clone());
+        }
         if let Some((entity, expected)) = self.change(offset, record) {
             self.entities.insert(entity, (offset, expected));
         }
@@ -175,7 +188,8 @@ impl Contents {
                 (Entity::Feature(r.name), Exactly(r.feature_level.into()))
             }
             MetadataRecord::RegisterBroker(r) => {
-                self.directories.insert(NodeId(r.broker_id), r.log_dirs);
+                self.registrations
+                    .insert(NodeId(r.broker_id), (r.broker_epoch, r.log_dirs));
                 (Entity::Broker(NodeId(r.broker_id)), Present)
             }
             MetadataRecord::UnregisterBroker(r) => (Entity::Broker(NodeId(r.broker_id)), Deleted),

@@ -2,9 +2,10 @@
 
 use std::ops::Range;
 
+use raft_log::SegmentOffsets;
 use raft_log::leader_epochs::EpochEntry;
 
-/// What the small files of a replica, and the batch headers of its last segment, say.
+/// What the small files of a replica, and the batch headers at the ends of its segments, say.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Log {
     /// `None` if `leader-epoch-checkpoint` is not given, or contradicts the other files.
@@ -13,6 +14,10 @@ pub(super) struct Log {
     start: i64,
     /// The offsets in its segments; `None` if those are not given.
     segments: Option<Range<i64>>,
+    /// The offsets among those that no segment has, although the topic is not compacted.
+    gaps: Vec<Range<i64>>,
+    /// The offset after an incomplete last batch.
+    pub(super) torn_end: Option<i64>,
     /// The checkpointed one, which is a lower bound of the real one.
     pub(super) high_watermark: i64,
 }
@@ -29,6 +34,8 @@ pub(super) static EMPTY: Log = Log {
     epochs: Some(Vec::new()),
     start: 0,
     segments: Some(0..0),
+    gaps: Vec::new(),
+    torn_end: None,
     high_watermark: 0,
 };
 
@@ -36,6 +43,8 @@ pub(super) static UNKNOWN: Log = Log {
     epochs: None,
     start: 0,
     segments: None,
+    gaps: Vec::new(),
+    torn_end: None,
     high_watermark: 0,
 };
 
@@ -43,10 +52,14 @@ impl Log {
     /// `start` and `high_watermark` are the entries of the directory's checkpoint files, or 0.
     pub(super) fn new(
         epochs: Option<Vec<EpochEntry>>,
-        segments: Option<Range<i64>>,
+        segments: Option<SegmentOffsets>,
         start: i64,
         high_watermark: i64,
     ) -> Self {
+        let (segments, gaps, torn_end) = match segments {
+            Some(read) => (Some(read.offsets), read.gaps, read.torn_end),
+            None => (None, Vec::new(), None),
+        };
         let has_records =
             high_watermark > start || segments.as_ref().is_some_and(|held| !held.is_empty());
         let epochs = epochs.filter(|epochs| !epochs.is_empty() || !has_records);
@@ -58,6 +71,8 @@ impl Log {
             start: start.max(retained.unwrap_or(0)),
             epochs,
             segments,
+            gaps,
+            torn_end,
             high_watermark,
         }
     }
@@ -75,21 +90,39 @@ impl Log {
 
     /// Whether a follower with this log would change nothing.
     pub(super) fn is_like(&self, other: &Log) -> bool {
-        (&self.segments, &self.epochs) == (&other.segments, &other.epochs)
+        (&self.segments, &self.gaps, &self.epochs) == (&other.segments, &other.gaps, &other.epochs)
     }
 
     /// Whether its segments have one of these offsets, as far as is known.
     pub(super) fn holds(&self, offsets: &Range<i64>) -> bool {
         let held = self.segments.as_ref();
-        held.is_none_or(|held| held.start.max(offsets.start) < held.end.min(offsets.end))
+        held.is_none_or(|held| {
+            let common = held.start.max(offsets.start)..held.end.min(offsets.end);
+            let is_around = |gap: &Range<i64>| gap.start <= common.start && common.end <= gap.end;
+            !common.is_empty() && !self.gaps.iter().any(is_around)
+        })
     }
 
-    /// Logs compare by their last epoch with records, and then by their length.
-    pub(super) fn position(&self) -> (bool, Option<i32>, i64) {
+    /// Logs compare by their last epoch with records, then by their end, and then by the number of their records.
+    pub(super) fn position(&self) -> (bool, Option<i32>, i64, i64) {
         let end = self.end().unwrap_or(self.reach());
         let mut epochs = self.epochs.iter().flatten();
         let last = epochs.rfind(|entry| entry.start_offset < end);
-        (!self.is_empty(), last.map(|entry| entry.epoch), end)
+        let missing: i64 = self.holes().map(|hole| hole.end - hole.start).sum();
+        (
+            !self.is_empty(),
+            last.map(|entry| entry.epoch),
+            end,
+            -missing,
+        )
+    }
+
+    /// The offsets that it lacks before its last segment. A follower fetches only from its end, so these stay missing.
+    pub(super) fn holes(&self) -> impl Iterator<Item = Range<i64>> {
+        let first = self.segments.as_ref().map_or(0, |held| held.start);
+        let all = std::iter::once(0..first).chain(self.gaps.iter().cloned());
+        let retained = all.map(|hole| hole.start.max(self.start)..hole.end);
+        retained.filter(|hole| !hole.is_empty())
     }
 
     fn end(&self) -> Option<i64> {
@@ -99,9 +132,13 @@ impl Log {
     }
 
     /// The offset that it is known to have reached, even if its segments are gone.
-    fn reach(&self) -> i64 {
+    pub(super) fn reach(&self) -> i64 {
         let last_epoch = self.epochs.iter().flatten().last();
-        let known = [self.end(), last_epoch.map(|entry| entry.start_offset)];
+        let known = [
+            self.end(),
+            self.torn_end,
+            last_epoch.map(|entry| entry.start_offset),
+        ];
         known
             .into_iter()
             .flatten()
@@ -131,8 +168,10 @@ impl Log {
     pub(super) fn lacking_in(&self, leader: &Log) -> Lack {
         let (start, reach) = (self.start.max(leader.start), self.reach());
         let cut = self.truncation_offset(leader).max(start);
-        let first = leader.segments.as_ref().map_or(0, |held| held.start);
-        let mut offsets = vec![start..first.min(cut).min(reach), cut..reach];
+        let missing = leader
+            .holes()
+            .map(|hole| hole.start.max(start)..hole.end.min(cut).min(reach));
+        let mut offsets: Vec<_> = missing.chain(std::iter::once(cut..reach)).collect();
         offsets.retain(|range| !range.is_empty());
         Lack {
             is_everything: offsets.is_empty() && leader.is_empty() && self.end().is_none(),
@@ -158,7 +197,12 @@ mod tests {
         };
         let epochs = (start..records.len()).filter(begins).map(entry).collect();
         let start = start as i64;
-        Log::new(Some(epochs), Some(start..records.len() as i64), start, 0)
+        Log::new(
+            Some(epochs),
+            Some((start..records.len() as i64).into()),
+            start,
+            0,
+        )
     }
 
     /// Three replicas, of which a random one leads each epoch and appends, and others copy a part of its log.
@@ -197,8 +241,14 @@ mod tests {
     #[test]
     fn deleted_segments_are_missed_and_unknown_ends_are_not_guessed() {
         let whole = summary(&[0; 10], 0);
-        let with =
-            |segments, high_watermark| Log::new(whole.epochs.clone(), segments, 0, high_watermark);
+        let with = |segments: Option<Range<i64>>, high_watermark| {
+            Log::new(
+                whole.epochs.clone(),
+                segments.map(Into::into),
+                0,
+                high_watermark,
+            )
+        };
         let lacking =
             |own: &Log, leader: &Log| own.lacking_in(leader).offsets.into_iter().flatten().count();
         assert_eq!(lacking(&whole, &with(Some(4..10), 10)), 4);

@@ -1,12 +1,13 @@
 //! What becomes of the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
-//! Reading order: `log` (the summary, and Kafka's epoch rule), `partitions` (the given replicas), `replication` (followers take
+//! Reading order: `log` (the summary, and Kafka's epoch rule), `partitions` and `traces` (the given replicas), `replication` (followers take
 //! their leader's log), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most).
 
 mod elections;
 mod log;
 mod partitions;
 mod replication;
+mod traces;
 
 use std::collections::BTreeSet;
 use std::fmt;

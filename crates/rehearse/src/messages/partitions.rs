@@ -1,25 +1,20 @@
 //! The partitions of the given metadata, each with the traces of its replicas on the given disks.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
 use config::ProcessRole;
 use config::meta_properties::{self, MetaProperties};
-use disk::{Disk, EntryKind, path};
-use raft_log::leader_epochs;
-use raft_log::partition_metadata::{self, PartitionMetadata};
+use disk::path;
+use raft_log::SegmentOffsets;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
 use super::log::{EMPTY, Log, UNKNOWN};
+use super::traces::{Irregular, read_directory};
 use crate::plan::{Edit, Plan, PlannedNode};
 
-const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
-const LOG_STARTS: &str = "log-start-offset-checkpoint";
-
-/// For each node, and each path of a partition folder, the offsets from its first segment to its last batch. A folder that is not
-/// listed has an unknown log end.
-pub type Segments = BTreeMap<NodeId, BTreeMap<String, Range<i64>>>;
+/// For each node, and each path of a partition folder, the offsets in its segments. A folder that is not listed has an unknown log end.
+pub type Segments = BTreeMap<NodeId, BTreeMap<String, SegmentOffsets>>;
 
 /// What the given metadata logs say about brokers.
 #[derive(Clone, Debug, Default)]
@@ -28,6 +23,10 @@ pub(crate) struct Metadata {
     pub(crate) partitions: BTreeMap<(String, i32), PartitionRecord>,
     /// The directory ids in the registration of each broker.
     pub(crate) directories: BTreeMap<NodeId, Vec<Uuid>>,
+    /// The offset of the last registration of each broker.
+    pub(crate) broker_epochs: BTreeMap<NodeId, i64>,
+    /// The topics whose own `cleanup.policy` contains `compact`.
+    pub(crate) compacted: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -39,6 +38,9 @@ pub(crate) struct Partitions {
     pub(crate) not_copied: BTreeSet<NodeId>,
     /// The given node that has the disk of a broker, if its configuration has another `node.id`.
     misplaced: BTreeMap<NodeId, NodeId>,
+    pub(crate) irregular: Irregular,
+    /// Brokers whose disks are older than the cluster, as after restoring a backup.
+    pub(crate) restored: BTreeSet<NodeId>,
     is_live: bool,
 }
 
@@ -46,6 +48,7 @@ pub(crate) struct Partitions {
 pub(super) struct Partition {
     pub(super) topic: String,
     pub(super) record: PartitionRecord,
+    pub(super) is_compacted: bool,
     pub(super) traces: Vec<Trace>,
 }
 
@@ -62,6 +65,8 @@ pub(super) struct Trace {
 pub(super) enum Folder {
     Present,
     WithoutTopicId,
+    /// Under another name, and so not loaded.
+    Renamed,
     Gone,
 }
 
@@ -79,8 +84,10 @@ pub(super) enum Origin {
 pub(crate) struct Placement {
     /// By the id with which it starts: the given node, and its `log.dirs`.
     pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
-    /// Folders that get a new `partition.metadata`.
+    /// Folders that get a new `partition.metadata`, or their name back.
     repaired: BTreeSet<(NodeId, String)>,
+    /// Folders that are moved into the backup.
+    removed: BTreeSet<(NodeId, String)>,
     /// Brokers whose disks were replaced, or that are given up.
     pub(crate) emptied: BTreeSet<NodeId>,
 }
@@ -98,11 +105,14 @@ impl Placement {
             }
         }
         for edit in &plan.edits {
-            if let Edit::Put { node, file, .. } = edit {
-                placement
-                    .repaired
-                    .insert((*node, path::parent(file).to_owned()));
+            if let Edit::Remove { node, file } = edit {
+                placement.removed.insert((*node, file.clone()));
             }
+            placement.repaired.extend(match edit {
+                Edit::Put { node, file, .. } => Some((*node, path::parent(file).to_owned())),
+                Edit::Move { node, to, .. } => Some((*node, to.clone())),
+                _ => None,
+            });
         }
         placement
     }
@@ -131,6 +141,22 @@ impl Partition {
         self.record.replicas.iter().copied().map(NodeId)
     }
 
+    /// The in-sync replicas that have never heard of records that another one has seen committed.
+    fn older_copies(&self) -> impl Iterator<Item = NodeId> {
+        let committed = self
+            .traces
+            .iter()
+            .map(|trace| trace.log.high_watermark)
+            .max();
+        let older = self.traces.iter().filter(move |trace| {
+            trace.folder == Folder::Present
+                && self.record.isr.contains(&trace.node.0)
+                && trace.log.is_known()
+                && Some(trace.log.reach()) < committed
+        });
+        older.map(|trace| trace.node)
+    }
+
     pub(super) fn log(&self, origin: Origin) -> &Log {
         match origin {
             Origin::Given(at) => &self.traces[at].log,
@@ -150,20 +176,18 @@ impl Partitions {
         let mut by_name: BTreeMap<String, Partition> = BTreeMap::new();
         for ((topic, _), record) in metadata.partitions {
             let partition = Partition {
+                is_compacted: metadata.compacted.contains(&topic),
                 topic,
                 record,
                 traces: Vec::new(),
             };
             by_name.insert(partition.name(), partition);
         }
+        let mut irregular = Irregular::default();
         for (node, dirs) in dirs {
+            let segments = segments.get(&node.config.node_id());
             for dir in dirs {
-                read_directory(
-                    node,
-                    dir,
-                    segments.get(&node.config.node_id()),
-                    &mut by_name,
-                );
+                read_directory(node, dir, segments, &mut by_name, &mut irregular);
             }
         }
         // A copy of the metadata alone cannot be told from a cluster that has lost every trace of its partitions.
@@ -173,7 +197,9 @@ impl Partitions {
             nodes.filter(|node| !has_traces && !has_new_disks(node, &metadata.directories));
         Partitions {
             not_copied: not_copied.map(|node| node.config.node_id()).collect(),
+            restored: by_name.values().flat_map(Partition::older_copies).collect(),
             all: by_name.into_values().collect(),
+            irregular,
             misplaced: dirs
                 .iter()
                 .filter_map(|(node, _)| Some((other_owner(node)?, node.config.node_id())))
@@ -192,7 +218,11 @@ impl Partitions {
     /// Gives the replicas that are prefixes of the longest one what they would have fetched by the time of the last copy.
     pub(crate) fn catch_up(&mut self) {
         self.is_live = true;
+        self.restored.clear();
         for partition in &mut self.all {
+            for trace in &mut partition.traces {
+                trace.log.torn_end = None;
+            }
             let is_replica = |trace: &Trace| {
                 trace.folder == Folder::Present && partition.record.replicas.contains(&trace.node.0)
             };
@@ -216,6 +246,18 @@ impl Partitions {
                 }
             }
         }
+    }
+
+    /// Whether restored disks are all that is left of a partition, so that nothing shows what it got after their backup.
+    pub(super) fn is_only_restored(&self, partition: &Partition) -> bool {
+        let mut nodes = partition.traces.iter().map(|trace| trace.node);
+        !partition.traces.is_empty() && nodes.all(|node| self.restored.contains(&node))
+    }
+
+    /// The names of those partitions.
+    pub(crate) fn only_restored(&self) -> Vec<String> {
+        let all = self.all.iter().filter(|one| self.is_only_restored(one));
+        all.map(Partition::name).collect()
     }
 
     /// The log with which a broker starts. It renames a folder without a topic id to `-stray`, and creates an empty one.
@@ -242,14 +284,14 @@ impl Partitions {
             };
         };
         let is_loaded = |trace: &Trace| {
-            let is_repaired = || {
-                placement
-                    .repaired
-                    .contains(&(*node, path::join(&trace.dir, &partition.name())))
+            let is_in = |folders: &BTreeSet<(NodeId, String)>| {
+                !folders.is_empty()
+                    && folders.contains(&(*node, path::join(&trace.dir, &partition.name())))
             };
             trace.node == *node
                 && dirs.contains(&trace.dir)
-                && (trace.folder == Folder::Present || is_repaired())
+                && (trace.folder == Folder::Present || is_in(&placement.repaired))
+                && !is_in(&placement.removed)
         };
         // A running broker may have been copied just before the partition was created.
         let is_too_new = self.is_live
@@ -276,6 +318,18 @@ impl Partitions {
                     partition.record.topic_id,
                 )
             })
+        });
+        each.collect()
+    }
+
+    /// The folders of replicas with a hole whose records another replica has: node and path.
+    pub(crate) fn with_holes(&self) -> Vec<(NodeId, String)> {
+        let each = self.all.iter().flat_map(|partition| {
+            let is_held = move |hole| partition.traces.iter().any(|other| other.log.holds(&hole));
+            let traces = partition.traces.iter().filter(move |trace| {
+                partition.record.replicas.contains(&trace.node.0) && trace.log.holes().any(is_held)
+            });
+            traces.map(|trace| (trace.node, path::join(&trace.dir, &partition.name())))
         });
         each.collect()
     }
@@ -320,83 +374,4 @@ pub(crate) fn has_new_disks(node: &PlannedNode, registered: &BTreeMap<NodeId, Ve
             .and_then(|meta| meta.directory_id);
         id.is_some_and(|id| !known.is_empty() && !known.contains(&id))
     })
-}
-
-fn read_directory(
-    node: &PlannedNode,
-    dir: &str,
-    segments: Option<&BTreeMap<String, Range<i64>>>,
-    partitions: &mut BTreeMap<String, Partition>,
-) {
-    let [mut high_watermarks, starts] =
-        [HIGH_WATERMARKS, LOG_STARTS].map(|name| offsets(node, dir, name));
-    // With tiered storage, the local segments begin after the start of the log.
-    let is_tiered = node
-        .config
-        .server()
-        .lines
-        .get("remote.log.storage.system.enable");
-    let is_tiered = is_tiered.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
-    let trace = |folder, log| Trace {
-        node: node.config.node_id(),
-        dir: dir.to_owned(),
-        folder,
-        log,
-    };
-    let entries = node.disk.clone().list(dir).unwrap_or_default().into_iter();
-    for entry in entries.filter(|entry| entry.kind == EntryKind::Directory) {
-        let high_watermark = high_watermarks.remove(&entry.name).unwrap_or(0);
-        let Some(partition) = partitions.get_mut(&entry.name) else {
-            continue;
-        };
-        let folder = path::join(dir, &entry.name);
-        let read = |name| node.disk.look(&path::join(&folder, name));
-        let id = read(partition_metadata::FILE_NAME)
-            .and_then(|bytes| PartitionMetadata::parse("", &bytes).ok());
-        let state = match id {
-            None => Folder::WithoutTopicId,
-            Some(id) if id.topic_id == partition.record.topic_id => Folder::Present,
-            // It belongs to an earlier topic of this name.
-            Some(_) => continue,
-        };
-        let epochs =
-            read(leader_epochs::FILE_NAME).and_then(|bytes| leader_epochs::parse("", &bytes).ok());
-        let held = segments.and_then(|all| all.get(&folder)).cloned();
-        let local_start = held.as_ref().filter(|_| is_tiered).map(|held| held.start);
-        let start = starts
-            .get(&entry.name)
-            .copied()
-            .max(local_start)
-            .unwrap_or(0);
-        partition
-            .traces
-            .push(trace(state, Log::new(epochs, held, start, high_watermark)));
-    }
-    for (name, high_watermark) in high_watermarks {
-        let is_own = |partition: &&mut Partition| {
-            partition.record.replicas.contains(&node.config.node_id().0)
-        };
-        if let Some(partition) = partitions.get_mut(&name).filter(is_own) {
-            let start = starts.get(&name).copied().unwrap_or(0);
-            partition.traces.push(trace(
-                Folder::Gone,
-                Log::new(None, Some(0..0), start, high_watermark),
-            ));
-        }
-    }
-}
-
-/// The entries of an offset checkpoint, by the name of the partition: after a version and a count, each line has a topic, a number and
-/// an offset (`4.4:storage/…/checkpoint/OffsetCheckpointFile.java`).
-fn offsets(node: &PlannedNode, dir: &str, name: &str) -> BTreeMap<String, i64> {
-    let bytes = node.disk.look(&path::join(dir, name)).unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes);
-    let entries = text.lines().skip(2).filter_map(|line| {
-        let (partition, offset) = line.trim_end().rsplit_once(' ')?;
-        Some((
-            partition.replace(' ', "-"),
-            offset.parse().ok().filter(|offset| *offset >= 0)?,
-        ))
-    });
-    entries.collect()
 }

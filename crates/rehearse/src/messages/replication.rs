@@ -147,7 +147,8 @@ impl Replication {
             };
             let is_checked = leader.is_some()
                 && at_start().all(|origin| origin != Origin::Unknown)
-                && partition.traces.iter().all(|trace| trace.log.is_known());
+                && partition.traces.iter().all(|trace| trace.log.is_known())
+                && !self.given.is_only_restored(partition);
             messages.unchecked += usize::from(!is_checked);
             let mut losses = losses(partition, partition.log(origin));
             // Without a leader nothing is truncated.
@@ -168,6 +169,10 @@ impl Replication {
                 losses.push(loss(partition, Vec::new(), None, true));
             }
             messages.losses.extend(losses);
+            // Kafka moves leaderships by itself, so a replica that keeps a hole will lead some day.
+            for log in at_start().map(|origin| partition.log(origin)) {
+                messages.losses.extend(in_holes(partition, log));
+            }
         }
         messages
             .losses
@@ -204,6 +209,16 @@ fn loss(
         last_offset: offsets.map(|offsets| offsets.end - 1),
         certain,
     }
+}
+
+fn in_holes(partition: &Partition, log: &Log) -> Vec<MessageLoss> {
+    if log.holes().next().is_none() {
+        return Vec::new();
+    }
+    let is_in_hole = |first: i64| log.holes().any(|hole| hole.contains(&first));
+    let mut losses = losses(partition, log);
+    losses.retain(|loss| loss.first_offset.is_some_and(is_in_hole));
+    losses
 }
 
 /// What the traces of a partition show and `leader` lacks, in ranges with the same holders and the same certainty.

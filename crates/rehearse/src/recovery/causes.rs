@@ -128,7 +128,7 @@ fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {
     }
     if !gone.is_empty() {
         let sentence = format!(
-            "the folders or segments of {} are missing on every replica",
+            "the folders or segments of {} are missing or cut on every replica",
             named(&gone)
         );
         findings.push(Finding::new(Cause::ReplicasGone, sentence));

@@ -46,6 +46,8 @@ impl Remedy {
     pub(super) fn kind(&self) -> ProcedureKind {
         if self.way == RecoveryProcedure::default() {
             ProcedureKind::ElectLeaders
+        } else if self.way.edits.is_empty() && self.schedule.has_stages() {
+            self.way.kind().max(ProcedureKind::StartLater)
         } else {
             self.way.kind()
         }

@@ -1,9 +1,10 @@
 //! What a verdict is about.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
 
+use config::ProcessRole;
 use engine::describe::nodes;
+use raft_log::SegmentOffsets;
 use records::NodeId;
 
 use crate::diagnose::{Assumption, Cause, CrossCheck, Finding};
@@ -13,15 +14,16 @@ use crate::{Inventory, Plan, catch_up};
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct NodeInput {
-    /// For the path of each partition folder, the offsets from its first segment to its last batch. Messages count as checked only
-    /// with these.
-    pub segments: BTreeMap<String, Range<i64>>,
+    /// For the path of each partition folder, the offsets in its segments. Messages count as checked only with these.
+    pub segments: BTreeMap<String, SegmentOffsets>,
     /// How its files were understood.
     pub notes: Vec<String>,
     /// What was given and not used: a name for `--json`, and the words.
     pub not_checked: Vec<(&'static str, String)>,
     /// Parts of its deployment that are not simulated, and that could keep it from working.
     pub assumed: Vec<String>,
+    /// Whether it takes no part in elections unless those hold.
+    pub is_vote_assumed: bool,
     /// Set if its container or start script exits before Kafka starts.
     pub exit: Option<EarlyExit>,
     /// Whether it is a service of a Compose project.
@@ -142,6 +144,9 @@ impl Inputs {
     pub(crate) fn cross_check(&self, plan: &Plan) -> CrossCheck {
         let containers = self.nodes_with(|node| node.is_container);
         let mut check = CrossCheck::of(plan, &self.inventory, &containers);
+        // A part that is not read may put a container on the network of its host.
+        let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
+        check.add_connections(plan, &isolated);
         let parts: BTreeSet<&str> = self
             .nodes
             .values()
@@ -150,7 +155,18 @@ impl Inputs {
             .collect();
         if !parts.is_empty() {
             let what = Vec::from_iter(parts).join("; ");
-            check.assumptions.push(Assumption::Deployment { what });
+            let doubtful = self.nodes_with(|node| node.is_vote_assumed);
+            let controllers = plan
+                .nodes
+                .iter()
+                .filter(|node| node.config.server().has_role(ProcessRole::Controller));
+            let (unsure, sure): (Vec<_>, Vec<_>) =
+                controllers.partition(|node| doubtful.contains(&node.config.node_id()));
+            let decides_leader = !unsure.is_empty() && sure.len() <= unsure.len();
+            check.assumptions.push(Assumption::Deployment {
+                what,
+                decides_leader,
+            });
         }
         // No edit of files helps where the next new container draws or gets the wrong id again.
         let mut formatted = self

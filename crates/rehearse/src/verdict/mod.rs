@@ -80,7 +80,12 @@ impl<'a> Verdict<'a> {
             (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
             (_, Kind::Unmet(..)) => false,
             // The runs do not show what such a node does.
-            (_, Kind::Fault(finding)) if finding.cause == Cause::OtherAddress => true,
+            (_, Kind::Fault(finding))
+                if matches!(finding.cause, Cause::OtherAddress | Cause::DamagedFile) =>
+            {
+                true
+            }
+            (Requirement::Available, Kind::Fault(finding)) => finding.cause == Cause::Configuration,
             (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
             // Without a controller at the end, nobody can say that nothing is lost.
             (Requirement::NoLoss | Requirement::Messages, kind) => {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use crate::words::first_of;
 use crate::{Messages, Step, Timings, sequence};
 use config::ServerConfig;
 use engine::describe::{counted, nodes};
@@ -95,17 +96,7 @@ pub(super) fn all(given: &Inputs, timings: &Timings, messages: &Messages) -> Vec
         );
     }
     add_brokers(given, &mut add);
-    if messages.unchecked > 0 {
-        let what = format!(
-            "the messages of {}: that needs a leader, and the whole folder of every replica",
-            counted(messages.unchecked as u64, "partition")
-        );
-        add("messages", what, None);
-    }
-    for id in given.inventory.nodes_with_strays() {
-        let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
-        add("stray-partitions", what.to_owned(), Some(id));
-    }
+    add_messages(given, messages, &mut add);
     if given.inventory.is_new_cluster() {
         let what = "directories that are not given: no given log has content, so this counts as a new cluster";
         add("other-directories", what.to_owned(), None);
@@ -117,6 +108,38 @@ pub(super) fn all(given: &Inputs, timings: &Timings, messages: &Messages) -> Vec
         None,
     );
     all
+}
+
+fn add_messages(
+    given: &Inputs,
+    messages: &Messages,
+    add: &mut impl FnMut(&'static str, String, Option<NodeId>),
+) {
+    let restored = given.inventory.partitions.only_restored();
+    if messages.unchecked > restored.len() {
+        let what = format!(
+            "the messages of {}: that needs a leader, and the whole folder of every replica",
+            counted(messages.unchecked as u64, "partition")
+        );
+        add("messages", what, None);
+    }
+    for id in given
+        .inventory
+        .partitions
+        .restored
+        .iter()
+        .filter(|_| !restored.is_empty())
+    {
+        let what = format!(
+            "messages that {} got after a backup: all replicas are on disks that are older than the cluster",
+            first_of(&restored)
+        );
+        add("restored-disks", what, Some(*id));
+    }
+    for id in given.inventory.nodes_with_strays() {
+        let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
+        add("stray-partitions", what.to_owned(), Some(id));
+    }
 }
 
 fn of_brokers(brokers: &[NodeId]) -> Option<String> {

@@ -190,8 +190,15 @@ fn without_procedure(diagnosis: &Diagnosis) -> String {
         .all(|facts| facts.voter_ids().iter().all(is_given))
     {
         ": give the other voters too"
-    } else if verdict.has(|kind| matches!(kind, ProblemKind::Loss { .. } | ProblemKind::Damage(_)))
-    {
+    } else if verdict.has(|kind| match kind {
+        ProblemKind::Loss { missing, ranges } => {
+            !ranges.is_empty()
+                || missing
+                    .iter()
+                    .any(|one| !matches!(one, rehearse::Entity::PartitionFolder { .. }))
+        }
+        kind => matches!(kind, ProblemKind::Damage(_)),
+    }) {
         ": look for a whole __cluster_metadata-0 in a backup, or on a node that is not given"
     } else {
         ""

@@ -57,10 +57,12 @@ fn node_input(subject: &mut Subject) -> NodeInput {
     let mut node = NodeInput::default();
     node.segments = std::mem::take(&mut subject.segments);
     node.notes = [subject.notes.as_slice(), &subject.loaded.notes].concat();
+    node.is_vote_assumed = subject.has_unknown_command();
     for one in &subject.not_checked {
         node.not_checked.push((one.name(), one.to_string()));
         node.assumed
             .extend(one.is_assumption().then(|| one.to_string()));
+        node.is_vote_assumed |= matches!(one, NotChecked::HostName { .. });
         if let NotChecked::NoVolume { dir } = one {
             node.without_volume.push(dir.clone());
         }

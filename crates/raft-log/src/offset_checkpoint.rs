@@ -1,0 +1,30 @@
+//! The offset checkpoints of a broker's log directory: a version, a count, and a topic, a partition and an offset on each line
+//! (`4.4:storage/…/checkpoint/OffsetCheckpointFile.java`).
+
+use bytes::Bytes;
+
+use crate::Corrupt;
+use crate::text::{checkpoint_entries, number, quoted};
+
+pub const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
+pub const LOG_STARTS: &str = "log-start-offset-checkpoint";
+pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
+pub const CLEANED: &str = "cleaner-offset-checkpoint";
+/// The names of all four files.
+pub const FILE_NAMES: [&str; 4] = [HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS, CLEANED];
+
+/// The offsets in the file, each with the folder name of its partition.
+pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<(String, i64)>, Corrupt> {
+    checkpoint_entries(file, bytes, |at, line| {
+        let words: Vec<&str> = line.split_ascii_whitespace().collect();
+        let [topic, partition, offset] = words[..] else {
+            let expected = "a topic, a partition and an offset";
+            return Err(Corrupt::invalid(file, at as u64, expected, quoted(line)));
+        };
+        let partition: i32 = number(file, at, "the partition", partition)?;
+        Ok((
+            format!("{topic}-{partition}"),
+            number(file, at, "the offset", offset)?,
+        ))
+    })
+}

@@ -1,0 +1,24 @@
+//! [`SegmentOffsets`]: what the batch headers of a partition folder show.
+
+use std::ops::Range;
+
+/// The offsets in the segments of a partition folder.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SegmentOffsets {
+    /// From the base offset of the first segment to the end of the last whole batch.
+    pub offsets: Range<i64>,
+    /// From the end of a segment to the base offset of the next one. Compaction leaves such gaps too.
+    pub gaps: Vec<Range<i64>>,
+    /// The offset that an incomplete last batch would have reached.
+    pub torn_end: Option<i64>,
+}
+
+impl From<Range<i64>> for SegmentOffsets {
+    fn from(offsets: Range<i64>) -> Self {
+        SegmentOffsets {
+            offsets,
+            ..Self::default()
+        }
+    }
+}

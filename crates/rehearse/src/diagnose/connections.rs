@@ -1,0 +1,104 @@
+//! Whether brokers can connect to each other and to the controllers. Replication is not simulated, so only the configurations show this.
+
+use std::net::IpAddr;
+
+use config::preflight::{self, Cause as Rejection};
+use config::{Listener, ProcessRole, ServerConfig};
+use records::NodeId;
+
+use super::assumption::Assumption;
+use super::cause::Cause;
+use super::finding::Finding;
+
+/// The `isolated` nodes have a loopback interface of their own.
+pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
+    let each = all.iter().filter_map(|from| {
+        let mut others = all.iter().filter(|to| to.node_id != from.node_id);
+        let fact = others
+            .find_map(|to| rejected(from, to).or_else(|| cannot_replicate(from, to, isolated)))?;
+        Some(Finding::of(Cause::Configuration, from.node_id, &fact))
+    });
+    each.collect()
+}
+
+/// What no ACL or credential in the metadata can change. The preflight check reports the same between controllers.
+fn rejected(from: &ServerConfig, to: &ServerConfig) -> Option<String> {
+    if from.has_role(ProcessRole::Controller) || !to.has_role(ProcessRole::Controller) {
+        return None;
+    }
+    let port = from.quorum_voter(to.node_id).map(|voter| voter.port);
+    let (why, key) = match preflight::rejection(from, to, port, None)? {
+        Rejection::SecurityProtocolMismatch { expected, used, .. } => (
+            format!("uses {used}, and that listener {expected}"),
+            "listener.security.protocol.map",
+        ),
+        Rejection::SaslMechanismNotEnabled { mechanism, .. } => (
+            format!("uses {mechanism}, which is not enabled there"),
+            "sasl.mechanism.controller.protocol",
+        ),
+        Rejection::PlainCredentialsRejected { .. } => (
+            "has credentials that are not listed there".to_owned(),
+            "sasl.jaas.config",
+        ),
+        _ => return None,
+    };
+    Some(format!(
+        "cannot connect to controller {}, because it {why}: correct {key}",
+        to.node_id
+    ))
+}
+
+fn is_loopback(host: &str) -> bool {
+    host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+}
+
+fn address(listener: &Listener) -> Option<String> {
+    let host = listener
+        .host
+        .as_deref()
+        .filter(|host| listener.port != 0 && !host.contains("${"))?;
+    Some(format!("{}:{}", host.to_lowercase(), listener.port))
+}
+
+/// A follower connects to the leader's endpoint with the name of its own inter-broker listener
+/// (`4.4:core/…/server/ReplicaManager.scala`, `applyLocalFollowersDelta`).
+fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
+    let name = from
+        .inter_broker_listener_name()
+        .filter(|_| to.has_role(ProcessRole::Broker))?;
+    let (own, id) = (from.advertised_broker_listener(&name)?, to.node_id);
+    let Some(theirs) = to.advertised_broker_listener(&name) else {
+        return Some(format!(
+            "cannot replicate from broker {id}, which advertises no listener {name}: correct inter.broker.listener.name"
+        ));
+    };
+    if own.security_protocol != theirs.security_protocol {
+        let (used, expected) = (own.security_protocol, theirs.security_protocol);
+        return Some(format!(
+            "cannot replicate from broker {id}, because its listener {name} uses {used}, and that of broker {id} {expected}: correct listener.security.protocol.map"
+        ));
+    }
+    let at = address(theirs)?;
+    let is_own = address(own).as_ref() == Some(&at)
+        || isolated.contains(&from.node_id) && theirs.host.as_deref().is_some_and(is_loopback);
+    is_own.then(|| format!("cannot replicate, because another broker advertises its listener {name} at an address that leads back to this node: give each broker its own address in advertised.listeners"))
+}
+
+/// The brokers that advertise to the others a port on which they do not listen.
+pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
+    let brokers = all
+        .iter()
+        .filter(|server| server.has_role(ProcessRole::Broker));
+    let each = brokers.clone().filter_map(|server| {
+        let advertised =
+            server.advertised_broker_listener(&server.inter_broker_listener_name()?)?;
+        let bound = server
+            .listeners
+            .iter()
+            .find(|one| one.name == advertised.name)?;
+        (bound.port != advertised.port).then_some((server.node_id, address(advertised)?))
+    });
+    let addresses: Vec<_> = each.collect();
+    (brokers.count() > 1 && !addresses.is_empty())
+        .then_some(Assumption::BrokerAddresses { addresses })
+}

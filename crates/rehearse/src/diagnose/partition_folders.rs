@@ -1,0 +1,130 @@
+//! What the partition folders and checkpoint files of brokers show before any start.
+
+use std::collections::BTreeMap;
+
+use config::ProcessRole;
+use disk::path;
+use engine::describe::counted;
+use raft_log::Corrupt;
+use raft_log::partition_metadata::{self, PartitionMetadata};
+use records::NodeId;
+use world::Machine;
+
+use super::cause::Cause;
+use super::finding::{Finding, RecoveryProcedure};
+use super::quorum::Quorum;
+use crate::inventory::Inventory;
+use crate::messages::Placement;
+use crate::plan::{Edit, Plan};
+use crate::words::first_of;
+
+/// Which of the in-sync replicas is elected after a shutdown depends on the order in which their sessions expire.
+pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    let behind = inventory
+        .partitions
+        .wrongly_in_sync(&Placement::of(plan))
+        .into_iter();
+    let each = behind.map(|(id, names)| {
+        let fact = format!(
+            "is in the ISR of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs",
+            counted(names.len() as u64, "partition"),
+            first_of(&names)
+        );
+        Finding::of(Cause::ReplicaBehind, id, &fact).ways([RecoveryProcedure::default()])
+    });
+    each.collect()
+}
+
+/// A broker takes the whole directory offline if it cannot read one of these (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
+pub(super) fn damaged_checkpoints(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
+    let mut by_node: BTreeMap<NodeId, Vec<(&String, &Corrupt)>> = BTreeMap::new();
+    for (node, file, damage) in &inventory.partitions.irregular.damaged {
+        let is_read = |machine: &Machine| {
+            machine.has_role(ProcessRole::Broker) && machine.disk().look(file).is_some()
+        };
+        if quorum.world.machine(*node).is_none_or(is_read) {
+            by_node.entry(*node).or_default().push((file, damage));
+        }
+    }
+    let each = by_node.into_iter().map(|(node, damaged)| {
+        let files: Vec<String> = damaged.iter().map(|(file, _)| (*file).clone()).collect();
+        let fact = format!(
+            "takes a log directory offline, and exits if it has no other, because of {}",
+            damaged[0].1
+        );
+        let words = format!(
+            "move {} of node {node} away: the broker writes it again",
+            first_of(&files)
+        );
+        let edits = files.into_iter().map(|file| Edit::Remove { node, file });
+        Finding::of(Cause::DamagedFile, node, &fact)
+            .ways([RecoveryProcedure::new(words, edits.collect())])
+    });
+    each.collect()
+}
+
+pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
+    let each = inventory
+        .partitions
+        .irregular
+        .renamed
+        .iter()
+        .cloned()
+        .map(|(node, from, to)| {
+            let fact = format!(
+                "has the partition {} under the name {}",
+                path::file_name(&to),
+                path::file_name(&from)
+            );
+            let words = format!("rename {from} of node {node} to {to}");
+            let way = RecoveryProcedure::new(words, vec![Edit::Move { node, from, to }]);
+            Finding::of(Cause::PartitionsElsewhere, node, &fact).ways([way])
+        });
+    each.collect()
+}
+
+pub(super) fn with_holes(inventory: &Inventory) -> Vec<Finding> {
+    let mut by_node: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
+    for (node, folder) in inventory.partitions.with_holes() {
+        by_node.entry(node).or_default().push(folder);
+    }
+    let each = by_node.into_iter().map(|(node, folders)| {
+        let names = first_of(&folders);
+        let fact =
+            format!("lacks older segments of {names}, which a follower does not fetch again");
+        let words =
+            format!("move {names} of node {node} away, so that it fetches all records again");
+        let edits = folders.into_iter().map(|file| Edit::Remove { node, file });
+        Finding::of(Cause::ReplicaBehind, node, &fact)
+            .ways([RecoveryProcedure::new(words, edits.collect())])
+    });
+    each.collect()
+}
+
+pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
+    let mut by_node: BTreeMap<NodeId, (Vec<String>, Vec<Edit>)> = BTreeMap::new();
+    for (node, folder, topic_id) in inventory.partitions.without_topic_id() {
+        let (names, edits) = by_node.entry(node).or_default();
+        names.push(path::file_name(&folder).to_owned());
+        let content = PartitionMetadata {
+            version: 0,
+            topic_id,
+        }
+        .to_bytes();
+        edits.push(Edit::Put {
+            node,
+            file: path::join(&folder, partition_metadata::FILE_NAME),
+            content,
+        });
+    }
+    let each = by_node.into_iter().map(|(node, (names, edits))| {
+        let names = first_of(&names);
+        let fact = format!(
+            "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
+        );
+        let way = RecoveryProcedure::new(format!("write partition.metadata of {names} on node {node}"), edits);
+        let way = way.only_if("these folders are not left from deleted topics of the same names");
+        Finding::of(Cause::PartitionWithoutTopicId, node, &fact).ways([way])
+    });
+    each.collect()
+}
