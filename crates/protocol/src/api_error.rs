@@ -8,6 +8,9 @@ macro_rules! error_codes {
         pub enum ErrorCode { $($(#[doc = $about])+ $variant,)+ }
 
         impl ErrorCode {
+            /// Every code.
+            pub const ALL: &[ErrorCode] = &[$(ErrorCode::$variant,)+];
+
             /// The number on the wire.
             pub fn code(self) -> i16 {
                 match self { $(ErrorCode::$variant => $code,)+ }

@@ -15,6 +15,9 @@ macro_rules! errors {
         impl Errors {
             $( $(#[doc = $doc])+ pub const $name: Errors = Errors($code); )+
 
+            /// Every code that has a name here.
+            pub const ALL: &[Errors] = &[$(Errors::$name,)+];
+
             /// Kafka's name of the code.
             pub fn name(self) -> &'static str {
                 match self {

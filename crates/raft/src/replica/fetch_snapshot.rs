@@ -213,6 +213,7 @@ impl Follower {
                 shared.end_of_log()?
             )));
         }
+        shared.fetched_snapshot = Some(download.snapshot_id);
         let rule = shared.rules.raft.voters_after_truncation;
         if rule == VotersAfterTruncation::ReadFromTheCut {
             shared.partition.truncate_new_entries(0, rule);

@@ -128,6 +128,11 @@ impl Replica {
         self.role.high_watermark()
     }
 
+    /// The last snapshot that this replica has fetched from a leader.
+    pub fn fetched_snapshot(&self) -> Option<records::OffsetAndEpoch> {
+        self.shared.fetched_snapshot
+    }
+
     /// Log end offset (exclusive).
     pub fn log_end_offset(&self) -> i64 {
         self.shared.log.end_offset()

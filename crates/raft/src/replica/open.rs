@@ -105,6 +105,7 @@ impl Replica {
             cleaner: Timer::new(now_ms, CLEANING_INTERVAL_MS),
             outbox: VecDeque::new(),
             next_correlation_id: 0,
+            fetched_snapshot: None,
             part_files: 0,
             schedule: PollSchedule {
                 waiting: Waiting {

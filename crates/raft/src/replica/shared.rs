@@ -42,6 +42,8 @@ pub(crate) struct Shared {
     pub(super) outbox: VecDeque<Outbound>,
     pub(super) next_correlation_id: i32,
     pub(super) part_files: u64,
+    /// The last snapshot that has replaced the log.
+    pub(super) fetched_snapshot: Option<OffsetAndEpoch>,
     pub(super) schedule: PollSchedule,
 }
 
