@@ -159,10 +159,10 @@ pub mod run {
         Action, Condition, Place, Problem, Span, Spanned, action, condition, duration,
         feature_level, moment, nearest, nearest_key,
     };
-    #[allow(deprecated, reason = "it is released")]
-    pub use engine::run::until_stopped;
     pub use engine::run::{
         Agent, Delays, Files, PartitionStates, Quirks, RegisteredBroker, Roles, Run, Said, Setting,
         setting, version_name,
     };
+    #[allow(deprecated, reason = "it is released")]
+    pub use engine::run::{Truth, until_stopped};
 }

@@ -252,6 +252,13 @@ pub fn content(machine: &Machine) -> LogContent {
     reader.content()
 }
 
+/// The end offset of the metadata log on a machine's disk.
+pub(crate) fn end_offset(machine: &Machine) -> i64 {
+    let mut reader = LogReader::default();
+    reader.read(machine, &Listing::of(machine));
+    reader.end_offset()
+}
+
 /// All readable batches of the metadata log on a machine's disk.
 pub fn batches(machine: &Machine) -> Vec<Batch> {
     log(machine).scan().collect()

@@ -238,6 +238,7 @@ impl<'l, 's> Executor<'l, 's> {
         for fault in faults {
             self.stage.fail(&self.run, &(0..0), &fault);
         }
+        self.stage.finish_never(&self.run);
         let mismatches = if options.is_plain() {
             mismatches(scenario, &printed, self.run.setting().echo)
         } else {

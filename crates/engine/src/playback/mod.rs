@@ -14,6 +14,7 @@ mod keeper;
 #[cfg(test)]
 mod limit_tests;
 mod looking;
+mod never;
 mod outcome;
 mod recorder;
 mod session;

@@ -99,10 +99,7 @@ impl<'l, 's> Session<'l, 's> {
             ));
         }
         self.executor.in_preamble = false;
-        self.executor.statement(statement)?;
-        // A program may stop here, before any event looks at the conditions.
-        self.executor.stage.check_never(&mut self.executor.run);
-        Ok(())
+        self.executor.statement(statement)
     }
 
     /// Waits like `run until`, but a timeout is no failure: the text has only the time that passed.

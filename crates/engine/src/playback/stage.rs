@@ -4,10 +4,11 @@ use determinism::Time;
 use records::NodeId;
 
 use super::keeper::{Keeper, Occasion};
+use super::never::Never;
 use super::recorder::Recorder;
 use crate::describe::visible;
 use crate::observer::{CommandKind, Weight};
-use crate::run::{Agent, Run, Said};
+use crate::run::{Agent, Run, Said, Truth};
 use invariants::Invariants;
 use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
@@ -49,7 +50,7 @@ pub(super) struct Stage {
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
     pub(super) expected_violations: Vec<String>,
-    pub(super) never: Vec<(Condition, Span)>,
+    pub(super) never: Vec<Never>,
     out: Vec<String>,
     /// Number of printed bytes, including output that was already taken.
     printed_bytes: usize,
@@ -231,7 +232,9 @@ impl Stage {
                 .push(Problem::new(unknown.span, unknown.message + &hint));
         }
         self.actions += 1;
-        run.perform(action, span)
+        run.perform(action, span)?;
+        self.check_never(run);
+        Ok(())
     }
 
     /// Number of events and actions so far.
@@ -279,17 +282,35 @@ impl Stage {
         Ok(())
     }
 
-    pub(super) fn check_never(&mut self, run: &mut Run) {
-        let broken = self.never.iter();
-        let broken = broken
-            .clone()
-            .position(|(condition, _)| run.holds(condition));
-        if let Some(at) = broken {
-            let (condition, span) = self.never.remove(at);
-            let found = run.found(&condition);
-            let what = format!("`{condition}` must never hold, but it held: {found}");
-            self.fail(run, &span, &what);
+    pub(super) fn check_never(&mut self, run: &Run) {
+        let mut watched = std::mem::take(&mut self.never);
+        watched.retain_mut(|never| {
+            let failure = never.look(run);
+            failure
+                .inspect(|what| self.fail(run, &never.span, what))
+                .is_none()
+        });
+        self.never = watched;
+    }
+
+    /// Reports the conditions of `never` that were unknown.
+    pub(super) fn finish_never(&mut self, run: &Run) {
+        self.check_never(run);
+        for never in std::mem::take(&mut self.never) {
+            if let Some(what) = never.failure() {
+                self.fail(run, &never.span, &what);
+            }
+            self.warnings.extend(never.warning());
         }
+    }
+
+    /// Fails because a condition is not true.
+    pub(super) fn unmet(&mut self, run: &Run, condition: &Condition, span: &Span, what: &str) {
+        let what = match run.evaluate(condition) {
+            Truth::Unknown(why) => format!("{what}; it cannot be evaluated, because {why}"),
+            _ => what.to_owned(),
+        };
+        self.fail(run, span, &run.roles().replace(&what));
     }
 
     fn judging(&mut self, run: &mut Run, judging: &Judging, span: &Span) {
@@ -299,11 +320,16 @@ impl Stage {
                 if let Err(what) = run.expect(condition, id)
                     && id.is_none()
                 {
-                    let what = run.roles().replace(&what);
-                    self.fail(run, span, &what);
+                    self.unmet(run, condition, span, &what);
                 }
             }
-            Judging::Never(condition) => self.never.push((condition.clone(), span.clone())),
+            Judging::Never(condition) => {
+                let mut never = Never::new(condition.clone(), span.clone());
+                match never.look(run) {
+                    Some(what) => self.fail(run, span, &what),
+                    None => self.never.push(never),
+                }
+            }
             Judging::Violation(id) => self.violation(run, &id.value, span),
         }
     }

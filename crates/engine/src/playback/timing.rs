@@ -22,13 +22,13 @@ impl Executor<'_, '_> {
             Timing::RunUntil(condition, within, broken) => {
                 let id = broken.as_ref().map(|id| id.value.as_str());
                 let waited = self.run.wait(condition, *within, id, &mut self.stage)?;
-                self.judged(waited, broken, span);
+                self.judged(waited, condition, broken, span);
                 Ok(())
             }
             Timing::RunWhile(condition, length, broken) => {
                 let id = broken.as_ref().map(|id| id.value.as_str());
                 let stayed = self.run.stay(condition, *length, id, &mut self.stage)?;
-                self.judged(stayed, broken, span);
+                self.judged(stayed, condition, broken, span);
                 Ok(())
             }
             Timing::At(at, command) => {
@@ -90,13 +90,18 @@ impl Executor<'_, '_> {
     }
 
     /// Prints a condition that did not hold. The scenario fails, unless the command names an invariant.
-    fn judged(&mut self, judged: Result<(), String>, broken: &Else, span: &Span) {
+    fn judged(
+        &mut self,
+        judged: Result<(), String>,
+        condition: &Condition,
+        broken: &Else,
+        span: &Span,
+    ) {
         let Err(what) = judged else { return };
         self.stage.tell(&self.run);
         if broken.is_none() {
             self.stage.print(&self.run, &what);
-            let what = self.run.roles().replace(&what);
-            self.stage.fail(&self.run, span, &what);
+            self.stage.unmet(&self.run, condition, span, &what);
         }
     }
 

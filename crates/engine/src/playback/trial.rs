@@ -102,9 +102,9 @@ pub fn finished_with_warnings(
     let Executor { run, mut stage, .. } = executor;
     stage.warnings.extend(unchecked(scenario, &run));
     let waiting = stage.waiting.first().map(|waiting| waiting.in_vain(&run));
-    let watching = stage.never.first().map(|(_, span)| {
+    let watching = stage.never.first().map(|never| {
         Problem::new(
-            span.clone(),
+            never.span.clone(),
             "`never` is not checked beyond the end of the scenario",
         )
         .suggesting("remove this line")

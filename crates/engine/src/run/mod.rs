@@ -44,5 +44,5 @@ pub(crate) use setting::Echo;
 pub use setting::{Delays, Setting};
 pub use stopping::until_stopped;
 
-pub use facts::version_name;
+pub use facts::{Truth, version_name};
 pub(crate) use select::is_active;

@@ -4,7 +4,8 @@ use node::{BrokerState, Node};
 use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
-use super::{Found, number};
+use super::truth::NO_ACTIVE;
+use super::{Found, Truth, number};
 use crate::run::{PartitionStates, Run};
 
 impl Run {
@@ -29,17 +30,19 @@ impl Run {
         })
     }
 
-    pub(super) fn is_unfenced(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
+    pub(super) fn is_unfenced(&self, machine: &Machine, found: &mut Found<'_>) -> Truth {
         let Some(broker) = machine.node().and_then(Node::broker) else {
             found.say(|| "no broker runs there".to_owned());
-            return false;
+            return Truth::False;
         };
-        self.why_fenced(broker)
-            .map(|why| found.say(|| why))
-            .is_none()
+        let Some(why) = self.why_fenced(broker) else {
+            return Truth::True;
+        };
+        found.say(|| why);
+        self.active().map_or(NO_ACTIVE, |_| Truth::False)
     }
 
-    pub(super) fn is_fenced(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
+    pub(super) fn is_fenced(&self, machine: &Machine, found: &mut Found<'_>) -> Truth {
         let known = self
             .active_node()
             .and_then(|node| node.image().cluster().broker(machine.id()));
@@ -51,7 +54,9 @@ impl Run {
                 )
                 .to_owned()
         });
-        known.is_some_and(|known| known.fenced)
+        self.active().map_or(NO_ACTIVE, |_| {
+            known.is_some_and(|known| known.fenced).into()
+        })
     }
 
     pub(super) fn partitions(
@@ -59,10 +64,13 @@ impl Run {
         state: PartitionState,
         count: Count,
         found: &mut Found<'_>,
-    ) -> bool {
-        let loaded = self
-            .active_node()
-            .filter(|node| node.loader().is_some_and(|loader| !loader.is_catching_up()));
+    ) -> Truth {
+        let loaded = self.active_node().ok_or(NO_ACTIVE).and_then(|node| {
+            let has_loaded = node.loader().is_some_and(|loader| !loader.is_catching_up());
+            has_loaded.then_some(node).ok_or(Truth::Unknown(
+                "the active controller has not loaded the metadata yet",
+            ))
+        });
         let actual = loaded.map(|node| PartitionStates::of(self, node).count(state));
         number(state.name(), count, actual, found)
     }

@@ -2,20 +2,22 @@
 
 mod brokers;
 mod caught_up;
+mod logs;
+mod metadata;
 mod quorum;
+mod truth;
 
 use node::{Node, RegistrationState};
 use records::NodeId;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 
+pub use self::truth::Truth;
+use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
 use super::Run;
 use super::select::is_active;
-use crate::observer::log_reader;
-use invariants::SourceKind;
-use invariants::records;
 use scenario::Spanned;
-use scenario::action::{FileRef, NodeSelector, Nodes};
-use scenario::condition::{Clause, Condition, Count, Fact, On, Sense};
+use scenario::action::{NodeSelector, Nodes};
+use scenario::condition::{Clause, Condition, Count, Fact, Sense};
 use world::Machine;
 
 /// Collects the description of the actual state, if a caller requested it. After most events nobody does, so no text
@@ -41,28 +43,34 @@ impl Found<'_> {
 }
 
 impl Run {
-    /// Whether a condition holds now.
+    /// Whether a condition is true now.
     pub fn holds(&self, condition: &Condition) -> bool {
         let mut clauses = condition.clauses.iter();
-        clauses.all(|clause| self.clause(clause, &mut Found::Unasked))
+        clauses.all(|clause| self.clause(clause, &mut Found::Unasked) == Truth::True)
     }
 
-    /// The actual state: that of the first clause that does not hold, or else of the last clause.
+    /// The value of a condition now. `no` keeps an unknown value, and `and` is false if any clause is.
+    pub fn evaluate(&self, condition: &Condition) -> Truth {
+        let judge = |clause, found: &mut Found<'_>| self.clause(clause, found);
+        all(&condition.clauses, &mut Found::Unasked, judge)
+    }
+
+    /// The actual state: that of the first clause that is not true, or else of the last clause.
     pub fn found(&self, condition: &Condition) -> String {
         let mut text = String::new();
-        for clause in &condition.clauses {
-            if !self.clause(clause, &mut Found::Asked(&mut text)) {
-                break;
-            }
-        }
+        let judge = |clause, found: &mut Found<'_>| self.clause(clause, found);
+        all(&condition.clauses, &mut Found::Asked(&mut text), judge);
         text
     }
 
-    fn clause(&self, clause: &Clause, found: &mut Found<'_>) -> bool {
-        self.fact(&clause.fact, found) == (clause.sense == Sense::Holds)
+    fn clause(&self, clause: &Clause, found: &mut Found<'_>) -> Truth {
+        match clause.sense {
+            Sense::Holds => self.fact(&clause.fact, found),
+            Sense::HoldsNot => !self.fact(&clause.fact, found),
+        }
     }
 
-    fn fact(&self, fact: &Fact, found: &mut Found<'_>) -> bool {
+    fn fact(&self, fact: &Fact, found: &mut Found<'_>) -> Truth {
         match fact {
             Fact::Active(node) => self.part(node.as_ref(), is_active, "active", found),
             Fact::Claimed(node) => {
@@ -73,23 +81,25 @@ impl Run {
                 let leads = |node: &Node| node.leader_and_epoch().leader == Some(node.id());
                 self.part(node.as_ref(), leads, "leading", found)
             }
-            Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found),
-            Fact::Working => self.works(found),
+            Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found).into(),
+            Fact::Working => self.works(found).into(),
             Fact::MovedOn(nodes, offset) => self.moved_on(nodes, *offset, found),
             Fact::CaughtUp(nodes) => self.each(nodes, found, |machine, found| {
-                self.is_caught_up(machine, found)
+                self.is_caught_up(machine, found).into()
             }),
-            Fact::InStep => self.in_step(found),
-            Fact::Quiet => self.quiet(found),
-            Fact::Voter(id) => self.voter(id.value, found) == Some(true),
-            Fact::NonVoter(id) => self.voter(id.value, found) == Some(false),
-            Fact::Running(nodes) => self.each(nodes, found, runs),
+            Fact::InStep => self.in_step(found).into(),
+            Fact::Quiet => self.quiet(found).into(),
+            Fact::Voter(id) => self.voter(id.value, found),
+            Fact::NonVoter(id) => !self.voter(id.value, found),
+            Fact::Running(nodes) => {
+                self.each(nodes, found, |machine, found| runs(machine, found).into())
+            }
             Fact::Down(nodes) => self.each(nodes, found, |machine, found| {
                 found.say(|| "it runs".to_owned());
-                machine.down().is_some()
+                machine.down().is_some().into()
             }),
             Fact::Exited(nodes, words) => self.each(nodes, found, |machine, found| {
-                exited(machine, words.as_deref(), found)
+                exited(machine, words.as_deref(), found).into()
             }),
             Fact::Registered(nodes) => self.each(nodes, found, registered),
             Fact::Unfenced(nodes) => self.each(nodes, found, |machine, found| {
@@ -99,56 +109,31 @@ impl Run {
                 self.is_fenced(machine, found)
             }),
             Fact::Partitions(state, count) => self.partitions(*state, *count, found),
-            Fact::Answered => self.answered(found),
+            Fact::Answered => self.answered(found).into(),
             Fact::Epoch(count) => self.epoch(*count, found),
-            Fact::LogEnd(count, on) => {
-                let log_end = |node: &Node| Some(node.replica().log_end_offset());
-                self.offset("log end", *count, on, found, log_end)
-            }
-            Fact::Committed(count, on) => {
-                let committed = |node: &Node| node.replica().high_watermark();
-                self.offset("high watermark", *count, on, found, committed)
-            }
+            Fact::LogEnd(count, on) => self.log_end(*count, on, found),
+            Fact::Committed(count, on) => self.committed(*count, on, found),
             Fact::MetadataVersion(version, on) => {
                 self.metadata_version(version.as_deref(), on, found)
             }
-            Fact::Feature(name, level, on) => self.on_each(on, found, |node, found| {
-                let known = node.image().features().level(name);
-                found.say(|| format!("{name} {known}"));
-                known == *level
-            }),
+            Fact::Feature(name, level, on) => self.feature(name, *level, on, found),
             Fact::Source(source, on) => self.source(*source, on, found),
-            Fact::BootstrapRecords(count, on) => {
-                let last = self.last_activation(on).map(|(_, count)| count);
-                number("bootstrap records", *count, last, found)
-            }
+            Fact::BootstrapRecords(count, on) => self.bootstrap_records(*count, on, found),
             Fact::Records(name, count, on) => self.records(name, *count, on, found),
             Fact::File(file) => self.file(file, found),
             Fact::SameLog(nodes) => self.same(nodes, "log", found, |machine| {
-                self.observer().log_content(machine)
+                Some(self.observer().log_content(machine))
             }),
             Fact::SameImage(nodes) => self.same(nodes, "image", found, |machine| {
-                machine.last_node().map(|node| node.image().hash())
+                Some(machine.node()?.image().hash())
             }),
         }
     }
 
-    fn epoch(&self, count: Count, found: &mut Found<'_>) -> bool {
+    fn epoch(&self, count: Count, found: &mut Found<'_>) -> Truth {
         let nodes = self.world().machines().filter_map(Machine::node);
-        let epoch = nodes.map(Node::epoch).max().unwrap_or(-1);
-        number("epoch", count, Some(i64::from(epoch)), found)
-    }
-
-    fn file(&self, file: &Spanned<FileRef>, found: &mut Found<'_>) -> bool {
-        let mut nodes = self.select(file.value.node).into_iter();
-        let machine = nodes.next().and_then(|id| self.world().machine(id));
-        let is_there = machine.is_some_and(|machine| {
-            let path = disk::path::join(machine.metadata_dir(), &file.value.path);
-            machine.disk().look(&path).is_some()
-        });
-        let words = ["it is not there", "it is there"];
-        found.say(|| words[usize::from(is_there)].to_owned());
-        is_there
+        let epoch = nodes.map(|node| i64::from(node.epoch())).max();
+        number("epoch", count, epoch.ok_or(NONE_RUNS), found)
     }
 
     fn answered(&self, found: &mut Found<'_>) -> bool {
@@ -167,7 +152,7 @@ impl Run {
         plays: impl Fn(&Node) -> bool,
         what: &str,
         found: &mut Found<'_>,
-    ) -> bool {
+    ) -> Truth {
         let playing = || {
             let nodes = self.world().machines().filter_map(Machine::node);
             nodes.filter(|node| plays(node)).map(Node::id)
@@ -180,180 +165,141 @@ impl Run {
             }
         });
         match on.map(|selector| selector.value) {
-            None => playing().next().is_some(),
-            Some(NodeSelector::Number(id)) => playing().any(|one| one == id),
-            Some(selector) => {
-                let wanted = self.select(selector);
-                !wanted.is_empty() && wanted.iter().all(|id| playing().any(|one| one == *id))
-            }
+            None => playing().next().is_some().into(),
+            Some(NodeSelector::Number(id)) => playing().any(|one| one == id).into(),
+            Some(selector) => match self.select(selector).as_slice() {
+                [] => NO_SUCH_NODE,
+                wanted => wanted
+                    .iter()
+                    .all(|id| playing().any(|one| one == *id))
+                    .into(),
+            },
         }
     }
 
-    /// Checks each of the given nodes; there must be at least one.
+    /// Unknown if one of the roles has no node.
+    fn are_there(&self, nodes: &Nodes) -> Truth {
+        let is_there = |one: &Spanned<NodeSelector>| {
+            self.world()
+                .machines()
+                .any(|machine| self.means(one.value, machine.id()))
+        };
+        if !nodes.0.is_empty() && nodes.0.iter().all(is_there) {
+            Truth::True
+        } else {
+            NO_SUCH_NODE
+        }
+    }
+
+    /// Checks each of the given nodes.
     fn each(
         &self,
         nodes: &Nodes,
         found: &mut Found<'_>,
-        judge: impl Fn(&Machine, &mut Found<'_>) -> bool,
-    ) -> bool {
-        let mut any = false;
-        for machine in self.world().machines() {
-            let is_meant = |one: &Spanned<NodeSelector>| self.means(one.value, machine.id());
-            if !nodes.0.iter().any(is_meant) {
-                continue;
-            }
-            any = true;
-            if !judge(machine, found) {
-                found.blame(machine.id());
-                return false;
-            }
+        judge: impl Fn(&Machine, &mut Found<'_>) -> Truth,
+    ) -> Truth {
+        let is_meant = |machine: &&Machine| {
+            nodes
+                .0
+                .iter()
+                .any(|one| self.means(one.value, machine.id()))
+        };
+        let truth = all_nodes(self.world().machines().filter(is_meant), found, judge);
+        if truth != Truth::True {
+            return truth;
         }
+        let truth = self.are_there(nodes);
         found.say(|| {
-            if any {
+            if truth == Truth::True {
                 "it is so"
             } else {
                 "there is no such node"
             }
             .to_owned()
         });
-        any
+        truth
     }
 
-    /// An offset of the given nodes, or else of the leader.
-    fn offset(
-        &self,
-        what: &str,
-        count: Count,
-        on: &On,
-        found: &mut Found<'_>,
-        look: impl Fn(&Node) -> Option<i64>,
-    ) -> bool {
-        let selector = on.as_ref().map_or(NodeSelector::Leader, |on| on.value);
-        let nodes = self.select(selector);
-        let last = |id: &NodeId| self.world().machine(*id).and_then(Machine::last_node);
-        let mut offsets = nodes.iter().map(|id| last(id).and_then(&look));
-        match nodes.as_slice() {
-            [] => number(what, count, None, found),
-            _ => offsets.all(|offset| number(what, count, offset, found)),
-        }
+    /// The machines that a selector means; `None` if there are none.
+    fn machines_of(&self, selector: NodeSelector) -> Option<impl Iterator<Item = &Machine>> {
+        let machines = self.world().machines();
+        let mut meant = machines
+            .filter(move |machine| self.means(selector, machine.id()))
+            .peekable();
+        meant.peek().is_some().then_some(meant)
     }
 
-    /// The given node, or else the leader, if there is one.
-    fn node(&self, on: &On) -> Option<&Machine> {
-        let id = match on {
-            Some(selector) => self.select(selector.value).first().copied(),
-            None => self.leader(),
-        };
-        id.and_then(|id| self.world().machine(id))
-    }
-
-    /// Checks the given nodes, or else all running nodes. The fact must hold on all of them.
-    fn on_each(
-        &self,
-        on: &On,
-        found: &mut Found<'_>,
-        judge: impl Fn(&Node, &mut Found<'_>) -> bool,
-    ) -> bool {
-        let selector = on.as_ref().map_or(NodeSelector::All, |on| on.value);
-        let nodes = self.select(selector).into_iter();
-        let mut any = false;
-        for node in nodes.filter_map(|id| self.world().machine(id)?.node()) {
-            any = true;
-            if !judge(node, found) {
-                found.blame(node.id());
-                return false;
-            }
-        }
-        if !any {
-            found.say(|| "no such node runs".to_owned());
-        }
-        any
-    }
-
-    fn metadata_version(&self, wanted: Option<&str>, on: &On, found: &mut Found<'_>) -> bool {
-        self.on_each(on, found, |node, found| {
-            let known = node.image().features().metadata_version();
-            let name = known.map(version_name);
-            let holds = match wanted {
-                None => name.is_some(),
-                Some(wanted) => name.as_deref() == Some(wanted),
-            };
-            found.say(|| name.unwrap_or_else(|| "no metadata.version".to_owned()));
-            holds
-        })
-    }
-
-    /// Source and number of the bootstrap records of the last activation, on the given node or on any node.
-    fn last_activation(&self, on: &On) -> Option<(SourceKind, i64)> {
-        let wanted = on.as_ref().map(|on| self.select(on.value));
-        let all = self.observer().activations().iter().rev();
-        let mut of_node =
-            all.filter(|row| wanted.as_ref().is_none_or(|ids| ids.contains(&row.node)));
-        of_node
-            .next()
-            .map(|row| (row.source, row.bootstrap_records as i64))
-    }
-
-    fn source(&self, wanted: SourceKind, on: &On, found: &mut Found<'_>) -> bool {
-        let last = self.last_activation(on);
-        found.say(|| match last {
-            Some((source, _)) => format!("the source is {source}"),
-            None => "there was no activation".to_owned(),
-        });
-        last.is_some_and(|(source, _)| source == wanted)
-    }
-
-    fn records(&self, name: &str, count: Count, on: &On, found: &mut Found<'_>) -> bool {
-        let machine = self.node(on);
-        let end = machine.and_then(|machine| machine.last_node()?.replica().high_watermark());
-        let (Some(machine), Some(end)) = (machine, end) else {
-            found.say(|| "nothing is committed".to_owned());
-            return false;
-        };
-        let batches = log_reader::log(machine);
-        let committed = batches
-            .scan()
-            .filter(|batch| batch.last_offset() < end && !batch.is_control());
-        let of_name = committed
-            .flat_map(|batch| records(&batch))
-            .filter(|record| {
-                let kind = record.record.kind();
-                kind.name() == name || kind.type_name() == name
-            });
-        number(name, count, Some(of_name.count() as i64), found)
-    }
-
+    /// `look` gives `None` for a node that has nothing to compare.
     fn same<T: PartialEq>(
         &self,
         nodes: &Nodes,
         what: &str,
         found: &mut Found<'_>,
-        look: impl Fn(&Machine) -> T,
-    ) -> bool {
-        let nodes = self.select_all(nodes);
-        let machines = nodes.iter().filter_map(|id| self.world().machine(*id));
-        let looks: Vec<(NodeId, T)> = machines
-            .map(|machine| (machine.id(), look(machine)))
-            .collect();
-        let Some(((first, one), rest)) = looks.split_first() else {
-            found.say(|| "no such node".to_owned());
-            return false;
-        };
-        let other = rest.iter().find(|(_, other)| other != one);
-        found.say(|| match other {
-            Some((id, _)) => format!("nodes {first} and {id} differ in their {what}"),
-            None => format!("the same {what}"),
+        look: impl Fn(&Machine) -> Option<T>,
+    ) -> Truth {
+        let ids = self.select_all(nodes);
+        let looks = ids
+            .iter()
+            .filter_map(|id| Some((*id, look(self.world().machine(*id)?)?)));
+        let looks: Vec<(NodeId, T)> = looks.collect();
+        if let Some(((first, one), rest)) = looks.split_first()
+            && let Some((id, _)) = rest.iter().find(|(_, other)| other != one)
+        {
+            found.say(|| format!("nodes {first} and {id} differ in their {what}"));
+            return Truth::False;
+        }
+        let truth = self.are_there(nodes).and(if looks.len() < ids.len() {
+            IS_DOWN
+        } else {
+            Truth::True
         });
-        other.is_none()
+        found.say(|| match truth {
+            Truth::True => format!("the same {what}"),
+            _ => format!("not every {what} is there"),
+        });
+        truth
     }
 }
 
-fn number(what: &str, wanted: Count, value: Option<i64>, found: &mut Found<'_>) -> bool {
+/// `and` over all items. `found` describes the first one that is not true, or else the last one.
+fn all<T>(
+    items: impl IntoIterator<Item = T>,
+    found: &mut Found<'_>,
+    judge: impl Fn(T, &mut Found<'_>) -> Truth,
+) -> Truth {
+    let mut truth = Truth::True;
+    for item in items {
+        truth = match truth {
+            Truth::True => judge(item, found),
+            Truth::False => break,
+            unknown => unknown.and(judge(item, &mut Found::Unasked)),
+        };
+    }
+    truth
+}
+
+/// The same, and `found` names the node.
+fn all_nodes<'a>(
+    machines: impl Iterator<Item = &'a Machine>,
+    found: &mut Found<'_>,
+    judge: impl Fn(&Machine, &mut Found<'_>) -> Truth,
+) -> Truth {
+    all(machines, found, |machine, found| {
+        let truth = judge(machine, found);
+        if truth != Truth::True {
+            found.blame(machine.id());
+        }
+        truth
+    })
+}
+
+/// The error says why there is no number.
+fn number(what: &str, wanted: Count, value: Result<i64, Truth>, found: &mut Found<'_>) -> Truth {
     found.say(|| match value {
-        Some(value) => format!("{what}: {value}"),
-        None => format!("{what}: unknown"),
+        Ok(value) => format!("{what}: {value}"),
+        Err(_) => format!("{what}: unknown"),
     });
-    value.is_some_and(|value| wanted.admits(value))
+    value.map_or_else(|unknown| unknown, |value| wanted.admits(value).into())
 }
 
 fn runs(machine: &Machine, found: &mut Found<'_>) -> bool {
@@ -375,20 +321,20 @@ fn exited(machine: &Machine, words: Option<&str>, found: &mut Found<'_>) -> bool
     words.is_none_or(|words| down.to_string().contains(words))
 }
 
-fn registered(machine: &Machine, found: &mut Found<'_>) -> bool {
+fn registered(machine: &Machine, found: &mut Found<'_>) -> Truth {
     let Some(node) = machine.node() else {
         found.say(|| "it is down".to_owned());
-        return false;
+        return IS_DOWN;
     };
     let lacks_broker = node
         .broker()
         .is_some_and(|broker| broker.registration().is_none());
     if lacks_broker || node.registration_state() == RegistrationState::Pending {
         found.say(|| "its registration is not in the log".to_owned());
-        return false;
+        return Truth::False;
     }
     found.say(|| "metadata.version has no registrations".to_owned());
-    node.controller().is_none() || node.image().cluster().controller(node.id()).is_some()
+    (node.controller().is_none() || node.image().cluster().controller(node.id()).is_some()).into()
 }
 
 /// The name of a metadata.version, such as `4.4-IV2`, from the newest line that knows the level.

@@ -3,8 +3,8 @@
 use node::{Node, RegistrationState, Thread};
 use records::NodeId;
 
-use super::Found;
-use crate::run::Run;
+use super::{Found, Truth};
+use crate::run::{Run, is_active};
 use invariants::is_no_op;
 use scenario::action::Nodes;
 use world::Machine;
@@ -23,7 +23,7 @@ impl Run {
     pub(super) fn works(&self, found: &mut Found<'_>) -> bool {
         let mut nodes = self.world().machines().filter_map(Machine::node);
         let works = nodes.any(|node| {
-            let Some(controller) = node.controller().filter(|of| of.is_active()) else {
+            let Some(controller) = node.controller().filter(|_| is_active(node)) else {
                 return false;
             };
             let offsets = controller.offsets();
@@ -43,8 +43,7 @@ impl Run {
     /// Describes why no controller is working.
     fn lacking(&self) -> String {
         let machines = || self.world().machines();
-        let is_active = |machine: &&Machine| machine.node().is_some_and(Node::is_active);
-        if let Some(machine) = machines().find(is_active) {
+        if let Some(machine) = machines().find(|machine| machine.node().is_some_and(is_active)) {
             let id = machine.id();
             return format!("node {id} is active, and no metadata.version is committed");
         }
@@ -60,14 +59,16 @@ impl Run {
         }
     }
 
-    pub(super) fn moved_on(&self, nodes: &Nodes, offset: i64, found: &mut Found<'_>) -> bool {
-        let nodes = nodes.0.iter().flat_map(|one| self.select(one.value));
-        let mut nodes = nodes.filter_map(|id| self.world().machine(id)?.node());
+    pub(super) fn moved_on(&self, nodes: &Nodes, offset: i64, found: &mut Found<'_>) -> Truth {
+        let ids = nodes.0.iter().flat_map(|one| self.select(one.value));
+        let mut running = ids.filter_map(|id| self.world().machine(id)?.node());
         found.say(|| format!("none of them is active and commits anything beyond offset {offset}"));
-        nodes.any(|node| {
-            let committed = node.replica().high_watermark();
-            node.is_active() && committed.is_some_and(|committed| committed > offset)
-        })
+        let has_moved =
+            running.any(|node| is_active(node) && node.replica().high_watermark() > Some(offset));
+        match self.are_there(nodes) {
+            unknown @ Truth::Unknown(_) if !has_moved => unknown,
+            _ => has_moved.into(),
+        }
     }
 
     pub(super) fn in_step(&self, found: &mut Found<'_>) -> bool {
@@ -96,20 +97,20 @@ impl Run {
         first.is_some_and(|(.., end)| end.offset == committed)
     }
 
-    /// Whether the committed voter set of the leader contains a node; `None` while this set is not committed.
-    pub(super) fn voter(&self, id: NodeId, found: &mut Found<'_>) -> Option<bool> {
+    /// Whether the committed voter set of the leader contains a node.
+    pub(super) fn voter(&self, id: NodeId, found: &mut Found<'_>) -> Truth {
         let Some(replica) = self.leading_node().map(Node::replica) else {
             found.say(|| "nobody leads".to_owned());
-            return None;
+            return Truth::Unknown("nobody leads");
         };
         if replica.voters_offset() >= replica.high_watermark() {
             found.say(|| "the voter set of the leader is not committed".to_owned());
-            return None;
+            return Truth::Unknown("the voter set of the leader is not committed");
         }
         let is_voter = replica.voters().voter(id).is_some();
         let not = if is_voter { "" } else { "no " };
         found.say(|| format!("node {id} is {not}voter"));
-        Some(is_voter)
+        is_voter.into()
     }
 
     pub(super) fn quiet(&self, found: &mut Found<'_>) -> bool {

@@ -1,0 +1,69 @@
+//! [`Never`]: a condition that is watched until the end of the scenario.
+
+use determinism::Time;
+use scenario::{Condition, Problem, Span, duration};
+
+use crate::run::{Run, Truth};
+
+#[derive(Clone, Debug)]
+pub(super) struct Never {
+    condition: Condition,
+    pub(super) span: Span,
+    /// The time of the last look, and the value then.
+    last: (Time, Truth),
+    was_known: bool,
+    /// How long it was unknown, and the last reason.
+    unknown: (Time, &'static str),
+}
+
+impl Never {
+    pub(super) fn new(condition: Condition, span: Span) -> Self {
+        Never {
+            condition,
+            span,
+            last: (Time::ZERO, Truth::False),
+            was_known: false,
+            unknown: (Time::ZERO, ""),
+        }
+    }
+
+    /// Looks at the run, and describes the failure if the condition is true.
+    pub(super) fn look(&mut self, run: &Run) -> Option<String> {
+        let (condition, now) = (&self.condition, run.now());
+        let truth = run.evaluate(condition);
+        if let (since, Truth::Unknown(why)) = std::mem::replace(&mut self.last, (now, truth))
+            && now > since
+        {
+            self.unknown = (self.unknown.0 + now.since(since), why);
+        }
+        self.was_known |= !matches!(truth, Truth::Unknown(_));
+        (truth == Truth::True).then(|| {
+            format!(
+                "`{condition}` must never hold, but it held: {}",
+                run.found(condition)
+            )
+        })
+    }
+
+    /// After the last look: a failure if it was never evaluated.
+    pub(super) fn failure(&self) -> Option<String> {
+        match self.last.1 {
+            Truth::Unknown(why) if !self.was_known => Some(format!(
+                "`{}` could never be evaluated: {why}",
+                self.condition
+            )),
+            _ => None,
+        }
+    }
+
+    /// After the last look: the time during which the run says nothing about it.
+    pub(super) fn warning(&self) -> Option<Problem> {
+        let (length, why) = self.unknown;
+        let what = format!(
+            "`{}` could not be evaluated for {}: {why}",
+            self.condition,
+            duration::print(length)
+        );
+        (self.was_known && length > Time::ZERO).then(|| Problem::new(self.span.clone(), what))
+    }
+}

@@ -1,0 +1,91 @@
+//! Facts about the logs and files of nodes.
+
+use invariants::records;
+use scenario::Spanned;
+use scenario::action::{FileRef, NodeSelector};
+use scenario::condition::{Count, On};
+use world::Machine;
+
+use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE};
+use super::{Found, Truth, all, number};
+use crate::observer::log_reader;
+use crate::run::Run;
+
+fn high_watermark(machine: &Machine) -> Result<i64, Truth> {
+    let replica = machine.node().ok_or(IS_DOWN)?.replica();
+    replica.high_watermark().ok_or(NO_HIGH_WATERMARK)
+}
+
+impl Run {
+    /// A number of each of the given nodes, or else of the leader.
+    fn number_on(
+        &self,
+        (what, count): (&str, Count),
+        on: &On,
+        found: &mut Found<'_>,
+        look: impl Fn(&Machine) -> Result<i64, Truth>,
+    ) -> Truth {
+        match self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value)) {
+            Some(machines) => all(machines, found, |machine, found| {
+                number(what, count, look(machine), found)
+            }),
+            None if on.is_none() => number(what, count, Err(Truth::Unknown("nobody leads")), found),
+            None => number(what, count, Err(NO_SUCH_NODE), found),
+        }
+    }
+
+    /// The log of a node that is down is still on its disk.
+    pub(super) fn log_end(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
+        self.number_on(("log end", count), on, found, |machine| {
+            Ok(machine.node().map_or_else(
+                || log_reader::end_offset(machine),
+                |node| node.replica().log_end_offset(),
+            ))
+        })
+    }
+
+    pub(super) fn committed(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
+        self.number_on(("high watermark", count), on, found, high_watermark)
+    }
+
+    pub(super) fn records(
+        &self,
+        name: &str,
+        count: Count,
+        on: &On,
+        found: &mut Found<'_>,
+    ) -> Truth {
+        self.number_on((name, count), on, found, |machine| {
+            let (end, batches) = (high_watermark(machine)?, log_reader::log(machine));
+            let committed = batches
+                .scan()
+                .filter(|batch| batch.last_offset() < end && !batch.is_control());
+            let kinds = committed
+                .flat_map(|batch| records(&batch))
+                .map(|record| record.record.kind());
+            Ok(kinds
+                .filter(|kind| kind.name() == name || kind.type_name() == name)
+                .count() as i64)
+        })
+    }
+
+    pub(super) fn file(&self, file: &Spanned<FileRef>, found: &mut Found<'_>) -> Truth {
+        let Some(machines) = self.machines_of(file.value.node) else {
+            found.say(|| "there is no such node".to_owned());
+            return NO_SUCH_NODE;
+        };
+        all(machines, found, |machine, found| {
+            let path = disk::path::join(machine.metadata_dir(), &file.value.path);
+            let is_there = machine.disk().look(&path).is_some();
+            found.say(|| {
+                if is_there {
+                    "it is there"
+                } else {
+                    "it is not there"
+                }
+                .to_owned()
+            });
+            is_there.into()
+        })
+    }
+}

@@ -1,0 +1,90 @@
+//! Facts about the images of nodes, and about activations.
+
+use invariants::SourceKind;
+use node::Node;
+use scenario::condition::{Count, On};
+
+use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
+use super::{Found, Truth, all_nodes, number, version_name};
+use crate::observer::ActivationRow;
+use crate::run::Run;
+
+impl Run {
+    /// Checks the given nodes, or else all running nodes. A dead process has no image.
+    fn on_each(
+        &self,
+        on: &On,
+        found: &mut Found<'_>,
+        judge: impl Fn(&Node, &mut Found<'_>) -> Truth,
+    ) -> Truth {
+        let machines = self.world().machines().filter(|machine| match on {
+            Some(on) => self.means(on.value, machine.id()),
+            None => machine.node().is_some(),
+        });
+        let mut machines = machines.peekable();
+        if machines.peek().is_none() {
+            found.say(|| "no such node runs".to_owned());
+            return if on.is_some() {
+                NO_SUCH_NODE
+            } else {
+                NONE_RUNS
+            };
+        }
+        all_nodes(machines, found, |machine, found| {
+            found.say(|| "it is down".to_owned());
+            machine.node().map_or(IS_DOWN, |node| judge(node, found))
+        })
+    }
+
+    pub(super) fn metadata_version(
+        &self,
+        wanted: Option<&str>,
+        on: &On,
+        found: &mut Found<'_>,
+    ) -> Truth {
+        self.on_each(on, found, |node, found| {
+            let name = node.image().features().metadata_version().map(version_name);
+            let holds = name
+                .as_deref()
+                .is_some_and(|name| wanted.is_none_or(|wanted| wanted == name));
+            found.say(|| name.unwrap_or_else(|| "no metadata.version".to_owned()));
+            holds.into()
+        })
+    }
+
+    pub(super) fn feature(&self, name: &str, level: i16, on: &On, found: &mut Found<'_>) -> Truth {
+        self.on_each(on, found, |node, found| {
+            let features = node.image().features();
+            found.say(|| format!("{name} {}", features.level(name)));
+            match features.metadata_version() {
+                Some(_) => (features.level(name) == level).into(),
+                None => {
+                    Truth::Unknown("the node has loaded no metadata.version, and so no feature")
+                }
+            }
+        })
+    }
+
+    /// The last activation on the given nodes, or on any node.
+    fn last_activation(&self, on: &On) -> Result<&ActivationRow, Truth> {
+        let mut rows = self.observer().activations().iter();
+        let last = rows.rfind(|row| on.as_ref().is_none_or(|on| self.means(on.value, row.node)));
+        last.ok_or(Truth::Unknown("there was no activation"))
+    }
+
+    pub(super) fn source(&self, wanted: SourceKind, on: &On, found: &mut Found<'_>) -> Truth {
+        let last = self.last_activation(on);
+        found.say(|| match last {
+            Ok(row) => format!("the source is {}", row.source),
+            Err(_) => "there was no activation".to_owned(),
+        });
+        last.map_or_else(|unknown| unknown, |row| (row.source == wanted).into())
+    }
+
+    pub(super) fn bootstrap_records(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
+        let last = self
+            .last_activation(on)
+            .map(|row| row.bootstrap_records as i64);
+        number("bootstrap records", count, last, found)
+    }
+}
