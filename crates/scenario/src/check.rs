@@ -1,5 +1,7 @@
 //! Checks a scenario for errors before it runs.
 
+mod conditions;
+
 use std::mem::Discriminant;
 
 use determinism::Time;
@@ -18,7 +20,6 @@ use crate::action::{
     Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
     NetworkAction, NodeSelector, Nodes, ProcessAction,
 };
-use crate::condition::{Condition, Fact};
 use crate::duration;
 use crate::invariant_ids::LIVENESS;
 use crate::nearest;
@@ -342,7 +343,9 @@ impl Checker {
                 judged(broken)
             }
             Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } => Ok(()),
-            Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) => self.nodes(nodes),
+            Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) | Timing::Roll(nodes, _) => {
+                self.nodes(nodes)
+            }
             Timing::At(_, command) | Timing::After(_, command) => self.later(command, span),
             Timing::When(condition, command) => {
                 self.condition(condition)?;
@@ -355,9 +358,11 @@ impl Checker {
         if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
             let problem = |what: &str| Problem::new(span.clone(), what);
             return Err(match command {
-                Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => {
-                    problem("`restart` and `upgrade` take time, so they cannot be scheduled")
-                        .suggesting("write `stop`, and later `start`")
+                Command::Timing(Timing::Restart(..) | Timing::Upgrade(..) | Timing::Roll(..)) => {
+                    problem(
+                        "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
+                    )
+                    .suggesting("write `stop`, and later `start`")
                 }
                 _ => problem("this command cannot follow `at`, `after`, `when` or `never`"),
             });
@@ -419,47 +424,6 @@ impl Checker {
                 self.node(b)
             }
             Looking::Quorum | Looking::Timeline => Ok(()),
-        }
-    }
-
-    fn condition(&self, condition: &Condition) -> Checked {
-        let mut clauses = condition.clauses.iter();
-        clauses.try_for_each(|clause| self.fact(&clause.fact))
-    }
-
-    fn fact(&self, fact: &Fact) -> Checked {
-        match fact {
-            Fact::Active(node) | Fact::Claimed(node) | Fact::Leader(node) => {
-                node.iter().try_for_each(|node| self.node(node))
-            }
-            Fact::Running(nodes)
-            | Fact::Down(nodes)
-            | Fact::MovedOn(nodes, _)
-            | Fact::Exited(nodes, _)
-            | Fact::Registered(nodes)
-            | Fact::CaughtUp(nodes)
-            | Fact::Unfenced(nodes)
-            | Fact::Fenced(nodes)
-            | Fact::SameLog(nodes)
-            | Fact::SameImage(nodes) => self.nodes(nodes),
-            Fact::LogEnd(_, on)
-            | Fact::Committed(_, on)
-            | Fact::MetadataVersion(_, on)
-            | Fact::Feature(_, _, on)
-            | Fact::Source(_, on)
-            | Fact::BootstrapRecords(_, on)
-            | Fact::Records(_, _, on) => on.iter().try_for_each(|node| self.node(node)),
-            Fact::File(file) => {
-                self.file(file)?;
-                known::file(&file.value.path, &file.span)
-            }
-            Fact::Voter(id) | Fact::NonVoter(id) | Fact::Leads(id, _) => self.number(id),
-            Fact::Partitions(..)
-            | Fact::Quiet
-            | Fact::Answered
-            | Fact::Epoch(_)
-            | Fact::Working
-            | Fact::InStep => Ok(()),
         }
     }
 }

@@ -6,7 +6,7 @@ use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
 use raft_log::SourceKind;
 
-/// A question about the world, which has a yes-or-no answer after every event. All its clauses must hold:
+/// A question about the world, which is true, false or unknown after every event. All its clauses must hold:
 /// `CLAUSE and CLAUSE`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
@@ -159,6 +159,12 @@ pub enum Fact {
     SameLog(Nodes),
     /// The committed images are equal.
     SameImage(Nodes),
+    /// The response to the last request has the error code of this name.
+    Response(String),
+    /// The log ends inside a metadata transaction.
+    OpenTransaction(On),
+    /// The processes of these nodes, or any process, have fetched a snapshot from a leader.
+    FetchedSnapshot(Option<Nodes>),
 }
 
 /// `on NODE`. The default depends on the fact.

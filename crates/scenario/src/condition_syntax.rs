@@ -7,8 +7,8 @@ use winnow::prelude::*;
 
 use super::file_ref::file_ref;
 use super::grammar::{
-    Input, Parsed, after, hope_for_condition, keyword, known, node_number, number, one_of,
-    quoted_text,
+    Input, Parsed, after, after_either, hope_for_condition, keyword, known, node_number, number,
+    one_of, quoted_text,
 };
 use super::known as words;
 use super::nodes::{node, nodes};
@@ -84,7 +84,8 @@ fn offsets(input: &mut Input<'_>) -> Parsed<Fact> {
     alt((
         after("epoch", count).map(Fact::Epoch),
         after("log-end", (count, on)).map(|(count, on)| Fact::LogEnd(count, on)),
-        after("committed", (count, on)).map(|(count, on)| Fact::Committed(count, on)),
+        after_either(["committed", "high-watermark"], (count, on))
+            .map(|(count, on)| Fact::Committed(count, on)),
         after("bootstrap-records", (count, on)).map(|(n, on)| Fact::BootstrapRecords(n, on)),
         after(
             "records",
@@ -116,6 +117,13 @@ fn files(input: &mut Input<'_>) -> Parsed<Fact> {
         after("caught-up", nodes).map(Fact::CaughtUp),
         after("same-log", nodes).map(Fact::SameLog),
         after("same-image", nodes).map(Fact::SameImage),
+        after(
+            "response",
+            known("an error code such as NONE", words::error_codes),
+        )
+        .map(Fact::Response),
+        after("open-transaction", on).map(Fact::OpenTransaction),
+        after("fetched-snapshot", opt(nodes)).map(Fact::FetchedSnapshot),
     ))
     .parse_next(input)
 }
@@ -226,6 +234,10 @@ impl fmt::Display for Fact {
             Fact::File(file) => write!(f, "file {file}"),
             Fact::SameLog(nodes) => write!(f, "same-log {nodes}"),
             Fact::SameImage(nodes) => write!(f, "same-image {nodes}"),
+            Fact::Response(code) => write!(f, "response {code}"),
+            Fact::OpenTransaction(node) => write!(f, "open-transaction{}", on(node)),
+            Fact::FetchedSnapshot(None) => f.write_str("fetched-snapshot"),
+            Fact::FetchedSnapshot(Some(nodes)) => write!(f, "fetched-snapshot {nodes}"),
         }
     }
 }

@@ -165,6 +165,13 @@ pub(crate) fn too_deep(span: Span) -> Problem {
 pub(crate) fn keyword<'t>(
     word: &'static str,
 ) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
+    hoping(word, Hope::Word(word))
+}
+
+fn hoping<'t>(
+    word: &'static str,
+    hope: Hope,
+) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
     move |input: &mut Input<'t>| match input.peek_token() {
         Some(Token {
             kind: TokenKind::Word(found),
@@ -173,7 +180,7 @@ pub(crate) fn keyword<'t>(
             input.next_token();
             Ok(span.clone())
         }
-        _ => fail(input, Hope::Word(word)),
+        _ => fail(input, hope),
     }
 }
 
@@ -183,6 +190,15 @@ pub(crate) fn after<'t, T>(
     parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
     winnow::combinator::preceded(keyword(word), winnow::combinator::cut_err(parser))
+}
+
+/// The same for a command with a second name, which messages suggest but do not list.
+pub(crate) fn after_either<'t, T>(
+    [word, alias]: [&'static str; 2],
+    parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
+) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
+    let name = winnow::combinator::alt((keyword(word), hoping(alias, Hope::Candidate(alias))));
+    winnow::combinator::preceded(name, winnow::combinator::cut_err(parser))
 }
 
 /// Parses a word that `read` accepts. Messages name it `kind`.

@@ -4,7 +4,7 @@ use records::NodeId;
 use winnow::combinator::{alt, repeat};
 use winnow::prelude::*;
 
-use super::grammar::{Input, Parsed, keyword, node_number};
+use super::grammar::{Input, Parsed, keyword, node_number, word_of_kind};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
 
@@ -15,6 +15,7 @@ impl fmt::Display for NodeSelector {
             NodeSelector::Leader => f.write_str("leader"),
             NodeSelector::OldLeader => f.write_str("old-leader"),
             NodeSelector::Followers => f.write_str("followers"),
+            NodeSelector::Follower => f.write_str("follower"),
             NodeSelector::Active => f.write_str("active"),
             NodeSelector::Brokers => f.write_str("brokers"),
             NodeSelector::Controllers => f.write_str("controllers"),
@@ -43,6 +44,7 @@ pub(crate) fn node(input: &mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
         part("leader", NodeSelector::Leader),
         part("old-leader", NodeSelector::OldLeader),
         part("followers", NodeSelector::Followers),
+        part("follower", NodeSelector::Follower),
         part("active", NodeSelector::Active),
         part("brokers", NodeSelector::Brokers),
         part("controllers", NodeSelector::Controllers),
@@ -53,10 +55,38 @@ pub(crate) fn node(input: &mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
 
 /// Parses one or more selectors.
 pub(crate) fn nodes(input: &mut Input<'_>) -> Parsed<Nodes> {
-    repeat(1.., node).map(Nodes).parse_next(input)
+    let numbers = listed.map(|ids| {
+        ids.into_iter()
+            .map(|id| Spanned::new(NodeSelector::Number(id.value), id.span))
+            .collect()
+    });
+    let parts: Vec<Vec<_>> =
+        repeat(1.., alt((node.map(|one| vec![one]), numbers))).parse_next(input)?;
+    Ok(Nodes(parts.concat()))
 }
 
 /// Parses one or more node numbers.
 pub(crate) fn node_numbers(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
-    repeat(1.., node_number).parse_next(input)
+    let parts: Vec<Vec<_>> =
+        repeat(1.., alt((node_number.map(|one| vec![one]), listed))).parse_next(input)?;
+    Ok(parts.concat())
+}
+
+/// Parses `1,2,3`, or the `1,` of `1, 2, 3`.
+fn listed(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
+    let ids = word_of_kind(input, "a node number", |word| {
+        let numbers = word.strip_suffix(',').unwrap_or(word).split(',');
+        let id = |number: &str| {
+            number
+                .bytes()
+                .all(|byte| byte.is_ascii_digit())
+                .then(|| number.parse().ok())?
+        };
+        numbers.map(id).collect::<Option<Vec<i32>>>()
+    })?;
+    Ok(ids
+        .value
+        .into_iter()
+        .map(|id| Spanned::new(NodeId(id), ids.span.clone()))
+        .collect())
 }

@@ -1,5 +1,6 @@
-//! Executes the commands that take time (`run`, `stop`, `restart`, `upgrade`), and `at`, `after`, `when` and `repeat`.
+//! Executes the commands that take time (`run`, `stop`, `restart`, `upgrade`, `roll`), and `at`, `after`, `when` and `repeat`.
 
+use config::ProcessRole;
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
@@ -13,6 +14,9 @@ use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{Else, Timing};
 use scenario::{Condition, Problem, Span, duration};
 use world::STOP_LIMIT;
+
+/// How long `roll` waits for each node.
+const ROLL_LIMIT: Time = Time::from_secs(60);
 
 impl Executor<'_, '_> {
     pub(super) fn timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
@@ -68,8 +72,51 @@ impl Executor<'_, '_> {
                 self.stop(nodes, None, span)?;
                 self.start(&Nodes::some(chosen), Some(*release), span)
             }
+            Timing::Roll(nodes, release) => self.roll(nodes, *release, span),
             Timing::Write { path, until } => self.write(path, *until, span),
         }
+    }
+
+    /// Followers come first, then the leader, then the nodes that are only brokers. It ends at a node that does not come back.
+    fn roll(
+        &mut self,
+        nodes: &Nodes,
+        release: Option<Release>,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        let (mut ids, leader) = (self.run.running(nodes, span), self.run.leader());
+        self.stage.hear(&mut self.run);
+        ids.sort_by_key(|id| {
+            (
+                !self.run.has_role(*id, ProcessRole::Controller),
+                Some(*id) == leader,
+            )
+        });
+        for id in ids {
+            let node = Nodes::one(id);
+            self.stop(&node, None, span)?;
+            self.start(&node, release, span)?;
+            let serves = self
+                .run
+                .has_role(id, ProcessRole::Broker)
+                .then(|| Fact::Unfenced(node.clone()));
+            let is_back = Condition::all(
+                [Fact::CaughtUp(node), Fact::Working]
+                    .into_iter()
+                    .chain(serves),
+            );
+            self.check_time(&Timing::RunFor(ROLL_LIMIT), span)?;
+            if let Err(what) = self.run.wait(&is_back, ROLL_LIMIT, None, &mut self.stage)? {
+                self.judged(
+                    Err(format!("the roll stops at node {id}: {what}")),
+                    &is_back,
+                    &None,
+                    span,
+                );
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// Checks that the command ends within the maximum simulated time.

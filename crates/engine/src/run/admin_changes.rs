@@ -179,6 +179,10 @@ impl Run {
             );
         }
         self.asked.insert(number, (node, command, kind));
+        self.last_request = Some(super::answers::LastRequest {
+            number: Some(number),
+            code: None,
+        });
         for wish in &possible {
             let (now, answer) = (self.now(), Answer::SaysNothing);
             self.observer_mut()

@@ -9,6 +9,25 @@ use raft::message::{
 use crate::observer::{CommandKind, ResponseCode};
 use world::{AdminRequest, AdminResponse};
 
+#[derive(Clone, Copy, Debug)]
+pub(super) struct LastRequest {
+    /// `None` if the tool has refused it by itself.
+    pub(super) number: Option<u32>,
+    pub(super) code: Option<ResponseCode>,
+}
+
+impl super::Run {
+    pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
+        if let Some(last) = self
+            .last_request
+            .as_mut()
+            .filter(|last| last.number == Some(number))
+        {
+            last.code = Some(code);
+        }
+    }
+}
+
 pub(super) fn kind(question: &AdminRequest) -> CommandKind {
     match question {
         AdminRequest::Raft(Request::AddRaftVoter(_)) => CommandKind::AddVoter,

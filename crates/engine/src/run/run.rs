@@ -5,7 +5,7 @@ use determinism::{Digest, Fingerprint, Time};
 use records::NodeId;
 use releases::Rules;
 
-use super::answers::{code, words};
+use super::answers::{LastRequest, code, words};
 use super::pace::Pace;
 use super::registered_brokers::RegisteredBrokers;
 use super::roles::Roles;
@@ -59,6 +59,8 @@ pub struct Run {
     pub(super) armed: Vec<(NodeId, DiskFault, Span)>,
     /// Open requests by number.
     pub(super) asked: BTreeMap<u32, (NodeId, String, CommandKind)>,
+    /// `None` if the last command for a request has sent none.
+    pub(super) last_request: Option<LastRequest>,
     answers: Vec<(String, AdminResponse)>,
     quiet_answers: Vec<AdminResponse>,
     said: Vec<Said>,
@@ -115,6 +117,7 @@ impl Run {
             formats: 0,
             armed: Vec::new(),
             asked: BTreeMap::new(),
+            last_request: None,
             answers: Vec::new(),
             quiet_answers: Vec::new(),
             said: Vec::new(),
@@ -272,6 +275,7 @@ impl Run {
             if let Some((node, command, kind)) = self.asked.remove(&number) {
                 self.judge_response(number, node, &command, &answer);
                 self.report_answer(number, node, &answer);
+                self.responded(number, code(&answer));
                 let response = (words(&answer), code(&answer));
                 self.observer.note_response(
                     self.world.now(),

@@ -32,6 +32,7 @@ impl Run {
                     && self.leader() != Some(id)
                     && self.has_role(id, ProcessRole::Controller)
             }
+            NodeSelector::Follower => self.follower() == Some(id),
             NodeSelector::Brokers => self.has_role(id, ProcessRole::Broker),
             NodeSelector::Controllers => self.has_role(id, ProcessRole::Controller),
         }
@@ -53,6 +54,21 @@ impl Run {
     /// The leader of the highest epoch that has one.
     pub fn leader(&self) -> Option<NodeId> {
         self.leading_node().map(Node::id)
+    }
+
+    fn follower(&self) -> Option<NodeId> {
+        let current = self.leading_node()?.leader_and_epoch();
+        let follows = |node: &&Node| {
+            node.leader_and_epoch() == current
+                && current.leader != Some(node.id())
+                && node.replica().voters().voter(node.id()).is_some()
+        };
+        self.world()
+            .machines()
+            .filter_map(Machine::node)
+            .filter(follows)
+            .map(Node::id)
+            .min()
     }
 
     /// The process of this leader.

@@ -21,6 +21,8 @@ pub enum NodeSelector {
     Controllers,
     /// `all`: all nodes of the world.
     All,
+    /// `follower`: the voter with the lowest id that follows the leader.
+    Follower,
 }
 
 /// One or more selectors, in the written order.

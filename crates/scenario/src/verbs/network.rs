@@ -8,7 +8,9 @@ use winnow::prelude::*;
 
 use crate::action::{LinkEnds, MessageFate, MessageKind, NetworkAction, Which};
 use crate::duration;
-use crate::grammar::{Input, Parsed, after, bar, keyword, number, one_of, ordinal, time};
+use crate::grammar::{
+    Input, Parsed, after, after_either, bar, keyword, number, one_of, ordinal, time,
+};
 use crate::nodes::{node, nodes};
 
 /// The words for kinds of messages.
@@ -80,7 +82,7 @@ fn links(input: &mut Input<'_>) -> Parsed<NetworkAction> {
         after("cut", cut),
         after("break", (node, node)).map(|(a, b)| NetworkAction::Break(a, b)),
         after("isolate", nodes).map(NetworkAction::Isolate),
-        after("split", separated(2.., nodes, bar)).map(NetworkAction::Split),
+        after_either(["split", "partition"], separated(2.., nodes, bar)).map(NetworkAction::Split),
         after("mend", mend),
         keyword("heal").value(NetworkAction::Heal),
         after("limit", (link, after("to", bytes_per_second)))

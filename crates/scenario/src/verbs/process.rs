@@ -9,7 +9,9 @@ use winnow::prelude::*;
 
 use crate::action::{DiskPoint, PowerLoss, ProcessAction};
 use crate::duration;
-use crate::grammar::{Input, Parsed, after, number, one_of, ordinal, release, text, time};
+use crate::grammar::{
+    Input, Parsed, after, after_either, number, one_of, ordinal, release, text, time,
+};
 use crate::nodes::nodes;
 use crate::token::word_or_quoted;
 
@@ -38,10 +40,12 @@ fn lives(input: &mut Input<'_>) -> Parsed<ProcessAction> {
         after("start", (nodes, on)).map(|(nodes, on)| ProcessAction::Start(nodes, on)),
         after("stop", (nodes, opt(after("within", time))))
             .map(|(nodes, limit)| ProcessAction::Stop(nodes, limit)),
-        after("crash", (nodes, opt(after("at", disk_point)))).map(|(nodes, at)| match at {
-            Some(point) => ProcessAction::CrashAt(nodes, point),
-            None => ProcessAction::Crash(nodes),
-        }),
+        after_either(["crash", "kill"], (nodes, opt(after("at", disk_point)))).map(
+            |(nodes, at)| match at {
+                Some(point) => ProcessAction::CrashAt(nodes, point),
+                None => ProcessAction::Crash(nodes),
+            },
+        ),
         after("pause", (nodes, opt(after("for", time))))
             .map(|(nodes, length)| ProcessAction::Pause(nodes, length)),
         after("resume", nodes).map(ProcessAction::Resume),

@@ -50,6 +50,8 @@ pub enum Timing {
         /// The state for which the command waits after each batch.
         until: WriteUntil,
     },
+    /// `roll [NODES] [to RELEASE]`: restarts one node after the other, and waits until each has caught up.
+    Roll(Nodes, Option<Release>),
 }
 
 /// The state for which `write` waits.

@@ -1,17 +1,22 @@
 //! The commands for time: `run 5s`, `run until CONDITION within 10s`, `run while CONDITION for 10s`,
 //! `at 3.2s COMMAND`, `after step 40 COMMAND`, `when CONDITION COMMAND`, `repeat 3 … end`; and the other commands that
-//! take time: `restart`, `upgrade`, `write`.
+//! take time: `restart`, `upgrade`, `roll`, `write`.
 
 use std::fmt;
 
+use determinism::Time;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
 use super::judging::{Otherwise, otherwise};
 use super::process::{on, on_release};
+use crate::Problem;
+use crate::action::Nodes;
 use crate::condition_syntax::condition;
 use crate::duration;
-use crate::grammar::{Input, Parsed, after, deeper, keyword, number, release, text, time};
+use crate::grammar::{
+    Input, Parsed, after, after_either, deeper, keyword, number, refuse, release, text, time,
+};
 use crate::nodes::nodes;
 use crate::token::word_or_quoted;
 use crate::verbs::syntax::Command;
@@ -39,6 +44,7 @@ pub(crate) fn timing(
         after("restart", (nodes, on)).map(|(nodes, on)| Timing::Restart(nodes, on)),
         after("upgrade", (nodes, after("to", release)))
             .map(|(nodes, release)| Timing::Upgrade(nodes, release)),
+        after("roll", roll),
         after("write", (text("a path"), opt(keyword("uncommitted")))).map(|(path, how)| {
             Timing::Write {
                 path,
@@ -54,13 +60,35 @@ pub(crate) fn timing(
 
 fn run(input: &mut Input<'_>) -> Parsed<Timing> {
     alt((
-        (after("until", condition), after("within", time), otherwise)
+        (after("until", condition), within, otherwise)
             .map(|(condition, within, broken)| Timing::RunUntil(condition, within, broken)),
         (after("while", condition), after("for", time), otherwise)
             .map(|(condition, length, broken)| Timing::RunWhile(condition, length, broken)),
         time.map(Timing::RunFor),
     ))
     .parse_next(input)
+}
+
+fn within(input: &mut Input<'_>) -> Parsed<Time> {
+    let end = input
+        .previous_tokens()
+        .next()
+        .map_or(0, |last| last.span.end);
+    if input.is_empty() {
+        let problem = Problem::new(end..end, "`run until` needs a time limit");
+        return refuse(input, problem.suggesting("add one, such as `within 10s`"));
+    }
+    after("within", time).parse_next(input)
+}
+
+fn roll(input: &mut Input<'_>) -> Parsed<Timing> {
+    let chosen = opt(nodes).parse_next(input)?.unwrap_or_else(Nodes::all);
+    let to = if input.is_empty() {
+        None
+    } else {
+        Some(alt((after_either(["to", "on"], release), release)).parse_next(input)?)
+    };
+    Ok(Timing::Roll(chosen, to))
 }
 
 /// Parses the `end` of a `repeat`.
@@ -93,6 +121,8 @@ impl fmt::Display for Timing {
                 on_release(f, release.as_ref())
             }
             Timing::Upgrade(nodes, release) => write!(f, "upgrade {nodes} to {release}"),
+            Timing::Roll(nodes, None) => write!(f, "roll {nodes}"),
+            Timing::Roll(nodes, Some(release)) => write!(f, "roll {nodes} to {release}"),
             Timing::Write { path, until } => {
                 write!(f, "write {}", word_or_quoted(&path.value))?;
                 match until {

@@ -1,19 +1,35 @@
 //! Facts about the logs and files of nodes.
 
 use invariants::records;
+use raft_log::batch::Batch;
+use records::metadata::MetadataRecord;
 use scenario::Spanned;
-use scenario::action::{FileRef, NodeSelector};
+use scenario::action::{FileRef, NodeSelector, Nodes};
 use scenario::condition::{Count, On};
 use world::Machine;
 
-use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE};
-use super::{Found, Truth, all, number};
+use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE, NONE_RUNS};
+use super::{Found, Truth, all, all_nodes, number};
 use crate::observer::log_reader;
 use crate::run::Run;
 
 fn high_watermark(machine: &Machine) -> Result<i64, Truth> {
     let replica = machine.node().ok_or(IS_DOWN)?.replica();
     replica.high_watermark().ok_or(NO_HIGH_WATERMARK)
+}
+
+/// Whether the last marker of a transaction in this batch begins one; `None` if it has no marker.
+fn begins_transaction(batch: &Batch) -> Option<bool> {
+    let data = (!batch.is_control())
+        .then(|| records(batch))
+        .into_iter()
+        .flatten();
+    let markers = data.filter_map(|one| match one.record {
+        MetadataRecord::BeginTransaction(_) => Some(true),
+        MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
+        _ => None,
+    });
+    markers.last()
 }
 
 impl Run {
@@ -67,6 +83,54 @@ impl Run {
                 .filter(|kind| kind.name() == name || kind.type_name() == name)
                 .count() as i64)
         })
+    }
+
+    /// No snapshot ends inside a transaction, so the batches of the log decide.
+    pub(super) fn open_transaction(&self, on: &On, found: &mut Found<'_>) -> Truth {
+        let Some(machines) =
+            self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value))
+        else {
+            found.say(|| "there is no such node".to_owned());
+            return NO_SUCH_NODE;
+        };
+        all_nodes(machines, found, |machine, found| {
+            let last = log_reader::log(machine)
+                .without_no_ops()
+                .rev()
+                .find_map(begins_transaction);
+            let place = if last == Some(true) {
+                "inside"
+            } else {
+                "outside"
+            };
+            found.say(|| format!("the log ends {place} a transaction"));
+            (last == Some(true)).into()
+        })
+    }
+
+    pub(super) fn fetched_snapshot(&self, nodes: Option<&Nodes>, found: &mut Found<'_>) -> Truth {
+        let has_fetched = |node: &node::Node| node.replica().fetched_snapshot().is_some();
+        if let Some(nodes) = nodes {
+            return self.each(nodes, found, |machine, found| {
+                found.say(|| "no process has fetched a snapshot there".to_owned());
+                machine
+                    .node()
+                    .map_or(IS_DOWN, |node| has_fetched(node).into())
+            });
+        }
+        let any = self
+            .world()
+            .machines()
+            .filter_map(Machine::node)
+            .map(has_fetched)
+            .max();
+        found.say(|| {
+            format!(
+                "{} process has fetched a snapshot",
+                if any == Some(true) { "a" } else { "no" }
+            )
+        });
+        any.map_or(NONE_RUNS, Truth::from)
     }
 
     pub(super) fn file(&self, file: &Spanned<FileRef>, found: &mut Found<'_>) -> Truth {

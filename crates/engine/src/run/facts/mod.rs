@@ -120,6 +120,9 @@ impl Run {
             Fact::Source(source, on) => self.source(*source, on, found),
             Fact::BootstrapRecords(count, on) => self.bootstrap_records(*count, on, found),
             Fact::Records(name, count, on) => self.records(name, *count, on, found),
+            Fact::Response(code) => self.response(code, found),
+            Fact::OpenTransaction(on) => self.open_transaction(on, found),
+            Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref(), found),
             Fact::File(file) => self.file(file, found),
             Fact::SameLog(nodes) => self.same(nodes, "log", found, |machine| {
                 Some(self.observer().log_content(machine))
@@ -134,6 +137,20 @@ impl Run {
         let nodes = self.world().machines().filter_map(Machine::node);
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
         number("epoch", count, epoch.ok_or(NONE_RUNS), found)
+    }
+
+    fn response(&self, wanted: &str, found: &mut Found<'_>) -> Truth {
+        let code = self.last_request.and_then(|request| request.code);
+        found.say(|| {
+            format!(
+                "the response is {}",
+                code.map_or("unknown", |code| code.name)
+            )
+        });
+        code.map_or(
+            Truth::Unknown("the last request has no response, or none was sent"),
+            |code| (code.name == wanted).into(),
+        )
     }
 
     fn answered(&self, found: &mut Found<'_>) -> bool {

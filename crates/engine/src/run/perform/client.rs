@@ -21,6 +21,7 @@ use releases::Release;
 use super::metadata::broker_endpoints;
 use crate::observer::CommandKind;
 use crate::run::Run;
+use crate::run::answers::LastRequest;
 use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
 use scenario::feature_level;
 use scenario::{Problem, Span, Spanned};
@@ -41,6 +42,12 @@ impl Run {
         action: &ClientAction,
         span: &Span,
     ) -> Result<(), Problem> {
+        if !matches!(
+            action,
+            ClientAction::StartBroker(..) | ClientAction::StopBroker(_)
+        ) {
+            self.last_request = None;
+        }
         if let ClientAction::DescribeFeatures(node) = action {
             if let Some(id) = self.only(node, span) {
                 self.ask(id, AdminRequest::Features, action.to_string());
@@ -255,6 +262,10 @@ impl Run {
         let why = "controllers do not say who they are under the present metadata.version";
         let request = (ClientAction::DescribeQuorum.to_string(), CommandKind::Other);
         let error = Errors::UNSUPPORTED_VERSION;
+        self.last_request = Some(LastRequest {
+            number: None,
+            code: Some(error.into()),
+        });
         let now = self.now();
         self.observer_mut().note_response(
             now,

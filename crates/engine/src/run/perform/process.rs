@@ -107,7 +107,7 @@ impl Run {
     }
 
     /// The selected nodes that are running.
-    fn running(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
+    pub(crate) fn running(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
         let chosen = self.chosen(nodes, span);
         let (up, down): (Vec<_>, Vec<_>) = chosen.into_iter().partition(|id| self.is_up(*id));
         for id in down {

@@ -1,0 +1,51 @@
+//! Checks the nodes and files that conditions name.
+
+use super::{Checked, Checker};
+use crate::condition::{Condition, Fact};
+use crate::known;
+
+impl Checker {
+    pub(super) fn condition(&self, condition: &Condition) -> Checked {
+        let mut clauses = condition.clauses.iter();
+        clauses.try_for_each(|clause| self.fact(&clause.fact))
+    }
+
+    fn fact(&self, fact: &Fact) -> Checked {
+        match fact {
+            Fact::Active(node) | Fact::Claimed(node) | Fact::Leader(node) => {
+                node.iter().try_for_each(|node| self.node(node))
+            }
+            Fact::Running(nodes)
+            | Fact::Down(nodes)
+            | Fact::MovedOn(nodes, _)
+            | Fact::Exited(nodes, _)
+            | Fact::Registered(nodes)
+            | Fact::CaughtUp(nodes)
+            | Fact::Unfenced(nodes)
+            | Fact::Fenced(nodes)
+            | Fact::SameLog(nodes)
+            | Fact::SameImage(nodes) => self.nodes(nodes),
+            Fact::LogEnd(_, on)
+            | Fact::Committed(_, on)
+            | Fact::MetadataVersion(_, on)
+            | Fact::Feature(_, _, on)
+            | Fact::Source(_, on)
+            | Fact::BootstrapRecords(_, on)
+            | Fact::OpenTransaction(on)
+            | Fact::Records(_, _, on) => on.iter().try_for_each(|node| self.node(node)),
+            Fact::File(file) => {
+                self.file(file)?;
+                known::file(&file.value.path, &file.span)
+            }
+            Fact::Voter(id) | Fact::NonVoter(id) | Fact::Leads(id, _) => self.number(id),
+            Fact::FetchedSnapshot(nodes) => nodes.iter().try_for_each(|nodes| self.nodes(nodes)),
+            Fact::Partitions(..)
+            | Fact::Response(_)
+            | Fact::Quiet
+            | Fact::Answered
+            | Fact::Epoch(_)
+            | Fact::Working
+            | Fact::InStep => Ok(()),
+        }
+    }
+}
