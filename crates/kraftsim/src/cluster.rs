@@ -12,7 +12,7 @@ use simulator::run::action::QuorumKind;
 use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
 use simulator::scenario::verbs::judging::Judging;
-use simulator::scenario::{Command, Problem, VERSION, parse_command};
+use simulator::scenario::{Command, Problem, parse_command};
 
 pub use self::typed::{Action, Error, Request, Response, State, Target};
 
@@ -82,7 +82,8 @@ impl Cluster {
             );
             return Err(located(problem.suggesting("give it to `Cluster::execute`")));
         }
-        let version = simulator::run::action::Declaration::Version(VERSION);
+        // What `execute` returns is the wording of version 1.
+        let version = simulator::run::action::Declaration::Version(1);
         let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
         // A closure without content takes no memory: nothing is leaked.
         let no_files = |path: &str| -> Result<Files, String> {

@@ -22,6 +22,7 @@ pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
 
 pub use simulator::rehearse::{PhaseFault, Step};
 pub use simulator::run::Quirks;
+use simulator::scenario::run::{Options, Refusals, converted};
 pub use simulator::upgrade::{
     Beyond, BrokerPath, CRASH_POINTS, Checkpoints, Ending, Leg, Outcome, Path, PathBuilder,
     PathError, Scope, Standing, Start, Topology, run, run_with, run_with_invariants,
@@ -33,8 +34,9 @@ pub use simulator::upgrade::{
 /// `kraftsim run` repeats the file, and fails only if the run violates a built-in invariant.
 pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     let text = outcome.scenario().to_string();
-    let blessed = crate::play(&text)
-        .and_then(|run| Ok(simulator::scenario::parse(&text)?.bless(&text, &run.printed)));
+    let blessed = converted(&text, &Options::default(), Refusals::Allowed, &mut |_| {
+        Err(String::new())
+    });
     let folder = std::path::Path::new(file)
         .parent()
         .map_or(Ok(()), fs::create_dir_all);

@@ -10,7 +10,7 @@ use records::NodeId;
 use releases::Rules;
 
 use super::command::Command;
-use super::document::{Scenario, Statement, statements};
+use super::document::{Demand, Scenario, Statement, statements};
 use super::known;
 use super::limits::{MAX_COMMANDS, MAX_NODES};
 use super::verbs::judging::Judging;
@@ -54,6 +54,20 @@ fn commands_within_limit(scenario: &Scenario) -> Checked {
     Ok(())
 }
 
+fn demand(statement: &Statement) -> Checked {
+    let (command, demand) = (&statement.command.value, &statement.demand);
+    let what = match demand.value {
+        Demand::Any if !command.can_lack_effect() => {
+            "`try` is only for commands that change or configure something"
+        }
+        Demand::Refusal if !command.can_be_refused() => {
+            "only a format, a start or a request can be refused"
+        }
+        _ => return Ok(()),
+    };
+    Err(Problem::new(demand.span.clone(), what).suggesting("remove this word"))
+}
+
 fn commands(statement: &Statement) -> u64 {
     match &statement.command.value {
         Command::Timing(Timing::Repeat(times, body)) => {
@@ -85,6 +99,7 @@ impl Checker {
     pub fn part(&mut self, scenario: &Scenario) -> Checked {
         for statement in scenario.all_statements() {
             self.command(&statement.command.value, &statement.command.span)?;
+            demand(statement)?;
         }
         commands_within_limit(scenario)
     }

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use winnow::combinator::alt;
+use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use super::grammar::{Input, Parsed};
+use super::grammar::{Input, Parsed, keyword, refuse};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
 use super::verbs::disk::disk;
@@ -15,9 +15,11 @@ use super::verbs::machine::machine;
 use super::verbs::network::network;
 use super::verbs::process::process;
 use super::verbs::time::{Timing, timing};
-use crate::Action;
+use crate::action::{ClientAction, Declaration, DiskAction, ProcessAction};
+use crate::{Action, Problem};
 
 pub use crate::verbs::syntax::Command;
+use crate::verbs::syntax::Demand;
 
 impl Command {
     /// The command that follows `at`, `after` or `when`; `None` for all other commands.
@@ -27,6 +29,41 @@ impl Command {
                 Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
             ) => Some(inner),
             _ => None,
+        }
+    }
+
+    /// Whether `try` means something before it.
+    pub fn can_lack_effect(&self) -> bool {
+        use Declaration::{Release, Set, Unset, With, Without};
+        match self {
+            Command::Declaration(one) => matches!(
+                one,
+                Set { .. } | Unset { .. } | With(_) | Without(_) | Release(_)
+            ),
+            Command::Timing(one) => !matches!(
+                one,
+                Timing::RunFor(_)
+                    | Timing::RunUntil(..)
+                    | Timing::RunWhile(..)
+                    | Timing::Repeat(..)
+            ),
+            Command::Action(_) => true,
+            Command::Looking(_) | Command::Judging(_) => false,
+        }
+    }
+
+    /// Whether it is a format, a start or a request.
+    pub(crate) fn can_be_refused(&self) -> bool {
+        use ClientAction::{MeetBug, StartBroker, StopBroker};
+        match self.deferred().unwrap_or(self) {
+            Command::Action(Action::Client(request)) => {
+                !matches!(request, StartBroker(..) | StopBroker(_) | MeetBug)
+            }
+            Command::Action(
+                Action::Disk(DiskAction::Format(_)) | Action::Process(ProcessAction::Start(..)),
+            )
+            | Command::Timing(Timing::Restart(..) | Timing::Upgrade(..)) => true,
+            _ => false,
         }
     }
 
@@ -41,8 +78,25 @@ impl Command {
     }
 }
 
+/// Parses `try` or `refused`, if it is there.
+pub(crate) fn demand(input: &mut Input<'_>) -> Parsed<Option<(Demand, crate::Span)>> {
+    let word = |word, demand| keyword(word).map(move |span| (demand, span));
+    opt(alt((
+        word("try", Demand::Any),
+        word("refused", Demand::Refusal),
+    )))
+    .parse_next(input)
+}
+
 /// Parses a command.
 pub(crate) fn command(input: &mut Input<'_>) -> Parsed<Command> {
+    if let Some((_, span)) = demand(input)? {
+        let problem = Problem::new(span, "this word cannot stand here");
+        return refuse(
+            input,
+            problem.suggesting("write one `try` or `refused` at the beginning of the line"),
+        );
+    }
     alt((
         declaration.map(Command::Declaration),
         action.map(Command::Action),

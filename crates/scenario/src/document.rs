@@ -10,7 +10,7 @@ use super::verbs::time::Timing;
 use crate::Spanned;
 use crate::action::{Action, Declaration, DiskAction};
 
-pub use crate::verbs::syntax::{ScenarioLine, Statement};
+pub use crate::verbs::syntax::{Demand, ScenarioLine, Statement};
 
 /// A whole scenario, including comments and blank lines.
 ///
@@ -29,19 +29,21 @@ impl Statement {
             command: Spanned::made(command),
             comment: None,
             expected: Spanned::made(Vec::new()),
+            demand: Spanned::made(Demand::Effect),
         }
     }
 }
 
 impl Scenario {
-    /// Makes a scenario from the commands of a run, with a comment at the top.
+    /// Makes a scenario from the commands of a run, with a comment at the top. It has version 1, because the commands of a run
+    /// need not have an effect.
     pub fn made(comment: &str, script: &[Command]) -> Self {
         let statement =
             |command: &Command| ScenarioLine::Statement(Statement::made(command.clone()));
         let comment = comment
             .split('\n')
             .map(|line| ScenarioLine::Comment(format!(" {line}")));
-        let version = Command::Declaration(Declaration::Version(super::limits::VERSION));
+        let version = Command::Declaration(Declaration::Version(1));
         let lines = std::iter::once(&version).chain(script).map(statement);
         Scenario {
             lines: comment.chain(lines).collect(),
@@ -62,6 +64,19 @@ impl Scenario {
         Scenario {
             lines: new.into_iter().chain(rest).collect(),
         }
+    }
+
+    /// The same commands, none of which has to have its effect. A fault that is added to a scenario can take that away.
+    #[must_use]
+    pub fn without_demands(&self) -> Self {
+        let mut scenario = self.clone();
+        drop_demands(&mut scenario.lines);
+        scenario
+    }
+
+    /// Whether any command has expected output.
+    pub fn has_transcript(&self) -> bool {
+        self.statements().any(|one| !one.expected.value.is_empty())
     }
 
     /// The statements at the top level in order.
@@ -138,6 +153,18 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
     })
 }
 
+fn drop_demands(lines: &mut [ScenarioLine]) {
+    for line in lines {
+        if let ScenarioLine::Statement(statement) = line {
+            match &mut statement.command.value {
+                Command::Timing(Timing::Repeat(_, body)) => drop_demands(body),
+                command if command.can_lack_effect() => statement.demand.value = Demand::Any,
+                _ => {}
+            }
+        }
+    }
+}
+
 fn collect<'a>(lines: &'a [ScenarioLine], into: &mut Vec<&'a Statement>) {
     for statement in statements(lines) {
         into.push(statement);
@@ -170,7 +197,12 @@ fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fm
             ScenarioLine::Blank => writeln!(f)?,
             ScenarioLine::Comment(comment) => writeln!(f, "{indent}#{comment}")?,
             ScenarioLine::Statement(statement) => {
-                write!(f, "{indent}{}", statement.command)?;
+                write!(
+                    f,
+                    "{indent}{}{}",
+                    statement.demand.value.prefix(),
+                    statement.command
+                )?;
                 match &statement.comment {
                     Some(comment) => writeln!(f, "  #{comment}")?,
                     None => writeln!(f)?,

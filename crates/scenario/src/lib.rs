@@ -46,7 +46,7 @@ mod tests;
 
 pub use check::check;
 pub use command::Command;
-pub use document::{Scenario, ScenarioLine, Statement};
+pub use document::{Demand, Scenario, ScenarioLine, Statement};
 pub use known::feature as known_feature;
 pub use limits::VERSION;
 pub use parse::{parse, parse_command};

@@ -21,8 +21,8 @@ pub const MAX_TRACE_EVENTS: u64 = 2_000_000;
 /// Maximum output of all commands together, in bytes: 64 MiB.
 pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
-/// The version that this build writes. A file without a `version` line has this version, too.
-pub const VERSION: u32 = 1;
+/// The version that this build writes. A file without a `version` line has version 1.
+pub const VERSION: u32 = 2;
 
 #[deprecated = "use `MAX_NODES`"]
 pub const MOST_NODES: usize = MAX_NODES;

@@ -5,10 +5,10 @@ use std::vec;
 
 use winnow::combinator::alt;
 use winnow::prelude::*;
-use winnow::stream::{Stateful, TokenSlice};
+use winnow::stream::{Stateful, Stream, TokenSlice};
 
-use super::command::{Command, command};
-use super::document::{Scenario, ScenarioLine, Statement};
+use super::command::{Command, command, demand};
+use super::document::{Demand, Scenario, ScenarioLine, Statement};
 use super::grammar::{Furthest, end_of_line, too_deep};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::token::tokenize;
@@ -32,7 +32,9 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
         end: text.len(),
     };
     match statement(&only)? {
-        Read::Statement(statement) => Ok(statement.command.value),
+        Read::Statement(statement) if statement.demand.value == Demand::Effect => {
+            Ok(statement.command.value)
+        }
         _ => Err(Problem::new(0..text.len(), "there is no command here")),
     }
 }
@@ -173,12 +175,17 @@ fn statement(line: &SourceLine<'_>) -> Result<Read, Problem> {
     let (Some(first), Some(last)) = (cut.tokens.first(), cut.tokens.last()) else {
         return Ok(cut.comment.map_or(Read::Blank, Read::Comment));
     };
-    let span = first.span.start..last.span.end;
     let mut input = Stateful {
         input: TokenSlice::new(&cut.tokens),
         state: Furthest::default(),
     };
-    let parsed = alt((end.map(|()| None), command.map(Some))).parse_next(&mut input);
+    let demanded = demand(&mut input).ok().flatten().map(|(demand, _)| demand);
+    let start = input.peek_token().unwrap_or(last).span.start;
+    let span = start..last.span.end;
+    let parsed = match demanded {
+        Some(_) => command.map(Some).parse_next(&mut input),
+        None => alt((end.map(|()| None), command.map(Some))).parse_next(&mut input),
+    };
     let parsed = parsed.and_then(|command| end_of_line(&mut input).map(|()| command));
     match parsed {
         Ok(None) => Ok(Read::End),
@@ -186,6 +193,7 @@ fn statement(line: &SourceLine<'_>) -> Result<Read, Problem> {
             command: Spanned::new(command, span),
             comment: cut.comment,
             expected: Spanned::made(Vec::new()),
+            demand: Spanned::new(demanded.unwrap_or(Demand::Effect), first.span.start..start),
         })),
         Err(_) => Err(input.state.into_problem(&cut.tokens, span.end)),
     }

@@ -2,7 +2,6 @@
 
 use super::command::Command;
 use super::document::Scenario;
-use super::limits::VERSION;
 use crate::action::Declaration;
 
 impl Scenario {
@@ -12,6 +11,11 @@ impl Scenario {
             Command::Declaration(Declaration::Version(version)) => Some(version),
             _ => None,
         })
+    }
+
+    /// Whether it has version 2 or later, in which every command must have its effect.
+    pub fn demands_effects(&self) -> bool {
+        self.version() >= Some(2)
     }
 
     /// Its text with this declaration in place of one of the same kind, or else above the first command.
@@ -35,11 +39,12 @@ impl Scenario {
     }
 }
 
-/// The text of a scenario with the current version in it. A text that is no scenario stays as it is.
+/// The text of a scenario with a `version` line, which says 1 unless it has a later one. A text that is no scenario stays as it is.
 pub fn versioned(text: &str) -> String {
-    let new = Declaration::Version(VERSION);
-    super::parse(text).map_or_else(
-        |_| text.to_owned(),
-        |scenario| scenario.with_declaration(text, &new),
-    )
+    match super::parse(text) {
+        Ok(scenario) if !scenario.demands_effects() => {
+            scenario.with_declaration(text, &Declaration::Version(1))
+        }
+        _ => text.to_owned(),
+    }
 }

@@ -362,7 +362,7 @@ fn relies_on(expectation: &Command, action: &Action) -> bool {
             request,
             ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. }
         ),
-        Fact::Records(..) | Fact::Partitions(..) => true,
+        Fact::Records(..) | Fact::Partitions(..) | Fact::Response(_) => true,
         _ => false,
     })
 }

@@ -124,6 +124,11 @@ impl<'a> Sweep<'a> {
         })
     }
 
+    /// The files that the scenario loads.
+    pub fn given(&self) -> &Given {
+        self.given
+    }
+
     /// The scenario with a fault at this point.
     pub fn with(&self, point: &SweepPoint) -> Scenario {
         let mut lines = self.scenario.lines.clone();
@@ -135,7 +140,7 @@ impl<'a> Sweep<'a> {
 
     /// Runs the scenario with a fault at this point.
     pub fn run(&self, point: &SweepPoint) -> SweepRun {
-        let scenario = self.with(point);
+        let scenario = self.with(point).without_demands();
         match run(&scenario, &Options::default(), &mut files_of(self.given)) {
             Ok(outcome) if ends_before_restart(point, &outcome) => SweepRun {
                 ending: SweepEnding::BeforeRestart,

@@ -145,7 +145,7 @@ pub mod rehearse {
 /// The scenario language, and its execution.
 pub mod scenario {
     pub use ::scenario::{
-        Action, Command, Condition, Place, Problem, Scenario, ScenarioLine, Span, Spanned,
+        Action, Command, Condition, Demand, Place, Problem, Scenario, ScenarioLine, Span, Spanned,
         Statement, VERSION, action, check, command, condition, document, duration, feature_level,
         is_secret, known_feature, limits, mask_urls, moment, nearest, nearest_key, parse,
         parse_command, secrets, verbs, versioned, without_secrets,

@@ -153,6 +153,7 @@ fn details(what: &JournalEvent, batches: &mut Batches) -> Value {
         JournalEvent::Renounced(epoch) => json!(["renounce", epoch]),
         JournalEvent::BootstrapCommitted(end) => json!(["bootstrap", end]),
         JournalEvent::Truncated { from, to } => json!(["cut", from, to]),
+        JournalEvent::SnapshotLoaded(id) => json!(["snapshot", id.offset, id.epoch]),
         JournalEvent::Appended(batch) => json!(["append", batches.place(batch)]),
         JournalEvent::HighWatermark(offset) => json!(["commit", offset]),
         JournalEvent::Callback(hearer, heard) => {

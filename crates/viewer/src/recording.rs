@@ -17,7 +17,7 @@ use crate::batches::{Batches, signed};
 use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::Events;
-use crate::saved::{Obstacle, Saved, has_output};
+use crate::saved::{Obstacle, Saved};
 use crate::{Each, Report, Status};
 
 /// A run of a scenario, in the format that the page reads. The events are in the form of `Events`. An event refers to a batch by
@@ -269,7 +269,7 @@ fn violations(run: Recording<'_>) -> Vec<Value> {
 
 /// The commands that printed something else than the text says, with their lines.
 fn other_output(text: &str, scenario: &Scenario, outcome: &ScenarioOutcome) -> Vec<Value> {
-    if !has_output(scenario) {
+    if !scenario.has_transcript() {
         return Vec::new();
     }
     let told = |lines: &[String]| match lines {
@@ -289,7 +289,8 @@ fn other_output(text: &str, scenario: &Scenario, outcome: &ScenarioOutcome) -> V
 
 /// Like the verdict. But a scenario without any expected output cannot differ from it.
 fn holds(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
-    outcome.verdict() == Verdict::Held || (!has_output(scenario) && outcome.expectations_hold())
+    outcome.verdict() == Verdict::Held
+        || (!scenario.has_transcript() && outcome.expectations_hold())
 }
 
 /// The event is the last one before the end of the change; −1 before the first event.

@@ -41,7 +41,7 @@ impl Saved {
         embedding: Embedding,
     ) -> Self {
         // `kraftsim run` compares the output, so the file needs it. A run that failed because of its output must fail again.
-        let keeps_output = has_output(ran) && !outcome.mismatches.is_empty();
+        let keeps_output = ran.has_transcript() && !outcome.mismatches.is_empty();
         let file = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
             Saved::Text(if keeps_output {
                 text.to_owned()
@@ -68,12 +68,6 @@ impl Saved {
             None => Saved::Obstacle(Obstacle::Secrets),
         }
     }
-}
-
-/// Whether the text contains the expected output of some command. Otherwise, no output can differ from it.
-pub(crate) fn has_output(scenario: &Scenario) -> bool {
-    let mut expected = scenario.statements().map(|one| &one.expected.value);
-    expected.any(|lines| !lines.is_empty())
 }
 
 /// Runs a text without options and files. `None` if the result differs from the recorded one.
@@ -106,6 +100,14 @@ fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         }
     }
     lines.splice(end..end, added);
+    if let Some(release) = options.release.filter(|_| scenario.demands_effects()) {
+        lines.insert(
+            0,
+            ScenarioLine::Statement(Statement::made(Command::Declaration(Declaration::Release(
+                release,
+            )))),
+        );
+    }
     Scenario { lines }
 }
 
@@ -131,7 +133,7 @@ fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
     });
 }
 
-/// `--kafka` applies to processes and not to `format`, so a `release` line cannot replace it.
+/// `--kafka` overrides the releases that commands name, so a `release` line cannot replace it.
 fn start_on(command: &mut Command, release: Release) {
     match command {
         Command::Action(Action::Process(ProcessAction::Start(_, on)))

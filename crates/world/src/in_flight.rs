@@ -41,6 +41,12 @@ impl InFlight {
         self.waiting.contains_key(&connection)
     }
 
+    pub(super) fn has_requests(&self, direction: Direction) -> bool {
+        self.waiting
+            .values()
+            .any(|waiting| waiting.direction == direction)
+    }
+
     /// Closes the connections of all requests in this direction. Returns the requests.
     pub(super) fn close_all(&mut self, direction: Direction) -> Vec<RequestId> {
         let mut requests = Vec::new();

@@ -36,7 +36,7 @@ pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
 pub use load::{FoundDirectory, LoadedNode, WantIn, is_metadata_log, load};
 pub use machine::{Down, EPOCH_MS, Machine};
-pub use network::{Direction, Fate, LinkState, MessageRule, Network, Resolved};
+pub use network::{Direction, Fate, LinkState, MessageRule, Network, Resolved, Traffic};
 pub use pending_message::PendingMessage;
 pub use process::STOP_LIMIT;
 pub use protocol::delivery::{MessageFate, Wire};

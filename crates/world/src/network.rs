@@ -57,6 +57,27 @@ impl MessageRule {
     }
 }
 
+/// Counters that decide nothing. A fingerprint is made of `Debug` output, which they stay out of.
+#[derive(Clone, Default)]
+struct Statistics<T>(T);
+
+impl<T> std::fmt::Debug for Statistics<T> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("..")
+    }
+}
+
+/// What became of the messages in one direction so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Traffic {
+    pub passed: u64,
+    /// Lost because the link was cut.
+    pub cut: u64,
+    /// Requests that got a wrong address for their receiver.
+    pub misdirected: u64,
+}
+
 /// A link in one direction.
 #[derive(Clone, Debug)]
 pub(crate) struct Link {
@@ -68,6 +89,7 @@ pub(crate) struct Link {
     bytes_per_second: Option<u64>,
     /// The link is busy with earlier messages until this time.
     busy_until: Time,
+    traffic: Statistics<Traffic>,
 }
 
 impl Link {
@@ -97,7 +119,10 @@ pub enum Fate {
 pub struct Network {
     default_delay: Time,
     links: BTreeMap<Direction, Link>,
-    rules: Vec<MessageRule>,
+    /// Each with its index in `has_taken`.
+    rules: Vec<(MessageRule, Statistics<usize>)>,
+    /// For each rule that was ever added: whether it has lost or delayed a message.
+    has_taken: Statistics<Vec<bool>>,
     /// The random numbers for additional delays, and the maximum of these delays.
     spread: Option<(Rng, Time)>,
     /// What a machine gets for the name of another one, where that is wrong.
@@ -122,6 +147,7 @@ impl Network {
             default_delay,
             links: BTreeMap::new(),
             rules: Vec::new(),
+            has_taken: Statistics::default(),
             spread: None,
             names: BTreeMap::new(),
             lost: BTreeSet::new(),
@@ -146,6 +172,7 @@ impl Network {
             last_arrival: Time::ZERO,
             bytes_per_second: None,
             busy_until: Time::ZERO,
+            traffic: Statistics::default(),
         })
     }
 
@@ -216,7 +243,45 @@ impl Network {
 
     /// Adds a rule for losing or delaying messages.
     pub fn add_rule(&mut self, rule: MessageRule) {
-        self.rules.push(rule);
+        self.rules.push((rule, Statistics(self.has_taken.0.len())));
+        self.has_taken.0.push(false);
+    }
+
+    /// For each rule in the order of [`Self::add_rule`]: whether it has lost or delayed a message.
+    pub fn rules_used(&self) -> &[bool] {
+        &self.has_taken.0
+    }
+
+    /// The counters of one direction.
+    pub fn traffic(&self, direction: Direction) -> Traffic {
+        self.links
+            .get(&direction)
+            .map_or_else(Traffic::default, |link| link.traffic.0)
+    }
+
+    /// Whether [`Self::mend`] would change this direction.
+    pub fn is_impaired(&self, direction: Direction) -> bool {
+        self.state(direction) == LinkState::Cut
+            || self.is_limited(direction)
+            || self.delay(direction) != self.default_delay
+    }
+
+    /// Whether [`Self::heal`] would change nothing.
+    pub fn is_whole(&self) -> bool {
+        self.rules.is_empty()
+            && self.names.is_empty()
+            && !self
+                .links
+                .keys()
+                .any(|direction| self.is_impaired(*direction))
+    }
+
+    /// Like [`Self::resolved`], for a request that is sent.
+    pub(crate) fn look_up(&mut self, direction: Direction) -> Resolved {
+        if self.names.contains_key(&direction) {
+            self.link(direction).traffic.0.misdirected += 1;
+        }
+        self.resolved(direction)
     }
 
     /// Sends a message that belongs to all these kinds, and returns whether and when it arrives. The size in bytes is only used
@@ -234,8 +299,9 @@ impl Network {
         };
         // Every rule counts every matching message, even if another rule loses it.
         let (mut dropped, mut late, mut stranded) = (false, Time::ZERO, None);
-        for rule in &mut self.rules {
+        for (rule, number) in &mut self.rules {
             if rule.takes(direction, kinds) {
+                self.has_taken.0[number.0] = true;
                 match rule.fate {
                     MessageFate::Dropped => dropped = true,
                     MessageFate::Delayed(by) => late += by,
@@ -243,12 +309,17 @@ impl Network {
                 }
             }
         }
-        self.rules.retain(|rule| rule.count > 0);
-        if dropped || self.state(direction) == LinkState::Cut {
+        self.rules.retain(|(rule, _)| rule.count > 0);
+        let is_cut = self.state(direction) == LinkState::Cut;
+        if is_cut {
+            self.link(direction).traffic.0.cut += 1;
+        }
+        if dropped || is_cut {
             self.lost.extend(kinds);
             return Fate::Lost;
         }
         let link = self.link(direction);
+        link.traffic.0.passed += 1;
         if let Some(by) = stranded {
             return Fate::Stranded(now + link.delay + by);
         }

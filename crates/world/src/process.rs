@@ -223,6 +223,13 @@ impl World {
         self.note("break", one);
     }
 
+    /// Whether a request between two machines waits for its response.
+    pub fn has_requests_between(&self, one: NodeId, other: NodeId) -> bool {
+        [(one, other), (other, one)]
+            .into_iter()
+            .any(|(from, to)| self.in_flight.has_requests(Direction { from, to }))
+    }
+
     pub(super) fn tell_disconnected(
         &mut self,
         from: NodeId,

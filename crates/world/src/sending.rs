@@ -58,7 +58,7 @@ impl World {
         let to = found.unwrap_or(from);
         let mut direction = Direction { from, to };
         if let Some(request) = payload.request_id() {
-            match self.network.resolved(direction) {
+            match self.network.look_up(direction) {
                 Resolved::Machine(to) if found.is_some() => direction.to = to,
                 _ => {
                     let connection = self.in_flight.open(direction, request);

@@ -177,7 +177,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .map(|(file, report)| {
             scenarios::write_new(
                 file,
-                &scenarios::moved(&report.blessed(), &source.path, file)?,
+                &scenarios::moved(&report.written(), &source.path, file)?,
                 "--write",
             )
         });

@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use engine::describe::counted;
 use engine::describe::visible;
-use engine::playback::Options;
+use engine::playback::{Options, Refusals, converted};
 use scenario::action::Declaration;
 use scenario::{VERSION, versioned};
 
@@ -16,10 +17,11 @@ use files::scenarios::ScenarioText;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 const AFTER_HELP: &str = "\
-A scenario gets the current `version` line and, if its transcript differs, the transcript of today. This happens only if all its \
-expectations and invariants hold; no command is changed. Files that have the current version are left alone. The files are \
+A scenario without a `version` line gets version 1 and, if its transcript differs, the transcript of today. This happens only if all its \
+expectations and invariants hold; no command is changed. Files that have that version or a later one are left alone. With --to 2, \
+the transcript gets the wording of version 2, and commands without effect get `try` or `refused`. The files are \
 rewritten in place, so keep them under version control and read the diff.\n\n\
-Exit status: 0 all scenarios have the current version; 1 some need your decision; 2 a scenario cannot be read.";
+Exit status: 0 all scenarios have the version; 1 some need your decision; 2 a scenario cannot be read.";
 
 /// The seeds that `--reseed` tries.
 const MAX_SEED: u64 = 100;
@@ -36,6 +38,9 @@ pub struct MigrateArgs {
     /// schedule today, so a scenario that depended on luck can need this
     #[arg(long)]
     pub reseed: bool,
+    /// The version to convert to
+    #[arg(long, value_name = "VERSION", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=i64::from(VERSION)))]
+    pub to: u32,
 }
 
 /// Runs the command.
@@ -43,7 +48,7 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
     let mut exit = Exit::Held;
     for source in scenarios::find(&args.paths)? {
         match report(source, &Options::default()) {
-            Ok(run) => exit = exit.max(migrate(run, args.reseed, console)?),
+            Ok(run) => exit = exit.max(migrate(run, args, console)?),
             Err(problem) => {
                 write!(console.err, "{}", problem.rendered(console.style))?;
                 exit = exit.max(Exit::BadInput);
@@ -53,15 +58,20 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
     Ok(exit)
 }
 
-fn migrate(mut run: RunReport, reseed: bool, console: &mut Console) -> Result<Exit, CommandError> {
+fn migrate(
+    mut run: RunReport,
+    args: &MigrateArgs,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let reseed = args.reseed;
     let name = visible(&run.source.name).into_owned();
-    if run.scenario.version() == Some(VERSION) {
+    if let Some(version) = run.scenario.version().filter(|version| *version >= args.to) {
         let state = if run.status() == RunStatus::Passed {
             ""
         } else {
             ", and fails: see `kraftsim run`"
         };
-        writeln!(console.out, "{name}: has version {VERSION} already{state}")?;
+        writeln!(console.out, "{name}: has version {version} already{state}")?;
         return Ok(Exit::failed_if(u64::from(
             run.status() != RunStatus::Passed,
         )));
@@ -91,18 +101,38 @@ fn migrate(mut run: RunReport, reseed: bool, console: &mut Console) -> Result<Ex
         );
         run = lucky;
     }
-    let text = if run.status() == RunStatus::Passed {
-        run.source.text.clone()
-    } else {
-        run.blessed()
+    let text = match args.to {
+        1 if run.status() == RunStatus::Passed => versioned(&run.source.text),
+        1 => versioned(&run.blessed()),
+        _ => to_current(&run, &mut done)?,
     };
-    replace_file(&run.source.path, &versioned(&text)).map_err(|error| {
+    replace_file(&run.source.path, &text).map_err(|error| {
         Diagnosis::new(format!("the scenario cannot be written: {error}"))
             .at(&run.source.name)
             .advice("migrate needs the right to write to this file and to its folder")
     })?;
     writeln!(console.out, "{name}: {done}")?;
     Ok(Exit::Held)
+}
+
+/// The converted text. `done` gets the number of commands that need a second look.
+fn to_current(run: &RunReport, done: &mut String) -> Result<String, Diagnosis> {
+    let mut load = |path: &str| run.loaded.get(path).cloned().ok_or_else(String::new);
+    let text = converted(
+        &run.source.text,
+        &Options::default(),
+        Refusals::Expected,
+        &mut load,
+    )
+    .map_err(|problem| Diagnosis::new(problem.message).at(&run.source.name))?;
+    *done = match run.outcome.ineffective.len() {
+        0 => format!("has version {VERSION} now"),
+        count => format!(
+            "has version {VERSION} now; check the {} with `try` or `refused`",
+            counted(count as u64, "command")
+        ),
+    };
+    Ok(text)
 }
 
 fn reseeded(run: &RunReport) -> Option<(u64, RunReport)> {

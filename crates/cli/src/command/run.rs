@@ -34,7 +34,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 /// Arguments of `kraftsim run`.
 #[derive(Clone, Debug, Args)]
 #[command(
-    after_help = "Exit status: 0 all scenarios held; 1 an expectation, an output or an invariant did not; \
+    after_help = "Exit status: 0 all scenarios held; 1 an expectation, an output or an invariant did not, or a command had no effect; \
                         2 a scenario cannot be read."
 )]
 pub struct RunArgs {
@@ -44,6 +44,12 @@ pub struct RunArgs {
     /// Write what the commands print into the scenarios as their expected output
     #[arg(long, conflicts_with_all = ["kafka", "planted", "mended"])]
     pub bless: bool,
+    /// Print each scenario with the output of its commands
+    #[arg(long)]
+    pub transcript: bool,
+    /// Let a scenario fail if it has a warning, such as a command without effect in version 1
+    #[arg(long)]
+    pub deny_warnings: bool,
     /// Also check the expectations under other schedules, each with random delays: the seeds 1 to N, A..B without B, or A..=B
     #[arg(long, value_name = "N|A..B", value_parser = schedules::seeds)]
     pub seeds: Option<Seeds>,
@@ -53,7 +59,8 @@ pub struct RunArgs {
     /// Run under this one of the schedules of --seeds; the output is not compared then
     #[arg(long, value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,
-    /// Let every process run this release, whatever the scenarios say; their output is not compared then
+    /// Let every process run this release, whatever the scenarios say; their output is not compared then. In version 2, it also
+    /// formats where a scenario names no release
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The known bugs; with any, output is not compared.
@@ -127,7 +134,10 @@ pub(crate) fn run_sources(
     for source in sources {
         let load = loader::Loader::beside(&source.path);
         match report_under(source, &options, load, args.schedule, secrets) {
-            Ok(report) => reports.push(report),
+            Ok(report) => reports.push(RunReport {
+                denies_warnings: args.deny_warnings,
+                ..report
+            }),
             Err(said) => {
                 unreadable += 1;
                 write!(console.err, "{}", said.rendered(console.style))?;
@@ -160,10 +170,16 @@ pub(crate) fn run_sources(
                 reports: &reports,
                 unreadable,
                 trace: args.trace.is_on(),
+                transcript: args.transcript,
             };
             json::print(console, &document)?;
         }
-        OutputForm::Text => page::print(console, &reports, unreadable, args.trace.is_on())?,
+        OutputForm::Text => {
+            for report in reports.iter().filter(|_| args.transcript) {
+                writeln!(console.out, "{}", report.transcript())?;
+            }
+            page::print(console, &reports, unreadable, args.trace.is_on())?;
+        }
     }
     kept?;
     saved?;
@@ -267,6 +283,7 @@ pub(crate) fn report_under(
     Ok(RunReport {
         known_bugs: unexpected.iter().map(|one| one.id).zip(ids).collect(),
         schedules: None,
+        denies_warnings: false,
         source,
         scenario,
         outcome,
@@ -285,6 +302,8 @@ fn cause(scenario: &Scenario, options: &Options, loader: &loader::Loader) -> Vec
     };
     let options = Options {
         detail,
+        // The journal names the commands only then.
+        states: simulated::States::Recorded,
         ..options.clone()
     };
     let mut load = |path: &str| loader.loaded.get(path).cloned().ok_or_else(String::new);
@@ -299,10 +318,11 @@ fn cause(scenario: &Scenario, options: &Options, loader: &loader::Loader) -> Vec
 /// Rewrites the scenarios whose output has changed. They then count as successful.
 fn bless(reports: &mut [RunReport], console: &mut Console) -> Result<(), CommandError> {
     for report in reports {
-        if report.outcome.mismatches.is_empty() {
+        let blessed = report.blessed();
+        let is_written = report.scenario.has_transcript() || blessed == report.source.text;
+        if report.outcome.mismatches.is_empty() && is_written {
             continue;
         }
-        let blessed = report.blessed();
         replace_file(&report.source.path, &blessed).map_err(|error| {
             Diagnosis::new(format!("the scenario cannot be written: {error}"))
                 .at(&report.source.name)

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use clap::Args;
 use engine::describe::{counted, visible};
-use scenario::{Problem, Scenario, versioned, without_secrets};
+use scenario::{Problem, Scenario, without_secrets};
 use search::{
     EFFORT, FirstOf, Given, Shrunk, ShrunkExpectation, one_by_one, shrink_expectation,
     shrink_violation, triage,
@@ -152,7 +152,7 @@ pub(crate) fn run_with(
     let text = if shrunk.is_given {
         source.text.clone()
     } else {
-        versioned(&report_with(&shrunk.text, source)?.blessed())
+        report_with(&shrunk.text, source)?.written()
     };
     let written = match &args.write {
         Some(path) => moved(&text, &source.path, path)

@@ -323,7 +323,12 @@ fn write(
             let name = format!("{}.scenario", at + 1);
             let (scenario, ending) = (sweep.with(row.first), visible(&row.text));
             let text = format!("# {}.\n# {ending}.\n{scenario}", row.first);
-            let text = scenario::versioned(&text);
+            let written = super::run::report::written(
+                &text,
+                &engine::playback::Options::default(),
+                sweep.given(),
+            );
+            let text = written.unwrap_or_else(|| scenario::versioned(&text));
             let text = moved(&text, &source.path, &folder.path().join(&name))?;
             folder
                 .file(&name, text.as_bytes())

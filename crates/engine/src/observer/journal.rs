@@ -1,7 +1,5 @@
 //! The journal: all events of a run in order.
 
-use std::fmt;
-
 use determinism::Time;
 use node::{BrokerState, Callback, Listener};
 use raft_log::batch::Batch;
@@ -19,6 +17,8 @@ pub struct JournalEntry {
     pub what: JournalEvent,
     /// The typed form of the texts in `what`.
     pub data: EventData,
+    /// For an exit: the class of the exception that Kafka would log.
+    pub exception: Option<&'static str>,
 }
 
 /// An event on a node.
@@ -76,6 +76,8 @@ pub enum JournalEvent {
     Saw(TraceEvent),
     /// An invariant was violated.
     Violation(String),
+    /// The replica has replaced its log with a snapshot that it has fetched.
+    SnapshotLoaded(records::OffsetAndEpoch),
 }
 
 /// The importance of an entry.
@@ -103,6 +105,7 @@ impl JournalEvent {
             JournalEvent::BootstrapCommitted(_) => "bootstrap-committed",
             JournalEvent::Broker(..) | JournalEvent::BrokerExited(..) => "broker",
             JournalEvent::Truncated { .. } => "truncation",
+            JournalEvent::SnapshotLoaded(_) => "snapshot",
             JournalEvent::Appended(_) => "append",
             JournalEvent::HighWatermark(_) => "high-watermark",
             JournalEvent::Callback(..) => "callback",
@@ -123,6 +126,7 @@ impl JournalEvent {
             | JournalEvent::Renounced(_)
             | JournalEvent::BootstrapCommitted(_)
             | JournalEvent::Truncated { .. }
+            | JournalEvent::SnapshotLoaded(_)
             | JournalEvent::Answered { .. }
             | JournalEvent::Broker(_, BrokerState::Running)
             | JournalEvent::BrokerExited(..)
@@ -149,78 +153,5 @@ impl JournalEvent {
             self,
             JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) | JournalEvent::Callback(..)
         )
-    }
-}
-
-impl fmt::Display for JournalEntry {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let broker = match self.what {
-            JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => Some(id),
-            _ => None,
-        };
-        let Some(node) = self.node.or(broker) else {
-            return match &self.what {
-                JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
-                JournalEvent::Acted(command) => write!(f, "command: {command}"),
-                other => write!(f, "{other:?}"),
-            };
-        };
-        match &self.what {
-            JournalEvent::Started(release) => write!(f, "node {node} starts on {release}"),
-            JournalEvent::Refused(reason) => write!(f, "node {node} does not start: {reason}"),
-            JournalEvent::Ended(reason) => write!(f, "node {node} ends: {reason}"),
-            JournalEvent::DiskChanged => write!(f, "node {node}'s disk is changed from outside"),
-            JournalEvent::Acted(command) => write!(f, "command for node {node}: {command}"),
-            JournalEvent::Role(role, epoch) => write!(f, "node {node} is {role} in epoch {epoch}"),
-            JournalEvent::Leads(epoch) => write!(f, "node {node} leads epoch {epoch}"),
-            JournalEvent::Broker(_, state) => write!(f, "broker {node} {}", state.words()),
-            JournalEvent::BrokerExited(_, reason) => write!(f, "broker {node} exits: {reason}"),
-            JournalEvent::Claimed(epoch) => write!(f, "node {node} claims epoch {epoch}"),
-            JournalEvent::Active(epoch, text) => {
-                write!(f, "node {node} is active in epoch {epoch}: {text}")
-            }
-            JournalEvent::Warned(text) => write!(f, "node {node} warns: {text}"),
-            JournalEvent::Renounced(epoch) => {
-                write!(
-                    f,
-                    "node {node} is no longer active, which it was in epoch {epoch}"
-                )
-            }
-            JournalEvent::BootstrapCommitted(end) => {
-                write!(
-                    f,
-                    "node {node}'s bootstrap is committed, up to offset {end}"
-                )
-            }
-            JournalEvent::Truncated { from, to } => {
-                write!(f, "node {node} cuts its log from offset {from} to {to}")
-            }
-            JournalEvent::Appended(batch) => {
-                let (from, to) = (batch.base_offset(), batch.last_offset());
-                write!(f, "node {node}'s log gains offsets {from} to {to}")
-            }
-            JournalEvent::HighWatermark(offset) => {
-                write!(f, "node {node}'s high watermark is {offset}")
-            }
-            JournalEvent::Callback(hearer, heard) => {
-                write!(f, "node {node}'s {}: {heard}", hearer.name())
-            }
-            JournalEvent::Answered { command, outcome } => {
-                write!(f, "node {node} answers `{command}`: {outcome}")
-            }
-            JournalEvent::Saw(TraceEvent::Sent { to, kind, .. }) => {
-                write!(f, "node {node} sends {kind} to {to}")
-            }
-            JournalEvent::Saw(TraceEvent::Lost { to, kind }) => {
-                write!(f, "node {node}'s {kind} to {to} is lost")
-            }
-            JournalEvent::Saw(TraceEvent::Arrived { from, kind }) => {
-                write!(f, "node {node} receives {kind} from {from}")
-            }
-            JournalEvent::Saw(TraceEvent::Disk { operation, path }) => {
-                write!(f, "node {node}'s disk: {} {path}", operation.name())
-            }
-            JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
-        }
     }
 }

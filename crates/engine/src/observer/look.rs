@@ -106,6 +106,12 @@ impl Look<'_> {
             self.log(seen);
             self.files(seen, node);
         }
+        let fetched = node.replica().fetched_snapshot();
+        if let Some(id) =
+            fetched.filter(|_| std::mem::replace(&mut seen.fetched_snapshot, fetched) != fetched)
+        {
+            self.note(JournalEvent::SnapshotLoaded(id));
+        }
         self.beliefs(seen, node, disk_changed);
         self.high_watermark(seen, node);
         self.leadership(seen, node);

@@ -27,6 +27,8 @@ mod observer;
 mod seen;
 mod stored_voters;
 mod strict;
+mod wording;
+mod wording_1;
 
 pub use activation::ActivationRow;
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};

@@ -59,6 +59,7 @@ impl Notes {
                 node,
                 what,
                 data,
+                exception: None,
             });
         }
     }

@@ -41,6 +41,7 @@ pub(super) struct Seen {
     pub(super) operations: Option<u64>,
     /// End offset of the last activation's bootstrap records, until they are committed.
     pub(super) bootstrap_end: Option<i64>,
+    pub(super) fetched_snapshot: Option<OffsetAndEpoch>,
 }
 
 /// The results of the last detailed observation.

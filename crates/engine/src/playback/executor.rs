@@ -1,15 +1,17 @@
 //! Executes the statements of a scenario one after the other.
 
+use std::collections::BTreeSet;
+
 use disk::SharedFiles;
 use releases::{Release, Variation};
 
 use super::broker_sessions::without_sessions;
+use super::demands::Ineffective;
 use super::keeper::{Keeper, Occasion};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
 use super::recorder::Recorder;
 use super::stage::Stage;
-use crate::run::Echo;
-use crate::run::{Files, Quirks, Run, Setting};
+use crate::run::{Echo, Effect, Files, Quirks, Run, Setting};
 use scenario::action::{Action, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind};
 use scenario::check::check;
 use scenario::command::Command;
@@ -141,7 +143,9 @@ impl<'l, 's> Executor<'l, 's> {
             progress: options.detail.progress || scenario.all_statements().iter().any(looks_back),
             ..options.detail
         });
+        run.effects.is_followed = true;
         let mut stage = Stage::default();
+        stage.is_strict = scenario.demands_effects();
         stage.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
         Ok(Executor {
             run,
@@ -153,7 +157,9 @@ impl<'l, 's> Executor<'l, 's> {
 
     pub(super) fn statement(&mut self, statement: &Statement) -> Result<(), Problem> {
         let span = &statement.command.span;
+        self.stage.demands.begin(statement);
         let done = self.top_level(&statement.command.value, span);
+        self.stage.take_effects(&mut self.run);
         let occasion = match &statement.command.value {
             Command::Declaration(_)
             | Command::Timing(Timing::At(..) | Timing::After(..) | Timing::When(..)) => {
@@ -208,9 +214,23 @@ impl<'l, 's> Executor<'l, 's> {
         }
         // The declarations before the first action were already used when the world was made.
         if self.in_preamble {
+            // The default release can serve a later `start` or `format`, or none at all.
+            if !matches!(declaration, Declaration::Release(_)) {
+                self.run.expect_reader(declaration, span, true);
+            }
             return Ok(());
         }
-        self.run.declare(declaration, span)
+        let properties = |run: &Run| {
+            let nodes = run.setting().nodes().into_iter();
+            nodes
+                .map(|id| run.setting().properties_of(id))
+                .collect::<Vec<_>>()
+        };
+        let before = properties(&self.run);
+        self.run.declare(declaration, span)?;
+        self.run
+            .expect_reader(declaration, span, before != properties(&self.run));
+        Ok(())
     }
 
     pub(super) fn load_what_is_named(&mut self, command: &Command) -> Result<(), Problem> {
@@ -221,6 +241,31 @@ impl<'l, 's> Executor<'l, 's> {
             self.run.give(&path.value, files);
         }
         Ok(())
+    }
+
+    /// The commands that were refused or had no effect, which become failures or warnings.
+    fn finish_demands(&mut self) -> Vec<Ineffective> {
+        let (run, stage) = (&mut self.run, &mut self.stage);
+        run.settle_all();
+        stage.take_effects(run);
+        for waiting in std::mem::take(&mut stage.waiting) {
+            stage
+                .failures
+                .extend(stage.demands.take(Effect::None, waiting.in_vain(run)));
+        }
+        let unmet = std::mem::take(&mut stage.demands).into_unmet();
+        if stage.is_strict {
+            stage
+                .failures
+                .extend(unmet.iter().map(Ineffective::failure));
+        } else {
+            let warned: BTreeSet<usize> = stage.warnings.iter().map(|one| one.span.start).collect();
+            let new = unmet
+                .iter()
+                .filter(|one| !warned.contains(&one.problem.span.start));
+            stage.warnings.extend(new.map(|one| one.problem.clone()));
+        }
+        unmet
     }
 
     fn finish(
@@ -239,15 +284,17 @@ impl<'l, 's> Executor<'l, 's> {
             self.stage.fail(&self.run, &(0..0), &fault);
         }
         self.stage.finish_never(&self.run);
-        let mismatches = if options.is_plain() {
+        let ineffective = self.finish_demands();
+        let is_compared =
+            options.is_plain() && (scenario.has_transcript() || !self.stage.is_strict);
+        let mismatches = if is_compared {
             mismatches(scenario, &printed, self.run.setting().echo)
         } else {
             Vec::new()
         };
         let (run, stage) = (self.run, self.stage);
         let mut warnings = stage.warnings;
-        warnings.extend(stage.waiting.iter().map(|waiting| waiting.in_vain(&run)));
-        warnings.extend(run.in_vain());
+        warnings.extend(unreached_format(scenario, options));
         warnings.extend(unchecked(scenario, &run));
         let recorded = stage.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();
@@ -259,6 +306,7 @@ impl<'l, 's> Executor<'l, 's> {
             began,
             failures: stage.failures,
             warnings,
+            ineffective,
             violations: observer.invariants().violations().to_vec(),
             expected_violations: stage.expected_violations,
             activations: observer.activations().to_vec(),
@@ -293,6 +341,9 @@ fn left(run: &Run) -> Vec<Left> {
 fn setting(scenario: &Scenario, options: &Options) -> Setting {
     let mut setting = Setting::default();
     setting.quorum = implied_quorum(scenario);
+    if let Some(release) = options.release.filter(|_| scenario.demands_effects()) {
+        setting.default_to(release);
+    }
     for statement in scenario.statements() {
         let Command::Declaration(declaration) = &statement.command.value else {
             break;
@@ -325,6 +376,26 @@ fn implied_quorum(scenario: &Scenario) -> QuorumKind {
     } else {
         QuorumKind::Static
     }
+}
+
+/// In version 1: the first `format` whose release is neither named, nor that of the processes.
+pub(super) fn unreached_format(scenario: &Scenario, options: &Options) -> Option<Problem> {
+    let default = Setting::default().tool_release(None);
+    let release = options
+        .release
+        .filter(|release| *release != default && !scenario.demands_effects())?;
+    let statements = scenario
+        .all_statements()
+        .into_iter()
+        .map(|one| &one.command);
+    let first = statements.take_while(|one| !matches!(one.value, Command::Declaration(Declaration::Release(_)))).find(|one| {
+        let command = one.value.deferred().unwrap_or(&one.value);
+        matches!(command, Command::Action(Action::Disk(DiskAction::Format(format))) if format.release.is_none())
+    })?;
+    let what = format!(
+        "{default} formats here, although the processes run {release}; add `with {release}`, or use version 2"
+    );
+    Some(Problem::new(first.span.clone(), what))
 }
 
 /// Warnings about what a run has not checked.

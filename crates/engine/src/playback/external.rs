@@ -123,6 +123,7 @@ impl ExternalRun {
             mismatches: Vec::new(),
             failures: Vec::new(),
             warnings: Vec::new(),
+            ineffective: Vec::new(),
             violations: Vec::new(),
             expected_violations: Vec::new(),
             activations,

@@ -16,14 +16,14 @@ use world::Machine;
 
 /// The output of a command, with placeholders for ids.
 pub fn look(run: &Run, looking: &Looking) -> Vec<String> {
-    let lines = lines(run, looking).into_iter();
+    let lines = lines(run, looking, false).into_iter();
     lines
         .map(|line| run.roles().replace(&visible(&line)))
         .collect()
 }
 
 /// The output of a command.
-pub(super) fn lines(run: &Run, looking: &Looking) -> Vec<String> {
+pub(super) fn lines(run: &Run, looking: &Looking, is_version_2: bool) -> Vec<String> {
     match looking {
         Looking::Files(nodes) => each(run, nodes, show::files),
         Looking::Log(nodes, from) => {
@@ -45,7 +45,7 @@ pub(super) fn lines(run: &Run, looking: &Looking) -> Vec<String> {
             let each = nodes.iter().flat_map(|id| callbacks(run, *id, nodes.len()));
             each.collect()
         }
-        Looking::Timeline => timeline(run),
+        Looking::Timeline => timeline(run, is_version_2),
         Looking::Versions(nodes) => each_node(run, nodes, versions),
     }
 }
@@ -177,7 +177,7 @@ fn callbacks(run: &Run, id: NodeId, of: usize) -> Vec<String> {
     lines
 }
 
-fn timeline(run: &Run) -> Vec<String> {
+fn timeline(run: &Run, is_version_2: bool) -> Vec<String> {
     let mut table = Table::right_then_left();
     // A run for pages has more entries, and must print the same.
     let for_pages =
@@ -188,7 +188,9 @@ fn timeline(run: &Run) -> Vec<String> {
         .iter()
         .filter(|one| !for_pages(one))
     {
-        table.row([entry.at.to_string(), entry.to_string()]);
+        if let Some(line) = entry.worded(is_version_2) {
+            table.row([entry.at.to_string(), line]);
+        }
     }
     table.lines()
 }

@@ -7,6 +7,8 @@
 //! output), [`ScenarioOutcome`]; `keeper` and [`History`] (going back in a run); `recorder` (files and metadata for pages); [`Session`] (a scenario that is made while it runs).
 
 mod broker_sessions;
+mod convert;
+mod demands;
 mod executor;
 mod external;
 mod history;
@@ -27,6 +29,8 @@ mod timing;
 pub mod trial;
 mod write;
 
+pub use convert::{Refusals, converted};
+pub use demands::Ineffective;
 pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
 pub use external::ExternalRun;
 pub use history::History;

@@ -26,8 +26,10 @@ pub struct ScenarioOutcome {
     pub mismatches: Vec<Mismatch>,
     /// Expectations that did not hold.
     pub failures: Vec<Problem>,
-    /// Commands that had no effect.
+    /// What the run has not checked, and in version 1 the commands that had no effect.
     pub warnings: Vec<Problem>,
+    /// The commands that were refused or had no effect. They are among the failures too, or in version 1 among the warnings.
+    pub ineffective: Vec<super::Ineffective>,
     /// All violated invariants, expected or not.
     pub violations: Vec<Violation>,
     /// Ids of the expected violations.

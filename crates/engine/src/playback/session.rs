@@ -67,7 +67,13 @@ impl<'l, 's> Session<'l, 's> {
                     .failures
                     .push(Problem::new(statement.command.span.clone(), what));
             }
-            self.keep(statement.command.value.clone(), &printed);
+            self.keep(
+                Statement {
+                    comment: None,
+                    ..statement.clone()
+                },
+                &printed,
+            );
             all.extend(printed);
         }
         self.checker = checker;
@@ -113,21 +119,19 @@ impl<'l, 's> Session<'l, 's> {
         let came = self.executor.advance(within, Some(condition))?;
         self.executor.stage.tell(&self.executor.run);
         let printed = self.executor.stage.take_printed();
-        self.keep(
-            if came {
-                wait.command.value
-            } else {
-                Timing::RunFor(within).into()
-            },
-            &printed,
-        );
+        let kept = if came {
+            wait
+        } else {
+            Statement::made(Timing::RunFor(within).into())
+        };
+        self.keep(kept, &printed);
         Ok(came)
     }
 
-    fn keep(&mut self, command: Command, printed: &[String]) {
+    fn keep(&mut self, statement: Statement, printed: &[String]) {
         let statement = Statement {
             expected: Spanned::made(printed.to_vec()),
-            ..Statement::made(command)
+            ..statement
         };
         let lines = vec![ScenarioLine::Statement(statement)];
         self.text.push_str(&Scenario { lines }.to_string());
@@ -136,6 +140,11 @@ impl<'l, 's> Session<'l, 's> {
     /// The commands that had no effect.
     pub fn warnings(&self) -> &[Problem] {
         &self.executor.stage.warnings
+    }
+
+    /// The commands so far that were refused, or are known to have no effect.
+    pub fn ineffective(&self) -> &[super::Ineffective] {
+        &self.executor.stage.demands.unmet
     }
 
     /// The violations that no `expect violation` names.

@@ -3,6 +3,7 @@
 use determinism::Time;
 use records::NodeId;
 
+use super::demands::Demands;
 use super::keeper::{Keeper, Occasion};
 use super::never::Never;
 use super::recorder::Recorder;
@@ -46,6 +47,9 @@ impl WaitingCommand {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Stage {
     pub(super) title: Option<String>,
+    /// Whether the scenario has version 2.
+    pub(super) is_strict: bool,
+    pub(super) demands: Demands,
     pub(super) waiting: Vec<WaitingCommand>,
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
@@ -193,7 +197,7 @@ impl Stage {
                 self.hear(run);
             }
             Command::Looking(looking) => {
-                let lines = super::looking::lines(run, looking);
+                let lines = super::looking::lines(run, looking, self.is_strict);
                 self.print_all(run, lines);
             }
             Command::Judging(judging) => self.judging(run, judging, span),
@@ -304,6 +308,18 @@ impl Stage {
         }
     }
 
+    pub(super) fn met(&mut self, run: &mut Run, condition: &Condition) {
+        self.take_effects(run);
+        self.demands.excuse(run, condition);
+    }
+
+    pub(super) fn take_effects(&mut self, run: &mut Run) {
+        for (effect, mut problem) in run.effects.take() {
+            problem.message = run.roles().replace(&problem.message);
+            self.failures.extend(self.demands.take(effect, problem));
+        }
+    }
+
     /// Fails because a condition is not true.
     pub(super) fn unmet(&mut self, run: &Run, condition: &Condition, span: &Span, what: &str) {
         let what = match run.evaluate(condition) {
@@ -317,10 +333,10 @@ impl Stage {
         match judging {
             Judging::Expect(condition, broken) => {
                 let id = broken.as_ref().map(|id| id.value.as_str());
-                if let Err(what) = run.expect(condition, id)
-                    && id.is_none()
-                {
-                    self.unmet(run, condition, span, &what);
+                match run.expect(condition, id) {
+                    Ok(()) => self.met(run, condition),
+                    Err(what) if id.is_none() => self.unmet(run, condition, span, &what),
+                    Err(_) => {}
                 }
             }
             Judging::Never(condition) => {
@@ -360,12 +376,10 @@ impl Stage {
         }
     }
 
-    /// Adds a warning that a command has no effect.
-    pub(super) fn warn(&mut self, run: &Run, problem: Problem) {
-        self.print(run, &format!("warning: {}", problem.message));
-        if !self.warnings.contains(&problem) {
-            self.warnings.push(problem);
-        }
+    /// Reports that a command has no effect.
+    pub(super) fn warn(&mut self, run: &mut Run, span: &Span, why: String) {
+        run.warn(span, why);
+        self.hear(run);
     }
 
     pub(super) fn fail(&mut self, run: &Run, span: &Span, why: &str) {
@@ -378,9 +392,16 @@ impl Stage {
         for said in run.take_said() {
             match said {
                 Said::Line(line) => self.print(run, &line),
-                Said::Warning(problem) => self.warn(run, problem),
+                Said::Warning(_) if self.is_strict => {}
+                Said::Warning(problem) => {
+                    self.print(run, &format!("warning: {}", problem.message));
+                    if !self.warnings.contains(&problem) {
+                        self.warnings.push(problem);
+                    }
+                }
             }
         }
+        self.take_effects(run);
     }
 
     /// Prints the new entries of the journal.
@@ -388,7 +409,9 @@ impl Stage {
         let journal = run.observer().journal();
         let new = journal.get(self.told..).unwrap_or_default().iter();
         let headlines = new.filter(|entry| entry.what.weight() == Weight::Headline);
-        let lines = headlines.map(ToString::to_string).collect();
+        let lines = headlines
+            .filter_map(|entry| entry.worded(self.is_strict))
+            .collect();
         self.told = journal.len();
         self.print_all(run, lines);
     }

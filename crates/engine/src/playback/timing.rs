@@ -40,7 +40,7 @@ impl Executor<'_, '_> {
                 let now = self.run.now();
                 if *at < now {
                     let why = format!("this time has passed: it is already {now}");
-                    self.stage.warn(&self.run, Problem::new(span.clone(), why));
+                    self.stage.warn(&mut self.run, span, why);
                 } else {
                     self.stage.wait(Moment::At(*at), command, span);
                 }
@@ -69,7 +69,13 @@ impl Executor<'_, '_> {
             }
             Timing::Upgrade(nodes, release) => {
                 let chosen = self.run.select_all(nodes);
+                let before = self.stage.demands.unmet.len();
                 self.stop(nodes, None, span)?;
+                // A node that is down is upgraded by its start alone.
+                let unmet = &mut self.stage.demands.unmet;
+                let of_others = unmet.split_off(before).into_iter();
+                unmet
+                    .extend(of_others.filter(|one| one.problem.span != *span || chosen.is_empty()));
                 self.start(&Nodes::some(chosen), Some(*release), span)
             }
             Timing::Roll(nodes, release) => self.roll(nodes, *release, span),
@@ -144,7 +150,9 @@ impl Executor<'_, '_> {
         broken: &Else,
         span: &Span,
     ) {
-        let Err(what) = judged else { return };
+        let Err(what) = judged else {
+            return self.stage.met(&mut self.run, condition);
+        };
         self.stage.tell(&self.run);
         if broken.is_none() {
             self.stage.print(&self.run, &what);

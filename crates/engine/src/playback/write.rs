@@ -30,8 +30,7 @@ impl Executor<'_, '_> {
     ) -> Result<(), Problem> {
         let Some(active) = self.run.active() else {
             let why = "no controller is active, so no node can write it";
-            let problem = Problem::new(span.clone(), why);
-            self.stage.warn(&self.run, problem);
+            self.stage.warn(&mut self.run, span, why.to_owned());
             return Ok(());
         };
         let problem =

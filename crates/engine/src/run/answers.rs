@@ -17,7 +17,14 @@ pub(super) struct LastRequest {
 }
 
 impl super::Run {
+    /// The refusal, if any, that `response` is about.
+    pub(crate) fn last_refusal(&self) -> Option<super::Refusal> {
+        self.last_request
+            .map(|last| super::Refusal::Request(last.number))
+    }
+
     pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
+        self.effects.responded(number, code);
         if let Some(last) = self
             .last_request
             .as_mut()

@@ -12,6 +12,7 @@ mod agent;
 mod answers;
 mod broker_processes;
 mod busy_loop;
+mod effects;
 mod facts;
 mod liveness;
 mod pace;
@@ -34,6 +35,7 @@ mod stopping;
 mod verdicts;
 
 pub use agent::Agent;
+pub(crate) use effects::{Effect, Refusal};
 pub use partitions::PartitionStates;
 pub use quirks::Quirks;
 pub use registered_brokers::RegisteredBroker;

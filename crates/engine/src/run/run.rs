@@ -6,6 +6,7 @@ use records::NodeId;
 use releases::Rules;
 
 use super::answers::{LastRequest, code, words};
+use super::effects::{Effect, Effects};
 use super::pace::Pace;
 use super::registered_brokers::RegisteredBrokers;
 use super::roles::Roles;
@@ -17,8 +18,8 @@ use invariants::OwnInvariant;
 use scenario::Problem;
 use scenario::Span;
 use scenario::action::{Action, Declaration};
+use world::SimDisk;
 use world::{AdminRequest, AdminResponse, Detail, Machine, World};
-use world::{DiskFault, SimDisk};
 
 /// The files of a directory, with their relative paths.
 pub type Files = Vec<(String, Bytes)>;
@@ -55,8 +56,7 @@ pub struct Run {
     pub(crate) shared: disk::SharedFiles,
     /// Number of formatting tools that have run. Each of them draws its own ids.
     pub(super) formats: u32,
-    /// Planned crashes at disk operations: the node, the operation, and the position in the text.
-    pub(super) armed: Vec<(NodeId, DiskFault, Span)>,
+    pub(crate) effects: Effects,
     /// Open requests by number.
     pub(super) asked: BTreeMap<u32, (NodeId, String, CommandKind)>,
     /// `None` if the last command for a request has sent none.
@@ -115,7 +115,7 @@ impl Run {
             backups: BTreeMap::new(),
             given: BTreeMap::new(),
             formats: 0,
-            armed: Vec::new(),
+            effects: Effects::default(),
             asked: BTreeMap::new(),
             last_request: None,
             answers: Vec::new(),
@@ -156,8 +156,9 @@ impl Run {
     ///
     /// Fails if the action is impossible in the current state, such as a change of the disk of a running process.
     pub fn perform(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
+        self.effects.begin(span);
         match action {
-            Action::Disk(disk) => self.disk(disk, span),
+            Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
                 self.process(process, span);
                 Ok(())
@@ -400,8 +401,15 @@ impl Run {
         self.said.push(Said::Line(line.into()));
     }
 
-    /// Adds a warning that an action has no effect.
-    pub(super) fn warn(&mut self, span: &Span, why: String) {
+    /// Reports that an action has no effect.
+    pub(crate) fn warn(&mut self, span: &Span, why: String) {
+        self.effects.span = span.clone();
+        self.effects.note(Effect::None, || why.clone());
+        self.remark(span, why);
+    }
+
+    /// A warning of version 1 about an action that can have its effect nevertheless.
+    pub(super) fn remark(&mut self, span: &Span, why: String) {
         self.said
             .push(Said::Warning(Problem::new(span.clone(), why)));
     }

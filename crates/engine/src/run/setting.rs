@@ -129,6 +129,11 @@ impl Setting {
         self.forced = Some(release);
     }
 
+    /// The release of tools and processes until a declaration names one.
+    pub(crate) fn default_to(&mut self, release: Release) {
+        self.release = release;
+    }
+
     /// A command as the journal, the transcript and errors repeat it.
     pub(crate) fn echo(&self, command: &impl ToString) -> String {
         if self.echo == Echo::Verbatim {

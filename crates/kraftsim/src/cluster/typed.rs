@@ -98,9 +98,12 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Also where it has no effect, such as a crash of the leader while nobody leads.
+    /// Also where a format or a start is refused, and where it has no effect, such as a crash of the leader while nobody leads.
     pub fn apply(&mut self, action: Action) -> Result<(), Error> {
-        let warnings = self.session.warnings().len();
+        let (warnings, ineffective) = (
+            self.session.warnings().len(),
+            self.session.ineffective().len(),
+        );
         let done = match action {
             Action::Format(nodes, release) => self.format(&nodes.to_string(), release),
             Action::Start(nodes, release) => self.start(&nodes.to_string(), release),
@@ -117,7 +120,12 @@ impl Cluster {
             .warnings()
             .get(warnings)
             .filter(|_| !matches!(action, Action::Roll(_)));
-        let warning = warning.cloned();
+        let ineffective = self
+            .session
+            .ineffective()
+            .get(ineffective)
+            .map(|one| &one.problem);
+        let warning = warning.or(ineffective).cloned();
         self.checked(done.and(warning.map_or(Ok(()), Err)))
     }
 

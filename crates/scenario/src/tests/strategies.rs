@@ -467,6 +467,7 @@ fn line(command: Made<Command>, output: Made<Vec<String>>) -> Made<ScenarioLine>
     let statement =
         (command, option::of(comment()), output).prop_map(|(command, comment, expected)| {
             ScenarioLine::Statement(Statement {
+                demand: Spanned::made(crate::Demand::Effect),
                 command: Spanned::made(command),
                 comment,
                 expected: Spanned::made(expected),

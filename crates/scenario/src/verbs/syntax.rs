@@ -82,4 +82,30 @@ pub struct Statement {
     /// The lines that begin with `|`, without this character. The span is their position, or the position where they
     /// would be.
     pub expected: Spanned<Vec<String>>,
+    /// The word before the command. The span ends where the command begins.
+    pub demand: Spanned<Demand>,
+}
+
+/// What a statement demands of its command.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Demand {
+    /// It must have its effect.
+    #[default]
+    Effect,
+    /// `try COMMAND`: it may be refused, or have no effect.
+    Any,
+    /// `refused COMMAND`: the format, start or request must be refused.
+    Refusal,
+}
+
+impl Demand {
+    /// Its word with a space, if it has one.
+    pub fn prefix(self) -> &'static str {
+        match self {
+            Demand::Effect => "",
+            Demand::Any => "try ",
+            Demand::Refusal => "refused ",
+        }
+    }
 }

@@ -28,6 +28,7 @@ impl SimDisk {
             next_file: _,
             changes: _,
             happened: _,
+            hindered: _,
             operations,
             kept: _,
         } = self;

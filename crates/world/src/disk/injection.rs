@@ -53,9 +53,11 @@ impl SimDisk {
         if self.disk_state != DiskState::Works {
             if let DiskState::Slow(by) = self.disk_state {
                 self.lag += by;
+                self.hindered += 1;
             }
             if let Some(reason) = refusal(self.disk_state, operation) {
                 self.errors += 1;
+                self.hindered += 1;
                 self.note_fault(reason, operation);
                 return Err(failed(operation, path, reason));
             }

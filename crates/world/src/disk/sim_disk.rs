@@ -38,6 +38,8 @@ pub struct SimDisk {
     pub(super) faults: Vec<DiskFault>,
     pub(super) happened: Vec<(&'static str, Operation)>,
     pub(super) errors: u64,
+    /// The number of operations that `disk_state` has delayed or refused.
+    pub(super) hindered: u64,
     pub(super) operations: u64,
     pub(super) changes: Changes,
     /// The files that were truncated since the last sync of any file.
@@ -81,6 +83,16 @@ impl SimDisk {
             waiting.operation == fault.operation && waiting.name == fault.name
         };
         self.faults.iter().any(same)
+    }
+
+    /// The faults that have not happened yet, in the order of [`Self::arm`].
+    pub fn armed(&self) -> &[DiskFault] {
+        &self.faults
+    }
+
+    /// How many operations the state of the disk has delayed or refused.
+    pub fn hindered_operations(&self) -> u64 {
+        self.hindered
     }
 
     /// The kinds of faults that have changed the result of an operation, each with this operation.

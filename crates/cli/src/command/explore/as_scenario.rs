@@ -26,7 +26,7 @@ pub(super) fn report(
     // The checks of an upgrade lie outside of its scenario, which can pass although the seed failed.
     let is_hidden = exit == Exit::Failed && report.status() != RunStatus::Failed;
     if let Some(path) = &args.write {
-        let mut text = report.blessed();
+        let mut text = report.written();
         if is_hidden {
             text.push_str(UNSTATED_FAILURE);
         }

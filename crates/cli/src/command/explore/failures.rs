@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use engine::describe::counted;
-use scenario::versioned;
 use search::{Given, Shrunk};
 use serde_json::{Value, json};
 
@@ -265,8 +264,8 @@ fn write_files(
     summary: &Value,
 ) -> Result<(), WriteError> {
     NewFolder::create_filled(parent, name, |folder| {
-        folder.file("original.scenario", original.blessed().as_bytes())?;
-        folder.file(SHRUNK_NAME, versioned(&shrunk.blessed()).as_bytes())?;
+        folder.file("original.scenario", original.written().as_bytes())?;
+        folder.file(SHRUNK_NAME, shrunk.written().as_bytes())?;
         folder.file("events.txt", events(shrunk).as_bytes())?;
         let page = PageOptions::new(terminal::Exit::Failed, Vec::new());
         folder.file(PAGE_NAME, &page.render(std::slice::from_ref(shrunk)))?;

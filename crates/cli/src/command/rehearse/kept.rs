@@ -157,7 +157,7 @@ pub(super) fn write(
             copied.map_err(failed)?;
         }
         for report in &reports {
-            let text = scenario::versioned(&report.blessed());
+            let text = report.written();
             folder
                 .file(&report.source.name, text.as_bytes())
                 .map_err(failed)?;

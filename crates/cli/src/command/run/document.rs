@@ -16,20 +16,34 @@ pub(crate) struct Document<'a> {
     pub(crate) unreadable: usize,
     /// Whether the document contains the trace.
     pub(crate) trace: bool,
+    pub(crate) transcript: bool,
 }
 
 impl Serialize for Document<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Document { reports, trace, .. } = *self;
+        let Document {
+            reports,
+            trace,
+            transcript,
+            ..
+        } = *self;
         let held = RunStatus::Passed.count(reports);
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("version", &files::format_version::CURRENT)?;
         map.serialize_entry(
             "scenarios",
-            &Each(reports, |report| Traced { report, trace }),
+            &Each(reports, |report| Traced {
+                report,
+                trace,
+                transcript,
+            }),
         )?;
         map.serialize_entry("held", &held)?;
         map.serialize_entry("failed", &RunStatus::Failed.count(reports))?;
+        map.serialize_entry(
+            "warnings",
+            &reports.iter().map(RunReport::warnings).sum::<usize>(),
+        )?;
         map.serialize_entry("unreadable", &self.unreadable)?;
         let hash = format!("{:016x}", super::report::hash(reports));
         map.serialize_entry("hash", &hash)?;
@@ -40,6 +54,7 @@ impl Serialize for Document<'_> {
 struct Traced<'a> {
     report: &'a RunReport,
     trace: bool,
+    transcript: bool,
 }
 
 impl Serialize for Traced<'_> {
@@ -47,6 +62,9 @@ impl Serialize for Traced<'_> {
         let mut map = serializer.serialize_map(None)?;
         for (name, value) in scenario(self.report).as_object().into_iter().flatten() {
             map.serialize_entry(name, value)?;
+        }
+        if self.transcript {
+            map.serialize_entry("transcript", &self.report.transcript())?;
         }
         if self.trace {
             map.serialize_entry("trace", &journal(&self.report.outcome))?;
@@ -75,6 +93,7 @@ fn scenario(report: &RunReport) -> Value {
         "only_output_differs": report.only_output_differs(),
         "schedules": report.schedules.as_ref().map(|others| json!({
             "ran": others.ran,
+            "warnings": others.warnings,
             "failed": others.failed.iter().map(|(seed, what)| json!({ "seed": seed, "failure": what })).collect::<Vec<_>>(),
         })),
         "hash": format!("{:016x}", outcome.hash),
@@ -91,6 +110,11 @@ fn scenario(report: &RunReport) -> Value {
         "cause": report.cause_lines(),
         "failures": problems(&outcome.failures),
         "warnings": problems(&outcome.warnings),
+        "ineffective": outcome.ineffective.iter().map(|one| {
+            let mut problem = problem_of(&one.problem, text);
+            problem["refused"] = one.is_refusal().into();
+            problem
+        }).collect::<Vec<_>>(),
         "violations": outcome.violations.iter().map(|one| {
             let mut violation = json::violation(one);
             violation["expected"] = outcome.expected_violations.iter().any(|id| id == one.id).into();

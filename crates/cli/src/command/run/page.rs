@@ -136,9 +136,13 @@ fn summary(
     let others = others.map_or(String::new(), |count| {
         format!(", each also under {count} other schedules")
     });
+    let warnings = match reports.iter().map(RunReport::warnings).sum::<usize>() {
+        0 => String::new(),
+        count => format!(", {}", engine::describe::counted(count as u64, "warning")),
+    };
     let hash = super::report::hash(reports);
     let line = format!(
-        "{held} held, {failed} failed{only_output}{undecided}{others}{unread}, {events} events, hash {hash:016x}"
+        "{held} held, {failed} failed{only_output}{undecided}{others}{unread}{warnings}, {events} events, hash {hash:016x}"
     );
     let good = held == reports.len() && unreadable == 0;
     let tone = if good { Tone::Good } else { Tone::Bad };
@@ -164,6 +168,7 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
     let file = shell::path(&report.source.path);
     let file = visible(&file);
     warnings(console, &report.source, &report.outcome.warnings)?;
+    warnings_of_schedules(console, report)?;
     for failure in &report.outcome.failures {
         write!(
             console.out,
@@ -214,6 +219,34 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
     Ok(())
 }
 
+/// Prints the lines that have warnings only under other schedules.
+fn warnings_of_schedules(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
+    let warned = report.schedules.iter().flat_map(|others| &others.warned);
+    let new = warned.filter(|(start, _)| {
+        report
+            .outcome
+            .warnings
+            .iter()
+            .all(|one| one.span.start != **start)
+    });
+    let new = new.map(|(_, (seed, warning, count))| {
+        let what = format!(
+            "{} (in {count} of the schedules, first with --schedule {seed})",
+            warning.message
+        );
+        Problem::new(warning.span.clone(), what)
+    });
+    warnings(console, &report.source, &new.collect::<Vec<_>>())?;
+    if report.fails_by_warnings() {
+        writeln!(
+            console.out,
+            "{}: fails because of --deny-warnings",
+            visible(&report.source.name)
+        )?;
+    }
+    Ok(())
+}
+
 /// The options that changed the run, each followed by a space.
 fn same_options(report: &RunReport) -> String {
     let options = &report.options;
@@ -234,7 +267,7 @@ fn same_options(report: &RunReport) -> String {
     release.chain(with).chain(without).collect()
 }
 
-/// Prints the last events that led to the first violation.
+/// Prints the last events that led to the first violation, and the earlier commands among them.
 fn cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let lines = report.cause_lines();
     let earlier = lines.len().saturating_sub(MAX_CAUSES);
@@ -242,10 +275,25 @@ fn cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> 
         let events = report.outcome.events;
         writeln!(console.out, "  what led to it, out of {events} events:")?;
     }
-    if earlier > 0 {
+    let is_command = |at: &usize| {
+        matches!(
+            report.cause[*at].what,
+            engine::observer::JournalEvent::Acted(_)
+        )
+    };
+    let commands: Vec<usize> = (0..earlier)
+        .rev()
+        .filter(is_command)
+        .take(MAX_CAUSES)
+        .collect();
+    for at in commands.iter().rev() {
+        writeln!(console.out, "  {}", visible(&lines[*at]))?;
+    }
+    let others = earlier - commands.len();
+    if others > 0 {
         writeln!(
             console.out,
-            "                ({earlier} earlier ones; --json has all)"
+            "                ({others} earlier ones; --json has all)"
         )?;
     }
     for line in &lines[earlier..] {
@@ -312,7 +360,7 @@ pub(crate) fn trace_of(console: &mut Console, report: &RunReport) -> Result<(), 
         console.paint(Tone::Strong, &visible(&report.source.name))
     )?;
     for entry in &report.outcome.journal {
-        let what = entry.to_string();
+        let what = report.worded(entry);
         writeln!(console.out, "{:>12}  {}", seconds(entry.at), visible(&what))?;
     }
     writeln!(console.out)?;

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use engine::describe::visible;
 use engine::observer::JournalEntry;
-use engine::playback::{Files, Options, ScenarioOutcome, Verdict};
+use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, Verdict, converted};
 use scenario::Scenario;
+use scenario::{Problem, versioned};
 
 use std::borrow::Borrow;
 
@@ -27,6 +29,7 @@ pub(crate) struct RunReport {
     pub(crate) known_bugs: BTreeMap<&'static str, Vec<&'static str>>,
     /// The result of `--seeds`.
     pub(crate) schedules: Option<Schedules>,
+    pub(crate) denies_warnings: bool,
 }
 
 /// The runs of a scenario under other schedules.
@@ -37,6 +40,10 @@ pub(crate) struct Schedules {
     pub(crate) is_interrupted: bool,
     /// The seeds that failed, each with its first failure.
     pub(crate) failed: Vec<(u64, String)>,
+    /// The number of warnings in all of them.
+    pub(crate) warnings: usize,
+    /// By the position of each line with warnings: the first seed, its warning, and the number of schedules that have one.
+    pub(crate) warned: BTreeMap<usize, (u64, Problem, u64)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,6 +67,32 @@ impl RunReport {
             .bless(&self.source.text, &self.outcome.printed)
     }
 
+    /// The same for output: without secrets, and without control characters.
+    pub(crate) fn transcript(&self) -> String {
+        let text = self.scenario.bless(&self.shown(), &self.outcome.printed);
+        text.lines()
+            .flat_map(|line| [visible(line), "\n".into()])
+            .collect()
+    }
+
+    /// The text for a new file, in the current version.
+    pub(crate) fn written(&self) -> String {
+        written(&self.source.text, &self.options, &self.loaded)
+            .unwrap_or_else(|| versioned(&self.blessed()))
+    }
+
+    /// The warnings of this run, and of all other schedules.
+    pub(crate) fn warnings(&self) -> usize {
+        self.outcome.warnings.len() + self.schedules.as_ref().map_or(0, |others| others.warnings)
+    }
+
+    /// An entry of the journal in the wording of the scenario's version.
+    pub(crate) fn worded(&self, entry: &JournalEntry) -> String {
+        entry
+            .worded(self.scenario.demands_effects())
+            .unwrap_or_else(|| entry.to_string())
+    }
+
     /// The text of the scenario for output, with the same positions.
     pub(crate) fn shown(&self) -> String {
         if self.secrets == Secrets::Shown {
@@ -71,17 +104,23 @@ impl RunReport {
 
     /// The cause as text: one line for each event, with its simulated time.
     pub(crate) fn cause_lines(&self) -> Vec<String> {
-        let line = |entry: &JournalEntry| format!("{:>12}  {entry}", entry.at.to_string());
+        let line =
+            |entry: &JournalEntry| format!("{:>12}  {}", entry.at.to_string(), self.worded(entry));
         self.cause.iter().map(line).collect()
     }
 
     pub(crate) fn status(&self) -> RunStatus {
         match &self.schedules {
             _ if self.outcome.verdict() != Verdict::Held => RunStatus::Failed,
+            _ if self.fails_by_warnings() => RunStatus::Failed,
             Some(others) if !others.failed.is_empty() => RunStatus::Failed,
             Some(others) if others.is_interrupted => RunStatus::Interrupted,
             _ => RunStatus::Passed,
         }
+    }
+
+    pub(crate) fn fails_by_warnings(&self) -> bool {
+        self.denies_warnings && self.warnings() > 0
     }
 
     fn held_under_schedules(&self) -> bool {
@@ -94,8 +133,24 @@ impl RunReport {
     pub(crate) fn only_output_differs(&self) -> bool {
         self.outcome.expectations_hold()
             && self.held_under_schedules()
+            && !self.fails_by_warnings()
             && !self.outcome.mismatches.is_empty()
     }
+}
+
+/// A scenario in the current version; `None` if one of its commands is impossible.
+pub(crate) fn written(
+    text: &str,
+    options: &Options,
+    loaded: &BTreeMap<String, Files>,
+) -> Option<String> {
+    let options = Options {
+        detail: world::Detail::default(),
+        states: States::Ignored,
+        ..options.clone()
+    };
+    let mut load = |path: &str| loaded.get(path).cloned().ok_or_else(String::new);
+    converted(text, &options, Refusals::Allowed, &mut load).ok()
 }
 
 /// The hash of one or several scenarios.

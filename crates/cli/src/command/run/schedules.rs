@@ -3,6 +3,7 @@
 use std::ops::ControlFlow;
 
 use engine::playback::{Options, run};
+use scenario::Problem;
 
 use super::report::{RunReport, Schedules};
 use campaign::Seeds;
@@ -36,12 +37,20 @@ pub(super) fn check(
     let jobs = Jobs::new(jobs)?;
     for report in reports {
         let mut schedules = Schedules::default();
-        let run = |seed| (seed, first_failure(report, seed));
+        let run = |seed| (seed, under(report, seed));
         schedules.ran = jobs.stream(
             seeds.from..seeds.to,
             || true,
             run,
-            |(seed, failure)| {
+            |(seed, (failure, warnings))| {
+                schedules.warnings += warnings.len();
+                for warning in warnings {
+                    schedules
+                        .warned
+                        .entry(warning.span.start)
+                        .or_insert((seed, warning, 0))
+                        .2 += 1;
+                }
                 schedules.failed.extend(failure.map(|what| (seed, what)));
                 ControlFlow::Continue(())
             },
@@ -52,7 +61,8 @@ pub(super) fn check(
     Ok(jobs.interrupted())
 }
 
-fn first_failure(report: &RunReport, seed: u64) -> Option<String> {
+/// The first failure under a schedule, and the warnings.
+fn under(report: &RunReport, seed: u64) -> (Option<String>, Vec<Problem>) {
     let options = Options {
         release: report.options.release,
         quirks: report.options.quirks.clone(),
@@ -66,12 +76,18 @@ fn first_failure(report: &RunReport, seed: u64) -> Option<String> {
             .cloned()
             .ok_or_else(|| "the first run did not read it".to_owned())
     };
-    let problem = match run(&report.scenario.with_schedule(seed), &options, &mut load) {
-        Err(impossible) => impossible,
-        Ok(outcome) => match outcome.unexpected_violations().next() {
-            Some(violation) => return Some(violation.to_string()),
-            None => outcome.failures.first()?.clone(),
-        },
-    };
-    Some(problem.located(&report.source.text).to_string())
+    let located = |problem: &Problem| problem.clone().located(&report.source.text).to_string();
+    match run(&report.scenario.with_schedule(seed), &options, &mut load) {
+        Err(impossible) => (Some(located(&impossible)), Vec::new()),
+        Ok(outcome) => {
+            let violation = outcome
+                .unexpected_violations()
+                .next()
+                .map(ToString::to_string);
+            (
+                violation.or_else(|| outcome.failures.first().map(located)),
+                outcome.warnings,
+            )
+        }
+    }
 }

@@ -22,6 +22,7 @@ use super::metadata::broker_endpoints;
 use crate::observer::CommandKind;
 use crate::run::Run;
 use crate::run::answers::LastRequest;
+use crate::run::effects::{Awaited, Effect, Refusal};
 use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
 use scenario::feature_level;
 use scenario::{Problem, Span, Spanned};
@@ -42,12 +43,32 @@ impl Run {
         action: &ClientAction,
         span: &Span,
     ) -> Result<(), Problem> {
-        if !matches!(
+        if matches!(
             action,
             ClientAction::StartBroker(..) | ClientAction::StopBroker(_)
         ) {
-            self.last_request = None;
+            return self.send_requests(action, span);
         }
+        let before = self.asked.keys().next_back().copied();
+        self.last_request = None;
+        self.send_requests(action, span)?;
+        // The error of `meet-bug` is its effect.
+        let sent = self
+            .asked
+            .keys()
+            .rev()
+            .take_while(|number| Some(**number) > before);
+        for number in sent.filter(|_| *action != ClientAction::MeetBug) {
+            self.effects.expect(Awaited::Response(*number));
+        }
+        if self.last_request.is_none() {
+            self.effects
+                .note(Effect::None, || "no request was sent".to_owned());
+        }
+        Ok(())
+    }
+
+    fn send_requests(&mut self, action: &ClientAction, span: &Span) -> Result<(), Problem> {
         if let ClientAction::DescribeFeatures(node) = action {
             if let Some(id) = self.only(node, span) {
                 self.ask(id, AdminRequest::Features, action.to_string());
@@ -266,6 +287,10 @@ impl Run {
             number: None,
             code: Some(error.into()),
         });
+        self.effects
+            .note(Effect::Refused(Refusal::Request(None)), || {
+                format!("the request was refused with {error}")
+            });
         let now = self.now();
         self.observer_mut().note_response(
             now,

@@ -10,6 +10,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
 use crate::run::Run;
+use crate::run::effects::Effect;
 use crate::run::setting::DIRECTORY;
 use scenario::action::{DiskAction, FileRef, Keep};
 use scenario::nearest;
@@ -19,7 +20,45 @@ use world::Machine;
 use world::SimDisk;
 
 impl Run {
-    pub(in crate::run) fn disk(&mut self, disk: &DiskAction, span: &Span) -> Result<(), Problem> {
+    pub(in crate::run) fn change_disks(
+        &mut self,
+        action: &DiskAction,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        let reports_itself = matches!(
+            action,
+            DiskAction::Format(_) | DiskAction::Copy { .. } | DiskAction::BackUp { .. }
+        );
+        let before = self.disks().filter(|_| !reports_itself);
+        self.disk(action, span)?;
+        self.note_if_unchanged(before);
+        Ok(())
+    }
+
+    /// All disks, if effects are followed.
+    pub(super) fn disks(&self) -> Option<Vec<SimDisk>> {
+        let disks = self
+            .world()
+            .machines()
+            .map(|machine| machine.disk().clone());
+        self.effects.is_followed.then(|| disks.collect())
+    }
+
+    pub(super) fn note_if_unchanged(&mut self, before: Option<Vec<SimDisk>>) {
+        let is_same = |(machine, old): (&Machine, SimDisk)| {
+            let [new_files, old_files] = [machine.disk(), &old].map(|disk| {
+                disk.files_in("")
+                    .map(move |file| (file.name, disk.look(file.name)))
+            });
+            new_files.eq(old_files)
+        };
+        if before.is_some_and(|before| self.world().machines().zip(before).all(is_same)) {
+            self.effects
+                .note(Effect::None, || "no file changes".to_owned());
+        }
+    }
+
+    fn disk(&mut self, disk: &DiskAction, span: &Span) -> Result<(), Problem> {
         match disk {
             DiskAction::Format(format) => self.format(format, span),
             DiskAction::Load { node, path, into } => {
@@ -106,6 +145,8 @@ impl Run {
         span: &Span,
     ) -> Result<(), Problem> {
         self.must_be_down(id, span)?;
+        self.settle_faults(id);
+        self.settle_disk_state(id);
         if let Some(own) = self.world_mut().disk_mut(id) {
             *own = disk;
         }

@@ -13,6 +13,7 @@ use world::{EPOCH_MS, Machine, SimDisk};
 
 use super::disk::meta_properties_of;
 use crate::run::Run;
+use crate::run::effects::{Effect, Refusal};
 use crate::run::setting::{CLUSTER_ID, address};
 
 impl Run {
@@ -27,6 +28,7 @@ impl Run {
 
     pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
         let release = self.setting().tool_release(format.release);
+        let mut has_tried = false;
         for id in self.chosen(&format.nodes, span) {
             self.must_be_down(id, span)?;
             let mut request = self.request(format);
@@ -54,15 +56,18 @@ impl Run {
             let Some(disk) = self.world_mut().disk_mut(id) else {
                 continue;
             };
-            let (mut written, mut outcome) = (None, None);
+            let (mut written, mut outcome, mut effect) =
+                (None, None, Effect::Refused(Refusal::Format));
             let said = match storage_tool::plan(&rules, config.server(), &request, disk, &mut draws)
             {
                 Ok(plan) if plan.directories.is_empty() => {
+                    effect = Effect::None;
                     "all its directories are formatted already".to_owned()
                 }
                 Ok(plan) => match plan.write(disk, &mut draws) {
                     Ok(()) => {
                         (written, outcome) = (Some(plan.version.version), Some(Ok(())));
+                        effect = Effect::Granted;
                         format!("formatted with metadata.version {}", plan.version.name)
                     }
                     Err(error) => format!("formatting failed: {error}"),
@@ -81,7 +86,16 @@ impl Run {
             if is_controller {
                 self.check_format(id, format, &rules, outcome);
             }
+            has_tried |= effect != Effect::None;
+            if effect != Effect::None || self.is_named(&format.nodes, id) {
+                self.effects.note(effect, || format!("node {id}: {said}"));
+            }
             self.say(format!("node {id}: {said}"));
+            self.effects.read_settings(id, release);
+        }
+        if !has_tried {
+            self.effects
+                .note(Effect::None, || "no directory is formatted".to_owned());
         }
         Ok(())
     }

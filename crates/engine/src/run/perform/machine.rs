@@ -1,5 +1,6 @@
 //! Performs `clock` and `disk`.
 
+use super::process::Printed;
 use crate::run::Run;
 use scenario::Span;
 use scenario::action::{ClockChange, MachineAction};
@@ -28,7 +29,19 @@ impl Run {
                 }
             }
             MachineAction::Disk(nodes, state) => {
-                for id in self.chosen(nodes, span) {
+                let is_so = |run: &Run, id| {
+                    run.world()
+                        .machine(id)
+                        .is_some_and(|one| one.disk().disk_state() == *state)
+                };
+                for id in self.except(
+                    nodes,
+                    span,
+                    is_so,
+                    ("has its disk in this state already", Printed::No),
+                ) {
+                    self.settle_disk_state(id);
+                    self.expect_disk_state(nodes, id, *state);
                     if let Some(disk) = self.world_mut().disk_mut(id) {
                         disk.set_disk_state(*state);
                     }

@@ -7,6 +7,7 @@ use determinism::Time;
 use records::NodeId;
 
 use crate::run::Run;
+use crate::run::effects::{Awaited, Effect, Impairment};
 use scenario::action::{
     LinkEnds, MessageFate, MessageKind, NetworkAction, NodeSelector, Nodes, Which,
 };
@@ -15,7 +16,54 @@ use world::Machine;
 use world::{Direction, LinkState, MessageRule, Resolved};
 
 impl Run {
-    pub(in crate::run) fn network(&mut self, network: &NetworkAction, span: &Span) {
+    pub(in crate::run) fn network(&mut self, action: &NetworkAction, span: &Span) {
+        let repaired = match action {
+            NetworkAction::Mend(a, b) => vec![(a, b), (b, a)],
+            NetworkAction::MendOneWay(link) => vec![(&link.from, &link.to)],
+            _ => Vec::new(),
+        };
+        let is_impaired = |(from, to): &(&Spanned<NodeSelector>, &Spanned<NodeSelector>)| {
+            let is_it = |from| {
+                self.select(to.value)
+                    .into_iter()
+                    .any(|to| self.world().network().is_impaired(Direction { from, to }))
+            };
+            self.select(from.value).into_iter().any(is_it)
+        };
+        let is_heal = *action == NetworkAction::Heal;
+        if is_heal && self.world().network().is_whole()
+            || !repaired.is_empty() && !repaired.iter().any(is_impaired)
+        {
+            self.effects
+                .note(Effect::None, || "there is no fault to remove".to_owned());
+        }
+        self.change_network(action, span);
+        if self.effects.is_followed {
+            self.settle_network(is_heal);
+        }
+    }
+
+    /// Waits for a message that meets an impairment. Call it before the change.
+    fn impair(&mut self, directions: &[Direction], how: Impairment) {
+        let network = self.world.network();
+        let is_new = |direction: &&Direction| {
+            how == Impairment::Limit || !how.is_in_force(network, **direction)
+        };
+        if !directions.is_empty() && !directions.iter().any(|direction| is_new(&direction)) {
+            self.effects.note(Effect::None, || {
+                "the network is like this already".to_owned()
+            });
+        }
+        for direction in directions.iter().filter(is_new) {
+            self.effects.expect(Awaited::Link(
+                *direction,
+                how,
+                how.messages(network, *direction),
+            ));
+        }
+    }
+
+    fn change_network(&mut self, network: &NetworkAction, span: &Span) {
         match network {
             NetworkAction::Cut(a, b) => {
                 let (a, b) = (self.one_side(a, span), self.one_side(b, span));
@@ -25,15 +73,7 @@ impl Run {
                 let directions = self.directions(link, span);
                 self.cut(directions, span);
             }
-            NetworkAction::Break(a, b) => {
-                let (a, b) = (self.one_side(a, span), self.one_side(b, span));
-                let pairs = a.iter().flat_map(|a| b.iter().map(move |b| (*a, *b)));
-                let pairs: Vec<_> = pairs.filter(|(one, other)| one != other).collect();
-                self.warn_without_link(&a, &b, pairs.is_empty(), span);
-                for (one, other) in pairs {
-                    self.world_mut().break_connections(one, other);
-                }
-            }
+            NetworkAction::Break(a, b) => self.break_connections(a, b, span),
             NetworkAction::Isolate(nodes) => {
                 let chosen = self.chosen(nodes, span);
                 let others: Vec<NodeId> = self
@@ -58,8 +98,12 @@ impl Run {
             NetworkAction::MendOneWay(link) => self.mend(link, span),
             NetworkAction::Heal => self.world_mut().network_mut().heal(),
             NetworkAction::Delay(link, by) => {
-                for direction in self.directions(link, span) {
-                    let delay = self.world().network().default_delay() + *by;
+                let (directions, delay) = (
+                    self.directions(link, span),
+                    self.world().network().default_delay() + *by,
+                );
+                self.impair(&directions, Impairment::Delay(delay));
+                for direction in directions {
                     self.world_mut().network_mut().set_delay(direction, delay);
                 }
             }
@@ -76,9 +120,11 @@ impl Run {
             NetworkAction::Limit(link, bytes_per_second) => {
                 if *bytes_per_second == 0 {
                     let what = "0 bytes per second count as 1; `cut` stops all messages";
-                    self.warn(span, what.to_owned());
+                    self.remark(span, what.to_owned());
                 }
-                for direction in self.directions(link, span) {
+                let directions = self.directions(link, span);
+                self.impair(&directions, Impairment::Limit);
+                for direction in directions {
                     let network = self.world_mut().network_mut();
                     network.limit(direction, *bytes_per_second);
                 }
@@ -91,6 +137,29 @@ impl Run {
             } => {
                 self.add_rule(*fate, *kind, link.as_ref(), *which, span);
             }
+        }
+    }
+
+    fn break_connections(
+        &mut self,
+        a: &Spanned<NodeSelector>,
+        b: &Spanned<NodeSelector>,
+        span: &Span,
+    ) {
+        let (a, b) = (self.one_side(a, span), self.one_side(b, span));
+        let pairs = a.iter().flat_map(|a| b.iter().map(move |b| (*a, *b)));
+        let pairs: Vec<_> = pairs.filter(|(one, other)| one != other).collect();
+        self.warn_without_link(&a, &b, pairs.is_empty(), span);
+        if !pairs
+            .iter()
+            .any(|(one, other)| self.world().has_requests_between(*one, *other))
+        {
+            self.effects.note(Effect::None, || {
+                "no request waits for its response there".to_owned()
+            });
+        }
+        for (one, other) in pairs {
+            self.world_mut().break_connections(one, other);
         }
     }
 
@@ -116,9 +185,30 @@ impl Run {
             // There was a warning.
             Some([]) => return,
         };
-        for from in asking.iter().copied().filter(|from| *from != name) {
-            let direction = Direction { from, to: name };
-            self.world_mut().break_connections(from, name);
+        let directions = asking
+            .iter()
+            .filter(|from| **from != name)
+            .map(|from| Direction {
+                from: *from,
+                to: name,
+            });
+        let directions: Vec<Direction> = directions.collect();
+        let is_so = |direction: &Direction| {
+            self.world().network().resolved(*direction)
+                == resolved.unwrap_or(Resolved::Machine(name))
+        };
+        match resolved {
+            _ if directions
+                .iter()
+                .any(|one| self.world().has_requests_between(one.from, name)) => {}
+            _ if directions.iter().all(is_so) => self.effects.note(Effect::None, || {
+                "the name resolves like this already".to_owned()
+            }),
+            Some(wrong) => self.impair(&directions, Impairment::Name(wrong)),
+            None => {}
+        }
+        for direction in directions {
+            self.world_mut().break_connections(direction.from, name);
             self.world_mut().network_mut().resolve(direction, resolved);
         }
     }
@@ -161,7 +251,7 @@ impl Run {
         // A node that never ran may be started later, so there is no warning.
         let ran = machine.is_some_and(|machine| machine.starts() > 0);
         if ran && !self.is_up(id) {
-            self.warn(
+            self.remark(
                 span,
                 format!("node {id} is down, so this has no effect now"),
             );
@@ -200,6 +290,7 @@ impl Run {
         if !directions.is_empty() && directions.iter().all(cut) {
             self.warn(span, "nothing passes there already".to_owned());
         }
+        self.impair(&directions, Impairment::Cut);
         for direction in directions {
             self.world_mut()
                 .network_mut()
@@ -244,6 +335,8 @@ impl Run {
             Some(link) => self.directions(link, span).into_iter().map(Some).collect(),
         };
         for direction in directions {
+            self.effects
+                .expect(Awaited::Rule(self.world.network().rules_used().len()));
             self.world_mut().network_mut().add_rule(MessageRule {
                 direction,
                 kind,

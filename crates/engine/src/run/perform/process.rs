@@ -5,21 +5,31 @@ use records::NodeId;
 use releases::Release;
 
 use crate::run::Run;
+use crate::run::effects::{Awaited, Effect, Refusal};
+use scenario::Span;
 use scenario::action::{DiskPoint, Nodes, PowerLoss, ProcessAction};
-use scenario::{Problem, Span};
+use world::Down;
 use world::{DiskFault, FaultEffect, NamePattern};
 use world::{Machine, STOP_LIMIT};
+
+/// Whether a transcript has a warning for a node on which a command has no effect.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Printed {
+    No,
+    InVersion1,
+}
 
 impl Run {
     pub(in crate::run) fn process(&mut self, action: &ProcessAction, span: &Span) {
         match action {
             ProcessAction::Start(nodes, release) => {
-                for id in self.chosen(nodes, span) {
-                    if self.is_up(id) {
-                        self.warn(span, format!("node {id} runs already"));
-                    } else {
-                        self.start(id, *release);
-                    }
+                for id in self.except(
+                    nodes,
+                    span,
+                    Run::is_up,
+                    ("runs already", Printed::InVersion1),
+                ) {
+                    self.start(id, *release);
                 }
             }
             ProcessAction::Stop(nodes, limit) => {
@@ -49,21 +59,42 @@ impl Run {
                 self.fail_all_at(nodes, at, &FaultEffect::FlipBit(*bit), span);
             }
             ProcessAction::Disarm(nodes) => {
-                for id in self.chosen(nodes, span) {
+                let has_none = |run: &Run, id| {
+                    run.world()
+                        .machine(id)
+                        .is_some_and(|one| one.disk().armed().is_empty())
+                };
+                for id in self.except(
+                    nodes,
+                    span,
+                    has_none,
+                    ("has no fault that waits", Printed::No),
+                ) {
+                    self.settle_faults(id);
                     if let Some(disk) = self.world_mut().disk_mut(id) {
                         disk.disarm();
                     }
                 }
             }
-            ProcessAction::LoseUnsynced(nodes, PowerLoss { at, torn }) => {
-                for id in self.chosen(nodes, span) {
-                    if let Some(point) = at {
-                        self.fail_at(id, point, FaultEffect::PowerLoss(*torn), span);
-                    } else {
-                        self.world_mut().power_loss(id, *torn);
-                        self.look(id);
-                    }
+            ProcessAction::LoseUnsynced(
+                nodes,
+                PowerLoss {
+                    at: Some(point),
+                    torn,
+                },
+            ) => {
+                self.fail_all_at(nodes, point, &FaultEffect::PowerLoss(*torn), span);
+            }
+            ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, torn }) => {
+                let ids = self.chosen(nodes, span);
+                let before = self
+                    .disks()
+                    .filter(|_| !ids.iter().any(|id| self.is_up(*id)));
+                for id in ids {
+                    self.world_mut().power_loss(id, *torn);
+                    self.look(id);
                 }
+                self.note_if_unchanged(before);
             }
             ProcessAction::Pause(nodes, length) => {
                 if *length == Some(Time::ZERO) {
@@ -80,13 +111,14 @@ impl Run {
                 }
             }
             ProcessAction::Resume(nodes) => {
-                for id in self.chosen(nodes, span) {
-                    if self.is_paused(id) {
-                        self.world_mut().resume(id);
-                        self.look(id);
-                    } else {
-                        self.warn(span, format!("node {id} is not paused"));
-                    }
+                for id in self.except(
+                    nodes,
+                    span,
+                    |run, id| !run.is_paused(id),
+                    ("is not paused", Printed::InVersion1),
+                ) {
+                    self.world_mut().resume(id);
+                    self.look(id);
                 }
             }
         }
@@ -108,12 +140,35 @@ impl Run {
 
     /// The selected nodes that are running.
     pub(crate) fn running(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
+        self.except(
+            nodes,
+            span,
+            |run, id| !run.is_up(id),
+            ("is down", Printed::InVersion1),
+        )
+    }
+
+    /// The selected nodes without those on which the command would have no effect, for this reason.
+    pub(super) fn except(
+        &mut self,
+        nodes: &Nodes,
+        span: &Span,
+        is_idle: impl Fn(&Run, NodeId) -> bool,
+        (why, printed): (&str, Printed),
+    ) -> Vec<NodeId> {
         let chosen = self.chosen(nodes, span);
-        let (up, down): (Vec<_>, Vec<_>) = chosen.into_iter().partition(|id| self.is_up(*id));
-        for id in down {
-            self.warn(span, format!("node {id} is down"));
+        let (idle, others): (Vec<_>, Vec<_>) =
+            chosen.into_iter().partition(|id| is_idle(self, *id));
+        for id in idle {
+            if printed == Printed::InVersion1 {
+                self.remark(span, format!("node {id} {why}"));
+            }
+            if others.is_empty() || self.is_named(nodes, id) {
+                self.effects
+                    .note(Effect::None, || format!("node {id} {why}"));
+            }
         }
-        up
+        others
     }
 
     /// Starts a process with the given release, or else with the release that ran there before.
@@ -132,15 +187,20 @@ impl Run {
         self.world_mut().start(id);
         self.learn_ids(id);
         self.look(id);
-    }
-
-    fn fail_all_at(&mut self, nodes: &Nodes, point: &DiskPoint, effect: &FaultEffect, span: &Span) {
-        for id in self.chosen(nodes, span) {
-            self.fail_at(id, point, effect.clone(), span);
+        self.effects.read_settings(id, release);
+        match self.world.machine(id).and_then(Machine::down) {
+            Some(Down::Refused(why)) => {
+                self.effects.note(Effect::Refused(Refusal::Start(id)), || {
+                    format!("node {id} does not start: {why}")
+                })
+            }
+            _ => self
+                .effects
+                .note(Effect::Granted, || format!("node {id} has started")),
         }
     }
 
-    fn fail_at(&mut self, id: NodeId, point: &DiskPoint, effect: FaultEffect, span: &Span) {
+    fn fail_all_at(&mut self, nodes: &Nodes, point: &DiskPoint, effect: &FaultEffect, span: &Span) {
         let fault = DiskFault {
             operation: point.what.as_ref().map(|(operation, _)| *operation),
             name: match &point.what {
@@ -148,23 +208,13 @@ impl Run {
                 None => NamePattern::any(),
             },
             after: u64::from(point.nth.saturating_sub(1)),
-            effect,
+            effect: effect.clone(),
         };
-        if let Some(disk) = self.world_mut().disk_mut(id) {
-            disk.arm(fault.clone());
+        for id in self.chosen(nodes, span) {
+            if let Some(disk) = self.world_mut().disk_mut(id) {
+                disk.arm(fault.clone());
+            }
+            self.expect_on(nodes, id, Awaited::Fault(id, fault.clone()));
         }
-        self.armed.push((id, fault, span.clone()));
-    }
-
-    /// Planned crashes at disk operations that never happened, with their positions.
-    pub fn in_vain(&self) -> Vec<Problem> {
-        let waiting = self.armed.iter().filter(|(id, fault, _)| {
-            let disk = self.world().machine(*id).map(Machine::disk);
-            disk.is_some_and(|disk| disk.is_armed(fault))
-        });
-        let problem = |(id, _, span): &(NodeId, DiskFault, Span)| {
-            Problem::new(span.clone(), format!("node {id} never did this operation"))
-        };
-        waiting.map(problem).collect()
     }
 }

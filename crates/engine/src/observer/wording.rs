@@ -1,0 +1,123 @@
+//! The entries of the journal as text, in Kafka's terms.
+
+use std::fmt;
+
+use world::TraceEvent;
+
+use super::{EventData, JournalEntry, JournalEvent, ResponseCode};
+
+impl JournalEntry {
+    /// Its line in a transcript of version 2, or else of version 1. `None` if that version has no such line.
+    pub fn worded(&self, is_version_2: bool) -> Option<String> {
+        if is_version_2 {
+            return Some(Current(self).to_string());
+        }
+        (!matches!(self.what, JournalEvent::SnapshotLoaded(_))).then(|| self.to_string())
+    }
+}
+
+pub(super) struct Current<'a>(pub(super) &'a JournalEntry);
+
+impl Current<'_> {
+    fn exception(&self) -> String {
+        self.0
+            .exception
+            .map_or(String::new(), |class| format!(" with {class}"))
+    }
+}
+
+impl fmt::Display for Current<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let entry = self.0;
+        let broker = match entry.what {
+            JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => Some(id),
+            _ => None,
+        };
+        let Some(node) = entry.node.or(broker) else {
+            return match &entry.what {
+                JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
+                JournalEvent::Acted(command) => write!(f, "command: {command}"),
+                other => write!(f, "{other:?}"),
+            };
+        };
+        match &entry.what {
+            JournalEvent::Started(release) => write!(f, "node {node} starts on {release}"),
+            JournalEvent::Refused(reason) => write!(
+                f,
+                "node {node} exits at startup{}: {reason}",
+                self.exception()
+            ),
+            JournalEvent::Ended(reason) => {
+                write!(f, "node {node} exits{}: {reason}", self.exception())
+            }
+            JournalEvent::DiskChanged => write!(f, "node {node}'s disk is changed from outside"),
+            JournalEvent::Acted(command) => write!(f, "command for node {node}: {command}"),
+            JournalEvent::Role(role, epoch) => write!(f, "node {node} is {role} in epoch {epoch}"),
+            JournalEvent::Leads(epoch) => write!(f, "node {node} leads epoch {epoch}"),
+            JournalEvent::Broker(_, state) => write!(f, "broker {node} {}", state.words()),
+            JournalEvent::BrokerExited(_, reason) => write!(f, "broker {node} exits: {reason}"),
+            JournalEvent::Claimed(epoch) => write!(f, "node {node} claims epoch {epoch}"),
+            JournalEvent::Active(epoch, text) => {
+                write!(f, "node {node} is active in epoch {epoch}: {text}")
+            }
+            JournalEvent::Warned(text) => write!(f, "node {node} warns: {text}"),
+            JournalEvent::Renounced(epoch) => {
+                write!(f, "node {node} renounces epoch {epoch}, and is a standby")
+            }
+            JournalEvent::BootstrapCommitted(end) => {
+                write!(
+                    f,
+                    "node {node}'s bootstrap is committed, up to offset {end}"
+                )
+            }
+            JournalEvent::Truncated { from, to } => {
+                write!(
+                    f,
+                    "node {node} truncates its log from offset {from} to {to}"
+                )
+            }
+            JournalEvent::Appended(batch) => {
+                let (from, to) = (batch.base_offset(), batch.last_offset());
+                write!(f, "node {node} appends offsets {from} to {to}")
+            }
+            JournalEvent::HighWatermark(offset) => {
+                write!(f, "node {node}'s high watermark is {offset}")
+            }
+            JournalEvent::Callback(hearer, heard) => {
+                write!(f, "node {node}'s {}: {heard}", hearer.name())
+            }
+            JournalEvent::Answered { command, .. }
+                if matches!(
+                    entry.data,
+                    EventData::Response(_, ResponseCode::DISCONNECTED)
+                ) =>
+            {
+                write!(
+                    f,
+                    "node {node} does not respond to `{command}`: the connection is closed"
+                )
+            }
+            JournalEvent::Answered { command, outcome } => {
+                write!(f, "node {node} responds to `{command}`: {outcome}")
+            }
+            JournalEvent::SnapshotLoaded(id) => write!(
+                f,
+                "node {node} loads snapshot {}-{} from the leader",
+                id.offset, id.epoch
+            ),
+            JournalEvent::Saw(TraceEvent::Sent { to, kind, .. }) => {
+                write!(f, "node {node} sends {kind} to {to}")
+            }
+            JournalEvent::Saw(TraceEvent::Lost { to, kind }) => {
+                write!(f, "node {node}'s {kind} to {to} is lost")
+            }
+            JournalEvent::Saw(TraceEvent::Arrived { from, kind }) => {
+                write!(f, "node {node} receives {kind} from {from}")
+            }
+            JournalEvent::Saw(TraceEvent::Disk { operation, path }) => {
+                write!(f, "node {node}'s disk: {} {path}", operation.name())
+            }
+            JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
+        }
+    }
+}

@@ -1,0 +1,114 @@
+//! Compares what came of the commands with what their statements demand.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use scenario::condition::{Fact, Sense};
+use scenario::{Condition, Demand, Problem, Statement};
+
+use crate::run::{Effect, Refusal, Run};
+
+/// A command that was refused or had no effect, although its statement does not allow that.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Ineffective {
+    /// The position of the command, and what came of it.
+    pub problem: Problem,
+    effect: Effect,
+}
+
+impl Ineffective {
+    /// Whether a format, a start or a request was refused.
+    pub fn is_refusal(&self) -> bool {
+        matches!(self.effect, Effect::Refused(_))
+    }
+
+    /// As a failure of a scenario.
+    pub(super) fn failure(&self) -> Problem {
+        let Problem { span, message, .. } = self.problem.clone();
+        match self.effect {
+            Effect::Refused(_) => Problem::new(span, message).suggesting(
+                "if it must be refused, write `refused` before it; if it may be, `try`",
+            ),
+            _ => Problem::new(span, format!("this command has no effect: {message}"))
+                .suggesting("if it need not have one, write `try` before it"),
+        }
+    }
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Demands {
+    /// Those other than the usual one, by the position of the command.
+    by_position: BTreeMap<usize, Demand>,
+    pub(super) unmet: Vec<Ineffective>,
+}
+
+impl Demands {
+    pub(super) fn begin(&mut self, statement: &Statement) {
+        let position = statement.command.span.start;
+        match statement.demand.value {
+            Demand::Effect => self.by_position.remove(&position),
+            other => self.by_position.insert(position, other),
+        };
+    }
+
+    /// Returns a failure if the command had to be refused, and was not.
+    pub(super) fn take(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
+        match (self.by_position.get(&problem.span.start), effect) {
+            (Some(Demand::Refusal), Effect::Granted | Effect::None) => {
+                return Some(Problem::new(
+                    problem.span,
+                    format!("expected a refusal, but {}", problem.message),
+                ));
+            }
+            (None, Effect::None | Effect::Refused(_)) => {
+                self.unmet.push(Ineffective { problem, effect })
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// A condition that is true says that the scenario expects the refusals that it is about.
+    pub(super) fn excuse(&mut self, run: &Run, condition: &Condition) {
+        for clause in condition
+            .clauses
+            .iter()
+            .filter(|clause| clause.sense == Sense::Holds)
+        {
+            let expected = match &clause.fact {
+                Fact::Response(_) => Vec::from_iter(run.last_refusal()),
+                Fact::Exited(nodes, _) => run
+                    .select_all(nodes)
+                    .into_iter()
+                    .map(Refusal::Start)
+                    .collect(),
+                _ => continue,
+            };
+            for refusal in expected {
+                let is_current = match refusal {
+                    Refusal::Start(id) => matches!(
+                        run.world().machine(id).and_then(world::Machine::down),
+                        Some(world::Down::Refused(_))
+                    ),
+                    _ => true,
+                };
+                let last = self
+                    .unmet
+                    .iter()
+                    .rposition(|one| is_current && one.effect == Effect::Refused(refusal));
+                if let Some(at) = last {
+                    self.unmet.remove(at);
+                }
+            }
+        }
+    }
+
+    /// One for each statement, in the order of the text. A lack of effect comes before a refusal, because `try` allows both.
+    pub(super) fn into_unmet(mut self) -> Vec<Ineffective> {
+        self.unmet
+            .sort_by_key(|one| (one.problem.span.start, one.is_refusal()));
+        let mut seen = BTreeSet::new();
+        self.unmet.retain(|one| seen.insert(one.problem.span.start));
+        self.unmet
+    }
+}
