@@ -11,8 +11,18 @@ pub enum Damage {
     Invalid,
 }
 
+/// A kind of wrong content for which Kafka has an exception of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Flaw {
+    /// The length, the magic or the checksum of a batch is wrong.
+    Batch,
+    NoSnapshotHeader,
+    EmptyQuorumState,
+    JsonSyntax,
+}
+
 /// Wrong bytes in a file: their position, the expected content and the found content.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub struct Corrupt {
     /// Name or path of the file, or a description of the source.
     pub file: String,
@@ -23,6 +33,7 @@ pub struct Corrupt {
     /// The found content.
     pub found: String,
     pub damage: Damage,
+    pub flaw: Option<Flaw>,
 }
 
 impl Corrupt {
@@ -40,6 +51,7 @@ impl Corrupt {
             expected,
             found,
             damage: Damage::Invalid,
+            flaw: None,
         }
     }
 
@@ -54,6 +66,27 @@ impl Corrupt {
             damage: Damage::Torn,
             ..Corrupt::invalid(file, position, expected, found)
         }
+    }
+
+    pub(crate) fn with_flaw(mut self, flaw: Flaw) -> Corrupt {
+        self.flaw = Some(flaw);
+        self
+    }
+}
+
+#[expect(
+    clippy::missing_fields_in_debug,
+    reason = "this text enters fingerprints, and the flaw has no effect on a run"
+)]
+impl fmt::Debug for Corrupt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Corrupt")
+            .field("file", &self.file)
+            .field("position", &self.position)
+            .field("expected", &self.expected)
+            .field("found", &self.found)
+            .field("damage", &self.damage)
+            .finish()
     }
 }
 

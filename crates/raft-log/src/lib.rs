@@ -40,7 +40,7 @@ mod source_kind;
 mod text;
 mod varint;
 
-pub use corrupt::{Corrupt, Damage};
+pub use corrupt::{Corrupt, Damage, Flaw};
 pub use disk::{Memo, SharedFiles};
 pub use file::ReadError;
 pub use file_kind::FileKind;

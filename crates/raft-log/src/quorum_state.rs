@@ -10,9 +10,9 @@ use records::{NodeId, ReplicaKey, Uuid};
 use serde::Deserialize as _;
 use serde_json::value::RawValue;
 
-use crate::Corrupt;
 use crate::file::{Leftover, ReadError, read_if_exists, remove_if_exists, replace};
 use crate::text::{lines, quoted};
+use crate::{Corrupt, Flaw};
 
 /// Name of the file in the partition's directory.
 pub const FILE_NAME: &str = "quorum-state";
@@ -115,7 +115,8 @@ impl QuorumStateFile {
 
     fn parse_json(file: &str, bytes: &Bytes) -> Result<QuorumStateFile, Corrupt> {
         let Some(line) = lines(file, bytes)?.first().copied() else {
-            return Err(Corrupt::torn(file, 0, "a line of JSON", "an empty file"));
+            let empty = Corrupt::torn(file, 0, "a line of JSON", "an empty file");
+            return Err(empty.with_flaw(Flaw::EmptyQuorumState));
         };
         let fields = Fields::parse(file, line.text, line.text)?;
         let (leader_id, voted_id) = (fields.number("leaderId")?, fields.number("votedId")?);
@@ -234,7 +235,10 @@ impl<'a> Fields<'a> {
                         "the end of the text",
                     )
                 } else {
-                    Corrupt::invalid(file, at, "a JSON object", error.to_string())
+                    Corrupt {
+                        flaw: error.is_syntax().then_some(Flaw::JsonSyntax),
+                        ..Corrupt::invalid(file, at, "a JSON object", error.to_string())
+                    }
                 })
             }
         }

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 
 use super::{BATCH_OVERHEAD, Batch, CorruptBatch, LENGTH_AT, LOG_OVERHEAD, MAGIC_AT};
+use crate::{Damage, Flaw};
 
 /// The minimum length of a batch that Kafka's readers accept for any magic (`LegacyRecord.RECORD_OVERHEAD_V0`).
 const MIN_LENGTH: usize = 14;
@@ -148,7 +149,10 @@ impl Iterator for BatchReader {
         if self.ended || self.position == self.bytes.len() {
             return None;
         }
-        let next = self.next_batch();
+        let next = self.next_batch().map_err(|error| match error.damage {
+            Damage::Invalid => error.with_flaw(Flaw::Batch),
+            Damage::Torn => error,
+        });
         match &next {
             Ok(batch) => self.position += batch.size(),
             Err(_) => self.ended = true,

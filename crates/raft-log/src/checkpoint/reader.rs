@@ -8,7 +8,7 @@ use records::OffsetAndEpoch;
 use records::control::{ControlRecord, SnapshotHeaderRecord};
 
 use crate::batch::{Batch, BatchReader, Checksum, read_batches_with};
-use crate::{Corrupt, Damage};
+use crate::{Corrupt, Damage, Flaw};
 
 /// Number of bytes of a batch up to its magic byte. They contain the length of the batch.
 const HEADER_SIZE_UP_TO_MAGIC: u64 = 17;
@@ -164,13 +164,12 @@ impl CheckpointBatches {
 
     fn read_header(&self, position: u64, batch: &Batch) -> Result<SnapshotHeaderRecord, Corrupt> {
         const EXPECTED: &str = "a control batch that begins with a SnapshotHeader";
+        let missing = |found| {
+            Corrupt::invalid(&self.name, position, EXPECTED, found)
+                .with_flaw(Flaw::NoSnapshotHeader)
+        };
         if !batch.is_control() {
-            return Err(Corrupt::invalid(
-                &self.name,
-                position,
-                EXPECTED,
-                "a data batch",
-            ));
+            return Err(missing("a data batch"));
         }
         let records = batch
             .shared_control_records()
@@ -179,7 +178,7 @@ impl CheckpointBatches {
             Some(ControlRecord::SnapshotHeader(header)) => Ok(header.clone()),
             other => {
                 let found = other.map_or("no record", ControlRecord::type_name);
-                Err(Corrupt::invalid(&self.name, position, EXPECTED, found))
+                Err(missing(found))
             }
         }
     }

@@ -94,7 +94,8 @@ impl MetadataLog {
 
     fn damaged(&self, name: &str) -> OpenError {
         let expected = format!("a batch of at least {MIN_BATCH_LENGTH} bytes behind its length");
-        crate::Corrupt::invalid(&self.path(name), 0, expected, "a shorter one".to_owned()).into()
+        let corrupt = crate::Corrupt::invalid(&self.path(name), 0, expected, "a shorter one");
+        corrupt.with_flaw(crate::Flaw::Batch).into()
     }
 
     fn remove(&mut self, disk: &mut dyn Disk, name: &str) -> Result<(), DiskError> {
