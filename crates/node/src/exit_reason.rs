@@ -1,5 +1,7 @@
 //! The kinds of fatal faults, for code that must tell them apart.
 
+use std::fmt;
+
 use image::{ApplyError, LoadingFault, RecordFault};
 use quorum_controller::{
     ActivationRefusal, BootstrapRefusal, CheckpointError, FatalFault, ReplayError,
@@ -72,6 +74,27 @@ impl ExitReason {
         } else {
             ExitReason::LevelTooNew
         }
+    }
+}
+
+/// The first fatal fault of a process.
+#[derive(Clone, Copy)]
+pub(crate) struct Exit {
+    pub reason: ExitReason,
+    pub exception: Option<&'static str>,
+}
+
+impl Exit {
+    pub(crate) fn new(reason: impl Into<ExitReason>, exception: Option<&'static str>) -> Self {
+        let reason = reason.into();
+        Exit { reason, exception }
+    }
+}
+
+/// This text enters fingerprints, and the exception has no effect on a run.
+impl fmt::Debug for Exit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.reason.fmt(f)
     }
 }
 

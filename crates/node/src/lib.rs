@@ -65,6 +65,7 @@ mod directories;
 #[cfg(test)]
 mod directories_tests;
 mod ended;
+mod exception;
 mod exit_reason;
 mod inputs;
 mod metadata;

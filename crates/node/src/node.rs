@@ -11,6 +11,8 @@ use records::NodeId;
 use releases::Rules;
 
 use crate::asker::{Asker, ControllerAsker};
+use crate::exception;
+use crate::exit_reason::Exit;
 use crate::metadata::Metadata;
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
@@ -63,7 +65,7 @@ pub struct Node {
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
     pub(crate) violation: Option<listener::BrokenContract>,
-    exit_reason: Option<ExitReason>,
+    exit_reason: Option<Exit>,
 }
 
 impl Node {
@@ -168,13 +170,17 @@ impl Node {
                 };
                 self.tell_listeners(now, watcher);
                 let outcome = outcome.and_then(|()| self.end_stop(disk));
-                outcome.map_err(|fault| self.fails((&fault).into(), ended(fault)))
+                outcome.map_err(|fault| {
+                    let exit = Exit::new(&fault, exception::of_raft(&fault));
+                    self.fails(exit, ended(fault))
+                })
             }
             (Thread::Controller, _) => self.run_controller(now, watcher),
             (Thread::Loader, Some(metadata)) => {
                 metadata.load(now, &mut self.replica).map_err(|fault| {
                     let reason = fault.to_string();
-                    self.fails((&fault).into(), Ended::Fault { thread, reason })
+                    let exit = Exit::new(&fault, exception::of_loader(&fault));
+                    self.fails(exit, Ended::Fault { thread, reason })
                 })
             }
             (Thread::Registration, _) => self.run_registration(now, disk),
@@ -190,14 +196,19 @@ impl Node {
     }
 
     /// Other threads can fail too before the process halts. The first fault is the reason.
-    fn fails(&mut self, reason: ExitReason, ended: Ended) -> Ended {
-        self.exit_reason.get_or_insert(reason);
+    fn fails(&mut self, exit: Exit, ended: Ended) -> Ended {
+        self.exit_reason.get_or_insert(exit);
         ended
     }
 
     /// The kind of the first fatal fault.
     pub fn exit_reason(&self) -> Option<ExitReason> {
-        self.exit_reason
+        self.exit_reason.map(|exit| exit.reason)
+    }
+
+    /// The simple class name of the Java exception that Kafka logs as the root cause of that fault, if it is known.
+    pub fn exit_exception(&self) -> Option<&'static str> {
+        self.exit_reason?.exception
     }
 
     /// Makes a call that normally comes from a listener of raft or from the surrounding server: an append, a
@@ -271,7 +282,8 @@ impl Node {
         }
         let event = event.map_err(|fault| {
             let (thread, reason) = (Thread::Controller, fault.to_string());
-            self.fails((&fault).into(), Ended::Fault { thread, reason })
+            let exit = Exit::new(&fault, exception::of_controller(&fault, &self.rules));
+            self.fails(exit, Ended::Fault { thread, reason })
         })?;
         if let Some(event) = event {
             watcher.ran(event);
@@ -313,7 +325,7 @@ impl Node {
         let requests = requests.map_err(|fault| match fault {
             BrokerFault::Disk(disk::DiskError::Crash) => Ended::CrashedAtDisk,
             fault => self.fails(
-                (&fault).into(),
+                Exit::new(&fault, exception::of_broker(&fault)),
                 Ended::Fault {
                     thread: Thread::Registration,
                     reason: fault.to_string(),

@@ -117,6 +117,8 @@ pub struct NodeOutcome {
     pub refusal: Option<String>,
     /// The kind of `refusal` or of `hangs`.
     pub exit: Option<ExitReason>,
+    /// The Java exception that Kafka logs for `refusal`, if it is known.
+    pub exception: Option<&'static str>,
     /// The leader that its replica knows at the end of the phase; `None` where it knows none, or does not live.
     pub leader: Option<NodeId>,
     /// The endless loop that its process is in, in plain words: Kafka's process lives on and does nothing more.

@@ -240,6 +240,7 @@ fn outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
             .filter(|down| down.by_itself())
             .map(ToString::to_string),
         exit: machine.exit_reason(),
+        exception: machine.exit_exception(),
         leader: machine
             .node()
             .filter(|node| is_led(world, node))

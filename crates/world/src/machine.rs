@@ -137,6 +137,16 @@ impl Machine {
         }
     }
 
+    /// The simple class name of the Java exception that Kafka logs as the root cause when it exits by itself or does not
+    /// start. `None` also if Kafka throws nothing, or if the fault stands for several exceptions.
+    pub fn exit_exception(&self) -> Option<&'static str> {
+        match self.down()? {
+            Down::Refused(refusal) => refusal.exception(),
+            Down::Ended(Ended::Fault { .. }) => self.last_node()?.exit_exception(),
+            _ => None,
+        }
+    }
+
     /// The configuration for the next process. Each release reads it only once. If it refuses, the process says why.
     pub(super) fn config_for_start(&mut self) -> Arc<NodeConfig> {
         let fits = |config: &&Arc<NodeConfig>| config.server().release == self.rules.release;

@@ -1,0 +1,208 @@
+//! The Java exceptions that Kafka logs for fatal faults.
+//!
+//! Each function returns the simple class name of the root cause. It returns `None` if Kafka throws nothing, or if the
+//! fault stands for several exceptions.
+
+use disk::{DiskError, Operation, path};
+use image::{ApplyError, LoadingFault, RecordFault};
+use quorum_controller::offset_control::OffsetError;
+use quorum_controller::{
+    ActivationRefusal, BootstrapRefusal, CheckpointError, FatalFault, ReplayError,
+};
+use raft::{Assertion, RaftFault};
+use raft_log::log::{LogAppendError, OpenError};
+use raft_log::{Corrupt, FileKind, Flaw};
+use records::feature::{METADATA_VERSION, MetadataVersion};
+use releases::Rules;
+
+use crate::{BrokerFault, DirectoryRefusal, StartRefusal};
+
+type Exception = Option<&'static str>;
+
+const ILLEGAL_ARGUMENT: Exception = Some("IllegalArgumentException");
+const ILLEGAL_STATE: Exception = Some("IllegalStateException");
+const KAFKA: Exception = Some("KafkaException");
+const NUMBER_FORMAT: Exception = Some("NumberFormatException");
+const RUNTIME: Exception = Some("RuntimeException");
+
+impl StartRefusal {
+    /// The simple class name of the Java exception that Kafka logs as the root cause, if it is known.
+    pub fn exception(&self) -> Option<&'static str> {
+        match self {
+            // Source: `4.4:core/…/server/KafkaRaftServer.scala`, `4.4:server-common/…/MetaPropertiesEnsemble.java`.
+            StartRefusal::Directories(DirectoryRefusal::MetadataLogElsewhere { .. }) => KAFKA,
+            StartRefusal::Directories(_) => RUNTIME,
+            StartRefusal::Bootstrap(refusal) => of_bootstrap(refusal),
+            // The stored vote makes a candidate without a transition, so its constructor is the first to check the
+            // voters (`4.4:raft/…/CandidateState.java`).
+            StartRefusal::Raft(RaftFault::Assertion(Assertion::IsVoter, _)) => ILLEGAL_ARGUMENT,
+            StartRefusal::Raft(fault) => of_raft(fault),
+            StartRefusal::Disk(error) => of_disk(error),
+            StartRefusal::Config(_) | StartRefusal::LegacyFile { .. } => None,
+        }
+    }
+}
+
+/// Source: `4.4:raft/…/KafkaRaftClient.java`, `QuorumState.java`, `LeaderState.java`, `KafkaRaftLog.java`;
+/// `4.4:storage/…/UnifiedLog.java`, `LeaderEpochFileCache.java`.
+pub(crate) fn of_raft(fault: &RaftFault) -> Exception {
+    match fault {
+        RaftFault::Disk(error) => of_disk(error),
+        RaftFault::Corrupt(corrupt) => of_corrupt(corrupt),
+        RaftFault::Open(OpenError::SnapshotName(error)) => of_checkpoint_name(&error.name),
+        RaftFault::Open(OpenError::SegmentName { .. }) => NUMBER_FORMAT,
+        RaftFault::Open(OpenError::InconsistentTopicId { .. }) => {
+            Some("InconsistentTopicIdException")
+        }
+        RaftFault::Append(LogAppendError::TooLarge { .. }) => Some("RecordBatchTooLargeException"),
+        RaftFault::OffsetOutOfRange(_) => Some("OffsetOutOfRangeException"),
+        RaftFault::NoLastEpoch(_) => KAFKA,
+        RaftFault::Append(LogAppendError::Empty | LogAppendError::InvalidEpochEntry { .. })
+        | RaftFault::Truncate(_)
+        | RaftFault::Assertion(Assertion::LeaderHasEndpoints | Assertion::ResponderIsVoter, _) => {
+            ILLEGAL_ARGUMENT
+        }
+        RaftFault::Open(OpenError::InconsistentSnapshots { .. })
+        | RaftFault::Assertion(
+            Assertion::IsFollower
+            | Assertion::IsNotLeader
+            | Assertion::IsVoter
+            | Assertion::LeaderIsConsistent
+            | Assertion::RequestIsValid,
+            _,
+        ) => ILLEGAL_STATE,
+        _ => None,
+    }
+}
+
+/// Java has subclasses for errors about a path, which depend on the reason and on the API. Errors of an open file have none.
+fn of_disk(error: &DiskError) -> Exception {
+    match error {
+        DiskError::NotFound { path, .. } => {
+            let kind = FileKind::of_name(path::file_name(path));
+            (kind == FileKind::Checkpoint).then_some("NoSuchFileException")
+        }
+        DiskError::Failed {
+            operation: Operation::Append | Operation::Sync | Operation::Truncate,
+            ..
+        } => Some("IOException"),
+        _ => None,
+    }
+}
+
+/// Source: `4.4:raft/…/snapshot/RecordsSnapshotReader.java`, `4.4:raft/…/FileQuorumStateStore.java`.
+fn of_corrupt(corrupt: &Corrupt) -> Exception {
+    match corrupt.flaw? {
+        Flaw::Batch => Some("CorruptRecordException"),
+        Flaw::NoSnapshotHeader => ILLEGAL_STATE,
+        Flaw::EmptyQuorumState => Some("EOFException"),
+        Flaw::JsonSyntax => Some("JsonParseException"),
+    }
+}
+
+/// Kafka cuts out and parses the offset, and then the epoch (`4.4:raft/…/snapshot/Snapshots.java`).
+fn of_checkpoint_name(name: &str) -> Exception {
+    let offset: String = name.chars().take(20).collect();
+    match name.chars().count() {
+        20..31 if offset.parse::<i64>().is_err() => NUMBER_FORMAT,
+        ..31 => Some("StringIndexOutOfBoundsException"),
+        _ => NUMBER_FORMAT,
+    }
+}
+
+/// Source: `3.9:metadata/…/bootstrap/BootstrapMetadata.java`, `4.4:server-common/…/MetadataVersion.java`.
+fn of_bootstrap(refusal: &BootstrapRefusal) -> Exception {
+    match refusal {
+        BootstrapRefusal::NoMetadataVersion { .. } | BootstrapRefusal::BelowMinimum { .. } => {
+            RUNTIME
+        }
+        BootstrapRefusal::UnknownLevel { .. } => ILLEGAL_ARGUMENT,
+        BootstrapRefusal::UnknownConfigured(_) => None,
+    }
+}
+
+/// Source: `4.4:metadata/…/image/loader/MetadataBatchLoader.java`; `FeaturesImage.java` and the deltas in
+/// `4.4:metadata/…/image`.
+pub(crate) fn of_loader(fault: &LoadingFault) -> Exception {
+    match fault {
+        LoadingFault::LogRecord {
+            reason: RecordFault::Apply(reason),
+            ..
+        }
+        | LoadingFault::SnapshotRecord { reason, .. } => match reason {
+            ApplyError::UnknownMetadataVersion { .. } => ILLEGAL_ARGUMENT,
+            ApplyError::UnknownBroker { .. }
+            | ApplyError::OtherBrokerEpoch { .. }
+            | ApplyError::UnknownAcl { .. } => ILLEGAL_STATE,
+            ApplyError::UnknownTopic { .. } | ApplyError::UnknownPartition { .. } => RUNTIME,
+            _ => None,
+        },
+        LoadingFault::LogRecord { .. } => RUNTIME,
+        LoadingFault::NoMetadataVersion { .. } => ILLEGAL_STATE,
+        LoadingFault::UnreadableBatch { .. } | LoadingFault::UnreadableSnapshot { .. } => None,
+    }
+}
+
+/// Source: `ActivationRecordsGenerator.java` and the control managers in `4.4:metadata/…/controller`.
+pub(crate) fn of_controller(fault: &FatalFault, rules: &Rules) -> Exception {
+    match fault {
+        FatalFault::Activation(ActivationRefusal::Bootstrap(refusal))
+        | FatalFault::Checkpoint {
+            reason: CheckpointError::Bootstrap(refusal),
+            ..
+        } => of_bootstrap(refusal),
+        FatalFault::Activation(_) => RUNTIME,
+        FatalFault::OwnRecord { reason, .. }
+        | FatalFault::CommittedRecord { reason, .. }
+        | FatalFault::SnapshotRecord { reason, .. } => of_replay(reason, rules),
+        _ => None,
+    }
+}
+
+/// The controller has its own checks, so the same record can raise another exception than in the loader.
+fn of_replay(error: &ReplayError, rules: &Rules) -> Exception {
+    let is_unknown = |level| {
+        rules
+            .features
+            .metadata_version(MetadataVersion(level))
+            .is_none()
+    };
+    match error {
+        // The loader fails at the same record. Its exception is in every recording of this exit, and the controller's
+        // only if the process did not halt before.
+        ReplayError::UnsupportedFeatureLevel { name, level, .. }
+            if name == METADATA_VERSION && is_unknown(*level) =>
+        {
+            ILLEGAL_ARGUMENT
+        }
+        ReplayError::Apply(ApplyError::UnknownMetadataVersion { .. }) => ILLEGAL_ARGUMENT,
+        ReplayError::DirectoryTaken { .. } | ReplayError::DirectoryTwice { .. } => ILLEGAL_STATE,
+        ReplayError::UnsupportedFeatureLevel { .. }
+        | ReplayError::NotRegistered { .. }
+        | ReplayError::DuplicateTopic { .. }
+        | ReplayError::ProducerIdsGoBack { .. }
+        | ReplayError::Offsets(
+            OffsetError::TransactionInSnapshot(_)
+            | OffsetError::NestedTransaction { .. }
+            | OffsetError::NoOpenTransaction { .. },
+        )
+        | ReplayError::Apply(
+            ApplyError::UnknownBroker { .. }
+            | ApplyError::OtherBrokerEpoch { .. }
+            | ApplyError::UnknownPartition { .. },
+        ) => RUNTIME,
+        _ => None,
+    }
+}
+
+/// Source: `3.9:core/…/log/LogManager.scala`, `4.4:storage/…/LocalLog.java`.
+pub(crate) fn of_broker(fault: &BrokerFault) -> Exception {
+    match fault {
+        // The startup waits for a future, which the timeout cancels (`4.4:server/…/BrokerLifecycleManager.java`).
+        BrokerFault::NotRegistered { .. } => Some("CancellationException"),
+        BrokerFault::UnknownFolder { .. } => KAFKA,
+        BrokerFault::DuplicatePartition { .. } => ILLEGAL_STATE,
+        BrokerFault::TopicConfig { .. } => Some("ConfigException"),
+        BrokerFault::TopicId { .. } | BrokerFault::Disk(_) => None,
+    }
+}
