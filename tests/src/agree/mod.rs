@@ -6,13 +6,14 @@
 //! again.
 //!
 //! Reading order: `cell` (reads a cell), `kraftsim` (runs kraftsim), `rehearsed` and `formatted` (the two kinds of
-//! cells), `batches` and `same` (comparisons), `placeholder` (placeholders for ids and ports), `table` (a page with
-//! the verdicts), `causes` and `causes_page` (why real Kafka had no leader).
+//! cells), `batches`, `exceptions` and `same` (comparisons), `placeholder` (placeholders for ids and ports), `table`
+//! (a page with the verdicts), `causes` and `causes_page` (why real Kafka had no leader).
 
 mod batches;
 mod causes;
 mod causes_page;
 mod cell;
+mod exceptions;
 mod formatted;
 mod kraftsim;
 mod placeholder;
@@ -23,6 +24,7 @@ mod table;
 pub use causes::{Diagnosis, Explained, Found, Way, explain, of_phase};
 pub use causes_page::causes_page;
 pub use cell::{Cell, UnpackedCell, cells_in, files_below, node_folders, point_at};
+pub use exceptions::Exits;
 pub use kraftsim::{Kraftsim, Place};
 pub use placeholder::Known;
 pub use rehearsed::{bootstrap_records, source_kind};
@@ -52,6 +54,12 @@ impl Verdict {
 
 /// Judges one cell.
 pub fn judge(kraftsim: &Kraftsim, cell: &Cell) -> Verdict {
+    judge_and_count(kraftsim, cell).0
+}
+
+/// Judges one cell, and counts the exits that it compared.
+pub fn judge_and_count(kraftsim: &Kraftsim, cell: &Cell) -> (Verdict, Exits) {
+    let mut exits = Exits::default();
     let judged = cell
         .unpack()
         .map_err(|error| Verdict::Differ(error.to_string()))
@@ -59,13 +67,10 @@ pub fn judge(kraftsim: &Kraftsim, cell: &Cell) -> Verdict {
             if cell.outcome.phases.is_empty() {
                 formatted::judge(kraftsim, &cell)
             } else {
-                rehearsed::judge(kraftsim, &cell, 0)
+                rehearsed::judge(kraftsim, &cell, 0, &mut exits)
             }
         });
-    match judged {
-        Ok(()) => Verdict::Agree,
-        Err(verdict) => verdict,
-    }
+    (judged.err().unwrap_or(Verdict::Agree), exits)
 }
 
 /// Judges the last phase of a cell whose earlier phases ran a release that is not modelled.
@@ -73,7 +78,7 @@ pub fn judge_last_phase(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Verdict {
     let Some(earlier) = cell.outcome.phases.len().checked_sub(1) else {
         return Verdict::Skip("no server was started".to_owned());
     };
-    let judged = rehearsed::judge(kraftsim, cell, earlier);
+    let judged = rehearsed::judge(kraftsim, cell, earlier, &mut Exits::default());
     judged.err().unwrap_or(Verdict::Agree)
 }
 

@@ -13,6 +13,7 @@ use simulator::run::moment;
 
 use super::batches::{Strictness, comparable};
 use super::cell::{UnpackedCell, files_below, node_folders, point_at};
+use super::exceptions::Exits;
 use super::kraftsim::Kraftsim;
 use super::placeholder::Known;
 use super::same::ByCell;
@@ -22,7 +23,12 @@ use crate::recorded::golden::{Phase, Segment, Server, SpecPhase};
 use crate::recorded::same::first_unlike;
 
 /// Rehearses every phase after the first `skipped`, and compares the log after the last one.
-pub(super) fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell, skipped: usize) -> Judged<()> {
+pub(super) fn judge(
+    kraftsim: &Kraftsim,
+    cell: &UnpackedCell,
+    skipped: usize,
+    exits: &mut Exits,
+) -> Judged<()> {
     let phases = &cell.outcome.phases;
     for (at, (expected, spec)) in phases
         .iter()
@@ -42,6 +48,9 @@ pub(super) fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell, skipped: usize) ->
             got: &got,
         };
         comparison.compare()?;
+        exits
+            .compare_phase(&base, expected, spec)
+            .or_else(|what| differ(format!("phase {number} {what}")))?;
         if number == phases.len() {
             comparison.compare_logs(&cell.outcome.log, &known)?;
         }

@@ -11,6 +11,7 @@ use super::log::{Entry, Log};
 use super::player::Player;
 use super::processes;
 use super::recording::{Recording, is_given, updates_features};
+use crate::agree::Exits;
 use crate::recorded::Record;
 use crate::recorded::lived::Deed;
 
@@ -37,6 +38,7 @@ pub struct LivedVerdict {
     /// Number of recorded checkpoints that were also made here, with the same offset and content; and number of those
     /// at another offset.
     pub checkpoints: (usize, usize),
+    pub exits: Exits,
     /// The second replay, with simulated brokers. Its difference is also in `whole`.
     pub brokers: Option<BrokerVerdict>,
     /// The scenario with its output.
@@ -142,6 +144,7 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     LivedVerdict {
         title: recording.spec.title.clone(),
         actions: verdicts,
+        exits: player.exceptions.compare(other, &mut whole),
         whole,
         given,
         made: (player.ours.entries.len() + registrations).saturating_sub(given),
@@ -159,6 +162,7 @@ fn failed(why: String) -> LivedVerdict {
         given: 0,
         made: 0,
         checkpoints: (0, 0),
+        exits: Exits::default(),
         brokers: None,
         scenario: String::new(),
     }

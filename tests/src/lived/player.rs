@@ -11,6 +11,7 @@ use super::checkpoints::Checkpoints;
 use super::header::ids;
 use super::log::{Log, batches_on, shared, simulated_batch};
 use super::names::Names;
+use super::processes::Exceptions;
 use super::recording::Recording;
 use crate::recorded::Batch;
 
@@ -33,6 +34,8 @@ pub(super) struct Player<'r, 'l, 's> {
     held: BTreeSet<NodeId>,
     /// The nodes that the last `stop` stopped.
     pub(super) last_stopped: Vec<NodeId>,
+    /// The exceptions of the simulated processes that ended by themselves.
+    pub(super) exceptions: Exceptions,
     /// The differences in the current action.
     pub(super) differences: Vec<String>,
 }
@@ -61,6 +64,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             checkpoints: Checkpoints::default(),
             held: BTreeSet::new(),
             last_stopped: Vec::new(),
+            exceptions: Exceptions::default(),
             differences: Vec::new(),
         }
     }
@@ -70,6 +74,8 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         let printed = self.session.execute(command)?;
         self.checkpoints
             .look(self.session.world(), &self.recording.controllers());
+        self.exceptions
+            .look(self.session.world(), self.session.journal());
         Ok(printed)
     }
 

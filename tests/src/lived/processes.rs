@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use records::NodeId;
+use simulator::World;
 use simulator::observer::{JournalEntry, JournalEvent};
 
 use super::recording::Recording;
-use crate::agree::{bootstrap_records, source_kind};
+use crate::agree::{Exits, bootstrap_records, source_kind};
 
 /// The results of one process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,6 +72,39 @@ pub(super) fn simulated(journal: &[JournalEntry]) -> Processes {
         }
     }
     processes
+}
+
+/// The exceptions of the simulated processes that ended by themselves, by node and number of the process.
+#[derive(Debug, Default)]
+pub(super) struct Exceptions(BTreeMap<(NodeId, usize), Option<&'static str>>);
+
+impl Exceptions {
+    /// A machine only knows the exception of its last process, so this is called after each command.
+    pub(super) fn look(&mut self, world: &World, journal: &[JournalEntry]) {
+        for machine in world.machines() {
+            if machine.down().is_some_and(simulator::Down::by_itself) {
+                let number = simulated(journal).get(&machine.id()).map_or(0, Vec::len);
+                self.0
+                    .insert((machine.id(), number), machine.exit_exception());
+            }
+        }
+    }
+
+    /// Compares them with those of the recorded processes that also ended by themselves.
+    pub(super) fn compare(&self, recording: &Recording, differences: &mut Vec<String>) -> Exits {
+        let mut exits = Exits::default();
+        for (&(id, number), &ours) in &self.0 {
+            let servers = recording.outcome.servers.iter();
+            let mut own = (1..).zip(servers.filter(|server| server.node == id.0));
+            if let Some((_, server)) = own.find(|(at, _)| *at == number)
+                && server.ended_by == "itself"
+                && let Err(what) = exits.compare(ours, &server.fatal)
+            {
+                differences.push(format!("process {number} of node {id}: {what}"));
+            }
+        }
+        exits
+    }
 }
 
 /// Reads a text such as `…, 6 bootstrap records from the zero checkpoint, …`.

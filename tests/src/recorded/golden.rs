@@ -132,6 +132,9 @@ pub struct Server {
     /// Whether the server ended by itself.
     pub exited: bool,
     pub fatal: Option<Fatal>,
+    /// The errors in its log.
+    #[serde(default)]
+    pub errors: Vec<Fatal>,
     /// The source of its bootstrap records, as its log describes it.
     pub bootstrap_source: Option<String>,
     /// The lines of its log about activations.
@@ -146,6 +149,15 @@ pub struct Fatal {
     /// The exceptions that caused it, outermost first.
     #[serde(default)]
     pub exceptions: Vec<String>,
+}
+
+impl Fatal {
+    /// Whether the process ends because of this error.
+    pub fn ends_process(&self) -> bool {
+        ["Encountered fatal fault", "Exiting Kafka"]
+            .iter()
+            .any(|start| self.message.starts_with(start))
+    }
 }
 
 /// A segment of a log.

@@ -5,8 +5,8 @@ use std::io::{self, Write as _};
 use std::path::PathBuf;
 
 use crate::agree::{
-    Cell, Differences, Explained, Kraftsim, Place, Verdict, causes_page, cells_in, explain, judge,
-    page,
+    Cell, Differences, Exits, Explained, Kraftsim, Place, Verdict, causes_page, cells_in, explain,
+    judge_and_count, page,
 };
 use crate::lived::{self, KnownDifferences, LivedVerdict, Recording};
 use crate::recorded::ReadError;
@@ -76,12 +76,15 @@ pub(super) fn run(request: &Request) -> Outcome {
     if request.causes {
         return causes(request, &kraftsim, &cells);
     }
-    let verdicts: Vec<(String, Verdict)> = cells
+    let (verdicts, exits): (Vec<(String, Verdict)>, Vec<Exits>) = cells
         .par_iter()
-        .map(|cell| (cell.id(), judge(&kraftsim, cell)))
-        .collect();
+        .map(|cell| {
+            let (verdict, exits) = judge_and_count(&kraftsim, cell);
+            ((cell.id(), verdict), exits)
+        })
+        .unzip();
     // If the reader has closed the pipe, it needs no more output.
-    let _ = report(request, &verdicts);
+    let _ = report(request, &verdicts, exits.into_iter().sum());
     let all_agree = !verdicts
         .iter()
         .any(|(_, verdict)| matches!(verdict, Verdict::Differ(_)));
@@ -169,6 +172,8 @@ fn report_lived(request: &Request, verdicts: &[(String, LivedVerdict)]) -> io::R
             writeln!(out, "  {what}")?;
         }
     }
+    let exits: Exits = verdicts.iter().map(|(_, one)| one.exits).sum();
+    writeln!(out, "{exits}")?;
     let agree = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
     let actions: usize = verdicts.iter().map(|(_, one)| one.actions.len()).sum();
     let agreeing: usize = verdicts.iter().map(|(_, one)| one.agreeing()).sum();
@@ -180,7 +185,7 @@ fn report_lived(request: &Request, verdicts: &[(String, LivedVerdict)]) -> io::R
     )
 }
 
-fn report(request: &Request, verdicts: &[(String, Verdict)]) -> io::Result<()> {
+fn report(request: &Request, verdicts: &[(String, Verdict)], exits: Exits) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if request.table {
         return out.write_all(page(verdicts, &Differences::known()).as_bytes());
@@ -193,6 +198,7 @@ fn report(request: &Request, verdicts: &[(String, Verdict)]) -> io::Result<()> {
             Verdict::Skip(why) => writeln!(out, "skip    {id}: {why}")?,
         }
     }
+    writeln!(out, "{exits}")?;
     let count = |name| {
         verdicts
             .iter()

@@ -1,0 +1,145 @@
+//! Compares the Java exceptions that the model names with those that real servers logged when they ended.
+
+use std::fmt;
+use std::path::Path;
+
+use kraftsim::given::NodesArgs;
+use kraftsim::{Console, Style};
+use releases::Release;
+use simulator::rehearse::{Plan, PlannedNode, rehearse};
+
+use super::cell::{node_folders, point_at};
+use super::rehearsed::newest_record;
+use crate::recorded::golden::{Fatal, Phase, SpecPhase};
+
+/// Counts the processes that ended by themselves on both sides.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Exits {
+    /// The model names an exception.
+    pub compared: usize,
+    /// The model names none.
+    pub unnamed: usize,
+}
+
+impl Exits {
+    /// Counts an exit. It is an error if the model's exception is the root cause of none of the recorded errors.
+    pub(crate) fn compare<'a>(
+        &mut self,
+        ours: Option<&str>,
+        theirs: impl IntoIterator<Item = &'a Fatal>,
+    ) -> Result<(), String> {
+        let Some(ours) = ours else {
+            self.unnamed += 1;
+            return Ok(());
+        };
+        self.compared += 1;
+        let theirs: Vec<&str> = theirs.into_iter().filter_map(root_cause).collect();
+        if theirs.contains(&ours) {
+            return Ok(());
+        }
+        Err(format!("exceptions {theirs:?}, got {ours}"))
+    }
+
+    /// Compares the exits of a phase. The JSON of `rehearse` has no exceptions, so this uses the library.
+    pub(super) fn compare_phase(
+        &mut self,
+        base: &Path,
+        expected: &Phase,
+        spec: &SpecPhase,
+    ) -> Result<(), String> {
+        if !expected.nodes.values().any(|node| node.exited) {
+            return Ok(());
+        }
+        let rehearsal = rehearse(&plan(base, expected, spec)?);
+        for (id, found) in &rehearsal.phases[0].nodes {
+            let node = &expected.nodes[&id.to_string()];
+            if node.exited && found.refusal.is_some() {
+                // The first error can be a detail of a later one, or that of any of several threads that fail.
+                let errors = node.errors.iter().filter(|error| error.ends_process());
+                self.compare(found.exception, node.fatal.iter().chain(errors))
+                    .map_err(|what| format!("node {id}: {what}"))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl std::iter::Sum for Exits {
+    fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
+        all.fold(Exits::default(), |sum, one| Exits {
+            compared: sum.compared + one.compared,
+            unnamed: sum.unnamed + one.unnamed,
+        })
+    }
+}
+
+impl fmt::Display for Exits {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Exits { compared, unnamed } = self;
+        write!(
+            f,
+            "exceptions of {compared} exits compared, {unnamed} exits name none"
+        )
+    }
+}
+
+/// The simple class name of the innermost exception.
+fn root_cause(error: &Fatal) -> Option<&str> {
+    let class = error.exceptions.last()?.split(':').next()?;
+    class.rsplit('.').next()
+}
+
+fn plan(base: &Path, expected: &Phase, spec: &SpecPhase) -> Result<Plan, String> {
+    let (mut config, mut releases) = (Vec::new(), Vec::new());
+    for (id, folder) in node_folders(base) {
+        let Some(node) = expected.nodes.get(&id) else {
+            continue;
+        };
+        let name = node.version.as_deref().or(spec.version.of(&id));
+        let release = name.and_then(|name| name.parse::<Release>().ok());
+        releases.push(release.ok_or_else(|| format!("node {id}: unknown release {name:?}"))?);
+        config.push(point_at(&folder, base).map_err(|error| error.to_string())?);
+    }
+    let args = NodesArgs {
+        config,
+        image: None,
+        data: Vec::new(),
+        unformatted: Vec::new(),
+        new_cluster: false,
+        cluster_id: None,
+        now: newest_record(base).map(|now| now.parse()).transpose()?,
+    };
+    let rules: Vec<_> = releases.iter().map(|release| release.rules()).collect();
+    let (mut out, mut err) = (Vec::new(), Vec::new());
+    let subjects = args.read(&rules, &mut Console::new(&mut out, &mut err, Style::Plain));
+    let subjects = subjects.map_err(|error| format!("{error:?}"))?;
+    let nodes = subjects.into_iter().zip(releases);
+    let nodes = nodes.map(|(subject, release)| PlannedNode {
+        config: subject.loaded.config,
+        disk: subject.loaded.disk,
+        release,
+    });
+    let mut plan = Plan::new(nodes.collect());
+    plan.clock_ms = args.clock_ms();
+    Ok(plan)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_root_cause_agrees() {
+        let fatal = Fatal {
+            message: String::new(),
+            exceptions: vec![
+                "java.io.UncheckedIOException: a.b".to_owned(),
+                "java.io.EOFException: c.d".to_owned(),
+            ],
+        };
+        let agrees = |name| Exits::default().compare(Some(name), [&fatal]).is_ok();
+        assert!(agrees("EOFException"));
+        assert!(!agrees("UncheckedIOException"));
+        assert!(!agrees("IOException"));
+    }
+}
