@@ -15,7 +15,7 @@ use raft_log::{Corrupt, FileKind, Flaw};
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Rules;
 
-use crate::{BrokerFault, DirectoryRefusal, StartRefusal};
+use crate::{BrokerFault, DirectoryRefusal};
 
 type Exception = Option<&'static str>;
 
@@ -25,21 +25,20 @@ const KAFKA: Exception = Some("KafkaException");
 const NUMBER_FORMAT: Exception = Some("NumberFormatException");
 const RUNTIME: Exception = Some("RuntimeException");
 
-impl StartRefusal {
-    /// The simple class name of the Java exception that Kafka logs as the root cause, if it is known.
-    pub fn exception(&self) -> Option<&'static str> {
-        match self {
-            // Source: `4.4:core/…/server/KafkaRaftServer.scala`, `4.4:server-common/…/MetaPropertiesEnsemble.java`.
-            StartRefusal::Directories(DirectoryRefusal::MetadataLogElsewhere { .. }) => KAFKA,
-            StartRefusal::Directories(_) => RUNTIME,
-            StartRefusal::Bootstrap(refusal) => of_bootstrap(refusal),
-            // The stored vote makes a candidate without a transition, so its constructor is the first to check the
-            // voters (`4.4:raft/…/CandidateState.java`).
-            StartRefusal::Raft(RaftFault::Assertion(Assertion::IsVoter, _)) => ILLEGAL_ARGUMENT,
-            StartRefusal::Raft(fault) => of_raft(fault),
-            StartRefusal::Disk(error) => of_disk(error),
-            StartRefusal::Config(_) | StartRefusal::LegacyFile { .. } => None,
-        }
+/// Source: `4.4:core/…/server/KafkaRaftServer.scala`, `4.4:server-common/…/MetaPropertiesEnsemble.java`.
+pub(crate) fn of_directories(refusal: &DirectoryRefusal) -> Exception {
+    match refusal {
+        DirectoryRefusal::MetadataLogElsewhere { .. } => KAFKA,
+        _ => RUNTIME,
+    }
+}
+
+pub(crate) fn of_raft_at_start(fault: &RaftFault) -> Exception {
+    match fault {
+        // The stored vote makes a candidate without a transition, so its constructor is the first to check the voters
+        // (`4.4:raft/…/CandidateState.java`).
+        RaftFault::Assertion(Assertion::IsVoter, _) => ILLEGAL_ARGUMENT,
+        _ => of_raft(fault),
     }
 }
 
@@ -76,7 +75,7 @@ pub(crate) fn of_raft(fault: &RaftFault) -> Exception {
 }
 
 /// Java has subclasses for errors about a path, which depend on the reason and on the API. Errors of an open file have none.
-fn of_disk(error: &DiskError) -> Exception {
+pub(crate) fn of_disk(error: &DiskError) -> Exception {
     match error {
         DiskError::NotFound { path, .. } => {
             let kind = FileKind::of_name(path::file_name(path));
@@ -111,7 +110,7 @@ fn of_checkpoint_name(name: &str) -> Exception {
 }
 
 /// Source: `3.9:metadata/…/bootstrap/BootstrapMetadata.java`, `4.4:server-common/…/MetadataVersion.java`.
-fn of_bootstrap(refusal: &BootstrapRefusal) -> Exception {
+pub(crate) fn of_bootstrap(refusal: &BootstrapRefusal) -> Exception {
     match refusal {
         BootstrapRefusal::NoMetadataVersion { .. } | BootstrapRefusal::BelowMinimum { .. } => {
             RUNTIME

@@ -20,6 +20,7 @@ use releases::bootstrap::LegacyControlRecords;
 
 use crate::config::endpoint_of;
 use crate::directories::{self, DirectoryRefusal};
+use crate::exception;
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
@@ -396,6 +397,19 @@ fn new_incarnation(mut rng: Rng) -> Uuid {
     loop {
         if let Some(id) = Uuid::generate_from(rng.bytes16()) {
             return id;
+        }
+    }
+}
+
+impl StartRefusal {
+    /// The simple class name of the Java exception that Kafka logs as the root cause, if it is known.
+    pub fn exception(&self) -> Option<&'static str> {
+        match self {
+            StartRefusal::Directories(refusal) => exception::of_directories(refusal),
+            StartRefusal::Bootstrap(refusal) => exception::of_bootstrap(refusal),
+            StartRefusal::Raft(fault) => exception::of_raft_at_start(fault),
+            StartRefusal::Disk(error) => exception::of_disk(error),
+            StartRefusal::Config(_) | StartRefusal::LegacyFile { .. } => None,
         }
     }
 }
