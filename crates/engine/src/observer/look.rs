@@ -37,6 +37,13 @@ impl Look<'_> {
         self.notes.note_data(self.now, Some(self.id), what, data);
     }
 
+    fn note_exit(&mut self, what: JournalEvent) {
+        self.note_data(what, EventData::Exit(self.machine.exit_reason()));
+        if let Some(entry) = self.notes.journal.last_mut() {
+            entry.exception = self.machine.exit_exception();
+        }
+    }
+
     pub(super) fn check(&mut self, what: Observed<'_>) {
         self.notes.check(self.now, self.id, what);
     }
@@ -55,8 +62,7 @@ impl Look<'_> {
                     EventData::Start(release),
                 );
             } else if let Some(down) = self.machine.down() {
-                let data = EventData::Exit(self.machine.exit_reason());
-                self.note_data(JournalEvent::Refused(down.to_string()), data);
+                self.note_exit(JournalEvent::Refused(down.to_string()));
                 self.log(seen);
                 self.exit();
             }
@@ -72,8 +78,7 @@ impl Look<'_> {
             && !up
             && let Some(down) = self.machine.down()
         {
-            let data = EventData::Exit(self.machine.exit_reason());
-            self.note_data(JournalEvent::Ended(down.to_string()), data);
+            self.note_exit(JournalEvent::Ended(down.to_string()));
             seen.claimed = None;
             self.exit();
         }

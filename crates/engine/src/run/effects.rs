@@ -8,7 +8,9 @@ use releases::definitions::Definitions;
 use releases::{Release, of_listener};
 use scenario::action::{Declaration, NodeSelector, Nodes};
 use scenario::{Problem, Span};
-use world::{Direction, DiskFault, DiskState, LinkState, Machine, Network, Resolved};
+use world::{
+    Direction, DiskFault, DiskState, FaultEffect, LinkState, Machine, Network, Resolved, SimDisk,
+};
 
 use super::Run;
 use crate::observer::ResponseCode;
@@ -179,9 +181,16 @@ impl Effects {
     }
 }
 
+fn is_flip(fault: &DiskFault) -> bool {
+    matches!(fault.effect, FaultEffect::FlipBit(_))
+}
+
 impl Pending {
     fn in_vain(&self) -> Problem {
         let why = match &self.awaited {
+            Awaited::Fault(id, fault) if is_flip(fault) => format!(
+                "node {id} never read the content of such a file; it reads its log at a start"
+            ),
             Awaited::Fault(id, _) => format!("node {id} never did this operation"),
             Awaited::DiskState(id, _) => {
                 format!("node {id} did no disk operation that this state changes")
@@ -252,8 +261,20 @@ impl Run {
     /// Before the faults of a node's disk are removed.
     pub(super) fn settle_faults(&mut self, id: NodeId) {
         let mut armed = self.still_armed(id).into_iter();
+        if armed.len() == 0 {
+            return;
+        }
+        let mut wasted = self
+            .world
+            .disk_mut(id)
+            .map_or(0, SimDisk::take_wasted_flips);
         self.effects.settle(|awaited| match awaited {
-            Awaited::Fault(node, _) if *node == id => armed.next().map(|is_armed| !is_armed),
+            Awaited::Fault(node, fault) if *node == id => {
+                let has_fired = !armed.next()?;
+                let is_wasted = has_fired && is_flip(fault) && wasted > 0;
+                wasted -= u64::from(is_wasted);
+                Some(has_fired && !is_wasted)
+            }
             _ => None,
         });
     }

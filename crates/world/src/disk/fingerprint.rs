@@ -29,6 +29,7 @@ impl SimDisk {
             changes: _,
             happened: _,
             hindered: _,
+            wasted_flips: _,
             operations,
             kept: _,
         } = self;

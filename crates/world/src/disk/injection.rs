@@ -79,6 +79,8 @@ impl SimDisk {
         let Some(bit) = self.flips.take() else {
             return bytes;
         };
+        // A running node has its log in memory, and reads one byte only to see whether that fails.
+        self.wasted_flips += u64::from(bytes.len() <= 1);
         let mut bytes = bytes.to_vec();
         let bits = bytes.len() as u64 * 8;
         if let Some(bit) = bit.checked_rem(bits) {

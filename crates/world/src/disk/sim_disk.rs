@@ -40,6 +40,8 @@ pub struct SimDisk {
     pub(super) errors: u64,
     /// The number of operations that `disk_state` has delayed or refused.
     pub(super) hindered: u64,
+    /// The number of flipped bits that no reader has seen.
+    pub(super) wasted_flips: u64,
     pub(super) operations: u64,
     pub(super) changes: Changes,
     /// The files that were truncated since the last sync of any file.
@@ -88,6 +90,11 @@ impl SimDisk {
     /// The faults that have not happened yet, in the order of [`Self::arm`].
     pub fn armed(&self) -> &[DiskFault] {
         &self.faults
+    }
+
+    /// How many flips since the last call have hit an empty file, or a probe whether a file is readable.
+    pub fn take_wasted_flips(&mut self) -> u64 {
+        std::mem::take(&mut self.wasted_flips)
     }
 
     /// How many operations the state of the disk has delayed or refused.

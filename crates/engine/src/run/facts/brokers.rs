@@ -5,7 +5,7 @@ use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
-use super::{Found, Truth, number};
+use super::{Found, Truth, has_loaded, number};
 use crate::run::{PartitionStates, Run};
 
 impl Run {
@@ -66,8 +66,7 @@ impl Run {
         found: &mut Found<'_>,
     ) -> Truth {
         let loaded = self.active_node().ok_or(NO_ACTIVE).and_then(|node| {
-            let has_loaded = node.loader().is_some_and(|loader| !loader.is_catching_up());
-            has_loaded.then_some(node).ok_or(Truth::Unknown(
+            has_loaded(node).then_some(node).ok_or(Truth::Unknown(
                 "the active controller has not loaded the metadata yet",
             ))
         });

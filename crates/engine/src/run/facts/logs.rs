@@ -61,7 +61,11 @@ impl Run {
     }
 
     pub(super) fn committed(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
-        self.number_on(("high watermark", count), on, found, high_watermark)
+        let truth = self.number_on(("high watermark", count), on, found, high_watermark);
+        // A node that knows no high watermark has not reached one, whatever the quorum has committed.
+        let is_below =
+            on.is_some() && matches!(count, Count::AtLeast(1..)) && truth == NO_HIGH_WATERMARK;
+        if is_below { Truth::False } else { truth }
     }
 
     pub(super) fn records(

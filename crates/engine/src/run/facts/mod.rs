@@ -101,7 +101,9 @@ impl Run {
             Fact::Exited(nodes, words) => self.each(nodes, found, |machine, found| {
                 exited(machine, words.as_deref(), found).into()
             }),
-            Fact::Registered(nodes) => self.each(nodes, found, registered),
+            Fact::Registered(nodes) => self.each(nodes, found, |machine, found| {
+                registered(machine, self.active_node(), found)
+            }),
             Fact::Unfenced(nodes) => self.each(nodes, found, |machine, found| {
                 self.is_unfenced(machine, found)
             }),
@@ -319,6 +321,10 @@ fn number(what: &str, wanted: Count, value: Result<i64, Truth>, found: &mut Foun
     value.map_or_else(|unknown| unknown, |value| wanted.admits(value).into())
 }
 
+fn has_loaded(node: &Node) -> bool {
+    node.loader().is_some_and(|loader| !loader.is_catching_up())
+}
+
 fn runs(machine: &Machine, found: &mut Found<'_>) -> bool {
     let down = machine.down();
     found.say(|| down.map_or_else(String::new, ToString::to_string));
@@ -338,10 +344,17 @@ fn exited(machine: &Machine, words: Option<&str>, found: &mut Found<'_>) -> bool
     words.is_none_or(|words| down.to_string().contains(words))
 }
 
-fn registered(machine: &Machine, found: &mut Found<'_>) -> Truth {
+/// The active controller shows whether the registration of a dead process is gone.
+fn registered(machine: &Machine, active: Option<&Node>, found: &mut Found<'_>) -> Truth {
     let Some(node) = machine.node() else {
         found.say(|| "it is down".to_owned());
-        return IS_DOWN;
+        let cluster = active
+            .filter(|node| has_loaded(node))
+            .map(|node| node.image().cluster());
+        let is_gone = cluster.is_some_and(|known| {
+            known.controller(machine.id()).is_none() && known.broker(machine.id()).is_none()
+        });
+        return if is_gone { Truth::False } else { IS_DOWN };
     };
     let lacks_broker = node
         .broker()
