@@ -84,6 +84,19 @@ impl FileKind {
         }
     }
 
+    /// Whether a name in a partition folder has the extension of a file with an offset, but no offset. Kafka cannot load such a
+    /// folder (`offsetFromFileName` in `4.4:storage/…/log/LogFileUtils.java`).
+    pub fn is_misnamed(name: &str) -> bool {
+        let has_offset = name
+            .split_once('.')
+            .is_some_and(|(offset, _)| offset.parse::<i64>().is_ok());
+        !has_offset
+            && matches!(
+                name.rsplit_once('.'),
+                Some((_, "log" | "index" | "timeindex" | "txnindex" | "snapshot"))
+            )
+    }
+
     /// The kind of a file without a known name, recognized by its first bytes.
     pub fn of_content(content: &[u8]) -> FileKind {
         let is_batch = content.get(16) == Some(&2) && content.len() >= 61;

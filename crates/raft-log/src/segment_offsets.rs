@@ -10,8 +10,10 @@ pub struct SegmentOffsets {
     pub offsets: Range<i64>,
     /// From the end of a segment to the base offset of the next one. Compaction leaves such gaps too.
     pub gaps: Vec<Range<i64>>,
-    /// The offset that an incomplete last batch would have reached.
+    /// A later offset that an incomplete last batch, an index or a producer snapshot shows.
     pub torn_end: Option<i64>,
+    /// The files that [are misnamed](crate::FileKind::is_misnamed).
+    pub misnamed: Vec<String>,
 }
 
 impl From<Range<i64>> for SegmentOffsets {

@@ -17,12 +17,14 @@ pub(super) fn has_remote_storage(config: &ServerConfig) -> bool {
 
 /// Each loaded class with the key that names it.
 pub(super) fn loaded(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)> {
-    let lines = config.lines.iter().filter(|(key, value)| {
-        value.contains('.') && names_classes(config, key) && !is_unresolved(value)
-    });
+    let lines = config
+        .lines
+        .iter()
+        .filter(|(key, value)| names_classes(config, key) && !is_unresolved(value));
     lines.flat_map(|(key, value)| {
         // Assignors can also have short names.
-        let classes = items(value, ',').filter(|item| item.contains('.'));
+        let classes =
+            items(value, ',').filter(|item| item.contains('.') || !key.ends_with(".assignors"));
         classes.map(move |class| (key.as_str(), class))
     })
 }

@@ -12,7 +12,10 @@ use crate::ServerConfig;
 pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     let (mut causes, release) = (Vec::new(), config.release);
     for (key, class) in classes::loaded(config) {
-        if releases_with(class).is_some_and(|releases| !releases.contains(&release)) {
+        // No plug-in is without a package.
+        if !class.contains('.')
+            || releases_with(class).is_some_and(|releases| !releases.contains(&release))
+        {
             let (key, class) = (key.to_owned(), class.to_owned());
             causes.push(Cause::MissingClass {
                 key,

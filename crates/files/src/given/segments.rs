@@ -24,6 +24,10 @@ struct Seen {
     segments: BTreeMap<i64, Option<End>>,
     /// An index or a producer snapshot shows that the folder was copied whole.
     has_side_files: bool,
+    /// The offset of the last producer snapshot, and the base offset of the last index.
+    side_end: i64,
+    last_index: Option<i64>,
+    misnamed: Vec<String>,
 }
 
 impl SeenSegments {
@@ -44,13 +48,14 @@ impl SeenSegments {
             FileKind::of_name(found.name()),
             FileKind::Index | FileKind::Producers
         );
-        if let Some(base) = found
-            .name()
-            .strip_suffix(".log")
-            .and_then(|base| base.parse::<i64>().ok())
-            .filter(|base| *base >= 0)
-        {
-            seen.segments.insert(base, None);
+        seen.misnamed
+            .extend(FileKind::is_misnamed(found.name()).then(|| found.name().to_owned()));
+        let parts = found.name().split_once('.');
+        match parts.map(|(offset, extension)| (offset.parse::<i64>(), extension)) {
+            Some((Ok(base @ 0..), "log")) => drop(seen.segments.insert(base, None)),
+            Some((Ok(offset), "snapshot")) => seen.side_end = seen.side_end.max(offset),
+            Some((Ok(base), "index")) => seen.last_index = seen.last_index.max(Some(base)),
+            _ => {}
         }
     }
 
@@ -95,17 +100,26 @@ impl SeenSegments {
 impl Seen {
     /// `None` if the last segment cannot be read.
     fn offsets(&self) -> Option<SegmentOffsets> {
-        let (Some(first), Some(last)) =
-            (self.segments.keys().next(), self.segments.values().last())
-        else {
-            return Some(SegmentOffsets::default());
-        };
-        let last = (*last)?;
-        let mut offsets = SegmentOffsets::from(*first..last.offset);
+        let first = self.segments.keys().next().copied().unwrap_or(0);
+        let last = self.segments.values().last().copied().unwrap_or(Some(End {
+            offset: 0,
+            torn: None,
+        }))?;
+        let mut offsets = SegmentOffsets::from(first..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
         let gaps = pairs.filter_map(|(end, next)| Some((*end)?.offset..*next));
         offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
-        offsets.torn_end = last.torn;
+        // The segment of an index that is left alone may have had records.
+        let orphan = self
+            .last_index
+            .filter(|base| !self.segments.contains_key(base))
+            .map(|base| base.saturating_add(1));
+        offsets.torn_end = last
+            .torn
+            .max(orphan)
+            .max(Some(self.side_end))
+            .filter(|end| *end > last.offset);
+        offsets.misnamed.clone_from(&self.misnamed);
         Some(offsets)
     }
 }

@@ -14,8 +14,11 @@ use super::finding::Finding;
 pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
     let each = all.iter().filter_map(|from| {
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
-        let fact = others
-            .find_map(|to| rejected(from, to).or_else(|| cannot_replicate(from, to, isolated)))?;
+        let fact = others.find_map(|to| {
+            rejected(from, to)
+                .or_else(|| cannot_replicate(from, to, isolated))
+                .or_else(|| shares_port(from, to, isolated))
+        })?;
         Some(Finding::of(Cause::Configuration, from.node_id, &fact))
     });
     each.collect()
@@ -60,6 +63,54 @@ fn address(listener: &Listener) -> Option<String> {
     Some(format!("{}:{}", host.to_lowercase(), listener.port))
 }
 
+fn is_bound_to_loopback(server: &ServerConfig, name: &str) -> bool {
+    server
+        .listeners
+        .iter()
+        .any(|one| one.name == name && one.host.as_deref().is_some_and(is_loopback))
+}
+
+/// Nodes that find their quorum at loopback addresses are on one machine, and so are nodes that bind the same IP address.
+fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
+    let is_local = |server: &ServerConfig| {
+        let mut quorum = server
+            .quorum_voters
+            .iter()
+            .map(|(_, at)| at)
+            .chain(&server.quorum_bootstrap_servers)
+            .peekable();
+        !isolated.contains(&server.node_id)
+            && quorum.peek().is_some()
+            && quorum.all(|at| is_loopback(&at.host))
+    };
+    let ip = |one: &Listener| {
+        one.host
+            .as_deref()?
+            .replace("localhost", "127.0.0.1")
+            .parse::<IpAddr>()
+            .ok()
+    };
+    let collide = |own: &Listener, other: &Listener| {
+        let same = ip(own).filter(|own| Some(*own) == ip(other) && !own.is_unspecified());
+        let overlap = same.is_some() || own.binds_everywhere() || other.binds_everywhere();
+        own.port == other.port
+            && own.port != 0
+            && (is_local(from) && is_local(to) && overlap
+                || same.is_some_and(|ip| !ip.is_loopback()))
+    };
+    // The preflight check reports two controllers at one address.
+    let is_of_broker = |server: &ServerConfig, one: &Listener| {
+        !server.controller_listener_names.contains(&one.name)
+    };
+    let mut own = from.listeners.iter().filter(|one| is_of_broker(from, one));
+    let port = own
+        .find(|own| to.listeners.iter().any(|other| collide(own, other)))?
+        .port;
+    Some(format!(
+        "listens on port {port}, as another node on its machine does, so one of them exits: correct listeners"
+    ))
+}
+
 /// A follower connects to the leader's endpoint with the name of its own inter-broker listener
 /// (`4.4:core/…/server/ReplicaManager.scala`, `applyLocalFollowersDelta`).
 fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
@@ -78,13 +129,18 @@ fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId])
             "cannot replicate from broker {id}, because its listener {name} uses {used}, and that of broker {id} {expected}: correct listener.security.protocol.map"
         ));
     }
+    if isolated.contains(&id) && is_bound_to_loopback(to, &name) {
+        return Some(format!(
+            "cannot replicate from broker {id}, whose listener {name} is bound to the loopback interface of its container: leave the host empty in listeners"
+        ));
+    }
     let at = address(theirs)?;
     let is_own = address(own).as_ref() == Some(&at)
         || isolated.contains(&from.node_id) && theirs.host.as_deref().is_some_and(is_loopback);
     is_own.then(|| format!("cannot replicate, because another broker advertises its listener {name} at an address that leads back to this node: give each broker its own address in advertised.listeners"))
 }
 
-/// The brokers that advertise to the others a port on which they do not listen.
+/// The brokers that advertise to the others an address at which they do not listen.
 pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
     let brokers = all
         .iter()
@@ -96,7 +152,10 @@ pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
             .listeners
             .iter()
             .find(|one| one.name == advertised.name)?;
-        (bound.port != advertised.port).then_some((server.node_id, address(advertised)?))
+        (bound.port != advertised.port
+            || is_bound_to_loopback(server, &bound.name)
+                && !is_loopback(advertised.host.as_deref()?))
+        .then_some((server.node_id, address(advertised)?))
     });
     let addresses: Vec<_> = each.collect();
     (brokers.count() > 1 && !addresses.is_empty())

@@ -15,7 +15,7 @@ use super::directories::resync;
 use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
-    damaged_checkpoints, renamed_folders, replicas_behind, with_holes, without_topic_id,
+    damaged_files, renamed_folders, replicas_behind, with_holes, without_topic_id,
 };
 use super::quorum::{Quorum, stored_in};
 use super::remedies::meta_properties;
@@ -69,7 +69,7 @@ impl CrossCheck {
         );
         faults.extend(missing_roles(&quorum, inventory));
         faults.extend(replicas_behind(plan, inventory));
-        faults.extend(damaged_checkpoints(&quorum, inventory));
+        faults.extend(damaged_files(plan, inventory));
         let mut warnings = renamed_folders(inventory);
         warnings.extend(with_holes(inventory));
         warnings.extend(without_topic_id(inventory));

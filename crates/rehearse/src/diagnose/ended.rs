@@ -9,8 +9,8 @@ use records::feature::METADATA_VERSION;
 
 use super::cause::Cause;
 use super::directories::{
-    other_node_id, reformat, restore_node_ids, resync, start_last, unformatted, without_dirs,
-    without_foreign_folders,
+    LOG_DIRS, other_node_id, reformat, restore_node_ids, resync, set, start_last, unformatted,
+    without_dirs, without_foreign_folders,
 };
 use super::facts::{NodeFacts, Place};
 use super::finding::{Finding, RecoveryProcedure};
@@ -29,6 +29,9 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     let verb = if down.hangs() { "hangs" } else { "ends" };
     let because =
         |cause: Cause, why: &str| Finding::of(cause, id, &format!("{verb} on {release}: {why}"));
+    if let Some((cause, why, way)) = listed_twice(machine).or_else(|| misnamed_files(machine)) {
+        return Some(because(cause, &why).ways([way]));
+    }
     // No change of the metadata log helps here.
     if let Some(
         ExitReason::BrokerRegistration | ExitReason::PartitionFolders | ExitReason::TopicConfig,
@@ -99,6 +102,57 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
         Reason::Other => because(Cause::OwnWords, &down.to_string()),
     };
     Some(finding.ways(ways_out(quorum, machine, facts, down)))
+}
+
+fn listed_twice(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
+    let (id, mut dirs) = (machine.id(), Vec::new());
+    let mut twice = None;
+    for dir in machine
+        .config()
+        .server()
+        .log_dirs
+        .iter()
+        .map(|dir| path::clean(dir))
+    {
+        if dirs.contains(&dir) {
+            twice = Some(dir);
+        } else {
+            dirs.push(dir);
+        }
+    }
+    let value = dirs.join(",");
+    let way = RecoveryProcedure::new(
+        format!("set {LOG_DIRS}={value} in the configuration of node {id}"),
+        vec![set(id, LOG_DIRS, Some(value))],
+    );
+    Some((
+        Cause::Configuration,
+        format!("{LOG_DIRS} has {} twice", twice?),
+        way,
+    ))
+}
+
+fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
+    let folder = machine.partition_dir();
+    let files = machine
+        .disk()
+        .files_in(folder)
+        .filter(|file| raft_log::FileKind::is_misnamed(file.name));
+    let ways = files.map(|file| {
+        move_away(
+            machine.id(),
+            &path::join(folder, file.name),
+            "its name has no offset",
+        )
+    });
+    let way = ways.reduce(|all, one| all.and(&one))?;
+    Some((
+        Cause::DamagedFile,
+        format!(
+            "{folder} has a file that is named like a segment or an index, but without an offset"
+        ),
+        way,
+    ))
 }
 
 enum Reason<'a> {

@@ -2,17 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use config::ProcessRole;
 use disk::path;
 use engine::describe::counted;
 use raft_log::Corrupt;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::NodeId;
-use world::Machine;
 
 use super::cause::Cause;
 use super::finding::{Finding, RecoveryProcedure};
-use super::quorum::Quorum;
 use crate::inventory::Inventory;
 use crate::messages::Placement;
 use crate::plan::{Edit, Plan};
@@ -36,26 +33,20 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
 }
 
 /// A broker takes the whole directory offline if it cannot read one of these (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
-pub(super) fn damaged_checkpoints(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
-    let mut by_node: BTreeMap<NodeId, Vec<(&String, &Corrupt)>> = BTreeMap::new();
+pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+    let (mut by_node, placement) = (
+        BTreeMap::<NodeId, Vec<(&String, &Corrupt)>>::new(),
+        Placement::of(plan),
+    );
     for (node, file, damage) in &inventory.partitions.irregular.damaged {
-        let is_read = |machine: &Machine| {
-            machine.has_role(ProcessRole::Broker) && machine.disk().look(file).is_some()
-        };
-        if quorum.world.machine(*node).is_none_or(is_read) {
+        if placement.reads(*node, file) {
             by_node.entry(*node).or_default().push((file, damage));
         }
     }
     let each = by_node.into_iter().map(|(node, damaged)| {
         let files: Vec<String> = damaged.iter().map(|(file, _)| (*file).clone()).collect();
-        let fact = format!(
-            "takes a log directory offline, and exits if it has no other, because of {}",
-            damaged[0].1
-        );
-        let words = format!(
-            "move {} of node {node} away: the broker writes it again",
-            first_of(&files)
-        );
+        let fact = format!("cannot load a log directory because of {}", damaged[0].1);
+        let words = format!("move {} of node {node} away", first_of(&files));
         let edits = files.into_iter().map(|file| Edit::Remove { node, file });
         Finding::of(Cause::DamagedFile, node, &fact)
             .ways([RecoveryProcedure::new(words, edits.collect())])

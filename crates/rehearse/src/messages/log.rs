@@ -16,7 +16,7 @@ pub(super) struct Log {
     segments: Option<Range<i64>>,
     /// The offsets among those that no segment has, although the topic is not compacted.
     gaps: Vec<Range<i64>>,
-    /// The offset after an incomplete last batch.
+    /// A later offset that it may have reached.
     pub(super) torn_end: Option<i64>,
     /// The checkpointed one, which is a lower bound of the real one.
     pub(super) high_watermark: i64,

@@ -86,7 +86,11 @@ pub(crate) struct Placement {
     pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
     /// Folders that get a new `partition.metadata`, or their name back.
     repaired: BTreeSet<(NodeId, String)>,
-    /// Folders that are moved into the backup.
+    /// The settings that decide which messages each broker deletes.
+    retention: BTreeMap<NodeId, Vec<(String, String)>>,
+    /// Whether a later configuration has other such settings.
+    pub(super) changes_retention: bool,
+    /// Files and folders that are moved into the backup.
     removed: BTreeSet<(NodeId, String)>,
     /// Brokers whose disks were replaced, or that are given up.
     pub(crate) emptied: BTreeSet<NodeId>,
@@ -117,6 +121,19 @@ impl Placement {
         placement
     }
 
+    /// Whether a broker starts with this file of a given node.
+    pub(crate) fn reads(&self, node: NodeId, file: &str) -> bool {
+        let mut dirs = self
+            .brokers
+            .values()
+            .filter(|(given, _)| *given == node)
+            .flat_map(|(_, dirs)| dirs);
+        let is_removed = |path: &str| self.removed.contains(&(node, path.to_owned()));
+        dirs.any(|dir| path::parent(file) == dir || path::parent(path::parent(file)) == dir)
+            && !is_removed(file)
+            && !is_removed(path::parent(file))
+    }
+
     /// The id in the given configuration of the broker that starts with this id.
     pub(crate) fn given_id(&self, id: NodeId) -> NodeId {
         self.brokers.get(&id).map_or(id, |(given, _)| *given)
@@ -124,6 +141,18 @@ impl Placement {
 
     /// Returns whether the broker reads other directories than before.
     pub(super) fn place(&mut self, given: NodeId, server: &config::ServerConfig) -> bool {
+        let is_retention =
+            |key: &str| key.starts_with("log.retention.") || key == "log.cleanup.policy";
+        let retention: Vec<_> = server
+            .lines
+            .clone()
+            .into_iter()
+            .filter(|(key, _)| is_retention(key))
+            .collect();
+        self.changes_retention |= self
+            .retention
+            .insert(given, retention.clone())
+            .is_some_and(|old| old != retention);
         let place = (
             given,
             server.log_dirs.iter().map(|dir| path::clean(dir)).collect(),

@@ -146,6 +146,7 @@ impl Replication {
                     .map(|id| self.given.origin(partition, id, &self.placement))
             };
             let is_checked = leader.is_some()
+                && !self.placement.changes_retention
                 && at_start().all(|origin| origin != Origin::Unknown)
                 && partition.traces.iter().all(|trace| trace.log.is_known())
                 && !self.given.is_only_restored(partition);

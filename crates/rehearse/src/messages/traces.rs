@@ -15,7 +15,7 @@ use crate::plan::PlannedNode;
 /// The files and folders that a broker cannot use as they are.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Irregular {
-    /// Checkpoint files, each with its node and its path.
+    /// Damaged checkpoints and misnamed files, each with its node and its path.
     pub(crate) damaged: Vec<(NodeId, String, Corrupt)>,
     /// The folders of assigned replicas under other names: node, path, and the right path.
     pub(crate) renamed: Vec<(NodeId, String, String)>,
@@ -154,6 +154,18 @@ impl Directory<'_> {
             .and_then(|all| all.get(&path::join(self.dir, name)))
             .cloned();
         let mut held = held.or((folder == Folder::Gone).then(SegmentOffsets::default));
+        for file in held.iter().flat_map(|held| &held.misnamed) {
+            let path = path::join(&path::join(self.dir, name), file);
+            let damage = Corrupt::invalid(
+                &path,
+                0,
+                "a name that begins with an offset",
+                raft_log::quoted(file),
+            );
+            self.irregular
+                .damaged
+                .push((self.node.config.node_id(), path, damage));
+        }
         let is_compacted = partition.is_compacted
             || cleaned.is_some()
             || self.setting("log.cleanup.policy").contains("compact");

@@ -103,7 +103,7 @@ pub(super) fn all(given: &Inputs, timings: &Timings, messages: &Messages) -> Vec
     }
     add(
         "environment",
-        "message contents, clients, start scripts (see --cluster-id), DNS, firewalls, file permissions and the Java version"
+        "message contents, retention, connection limits, clients, start scripts (see --cluster-id), DNS, firewalls, file permissions and the Java version"
             .to_owned(),
         None,
     );
@@ -118,7 +118,7 @@ fn add_messages(
     let restored = given.inventory.partitions.only_restored();
     if messages.unchecked > restored.len() {
         let what = format!(
-            "the messages of {}: that needs a leader, and the whole folder of every replica",
+            "the messages of {}: that needs a leader, the whole folder of every replica, and unchanged retention",
             counted(messages.unchecked as u64, "partition")
         );
         add("messages", what, None);
