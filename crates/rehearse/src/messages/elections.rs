@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
-use super::partitions::{Origin, Partition, Partitions, Placement};
+use super::partition::{Origin, Partition};
+use super::partitions::{Partitions, Placement};
 
 /// Brokers that start together, and the partitions that get a leader among all started ones before the next brokers start.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,10 +1,11 @@
 //! What becomes of the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
-//! Reading order: `log` (the summary, and Kafka's epoch rule), `partitions` and `traces` (the given replicas), `replication` (followers take
+//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `traces` and `partitions` (the given replicas), `replication` (followers take
 //! their leader's log), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most).
 
 mod elections;
 mod log;
+mod partition;
 mod partitions;
 mod replication;
 mod traces;

@@ -1,4 +1,4 @@
-//! The partitions of the given metadata, each with the traces of its replicas on the given disks.
+//! The partitions of the given metadata, and which broker starts with which of their replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use raft_log::SegmentOffsets;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
-use super::log::{EMPTY, Log, UNKNOWN};
+use super::partition::{Folder, Origin, Partition, Trace};
 use super::traces::{Irregular, read_directory};
 use crate::plan::{Edit, Plan, PlannedNode};
 
@@ -42,41 +42,6 @@ pub(crate) struct Partitions {
     /// Brokers whose disks are older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
     is_live: bool,
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Partition {
-    pub(super) topic: String,
-    pub(super) record: PartitionRecord,
-    pub(super) is_compacted: bool,
-    pub(super) traces: Vec<Trace>,
-}
-
-/// A folder with the name of a partition, or a high watermark that has outlived it.
-#[derive(Clone, Debug)]
-pub(super) struct Trace {
-    pub(super) node: NodeId,
-    pub(super) dir: String,
-    pub(super) folder: Folder,
-    pub(super) log: Log,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Folder {
-    Present,
-    WithoutTopicId,
-    /// Under another name, and so not loaded.
-    Renamed,
-    Gone,
-}
-
-/// Which log a broker has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
-    /// The index of a trace.
-    Given(usize),
-    Empty,
-    Unknown,
 }
 
 /// Which broker reads which of the given directories.
@@ -158,40 +123,6 @@ impl Placement {
             server.log_dirs.iter().map(|dir| path::clean(dir)).collect(),
         );
         self.brokers.insert(server.node_id, place.clone()) != Some(place)
-    }
-}
-
-impl Partition {
-    pub(super) fn name(&self) -> String {
-        format!("{}-{}", self.topic, self.record.partition_id)
-    }
-
-    pub(super) fn replicas(&self) -> impl Iterator<Item = NodeId> + Clone {
-        self.record.replicas.iter().copied().map(NodeId)
-    }
-
-    /// The in-sync replicas that have never heard of records that another one has seen committed.
-    fn older_copies(&self) -> impl Iterator<Item = NodeId> {
-        let committed = self
-            .traces
-            .iter()
-            .map(|trace| trace.log.high_watermark)
-            .max();
-        let older = self.traces.iter().filter(move |trace| {
-            trace.folder == Folder::Present
-                && self.record.isr.contains(&trace.node.0)
-                && trace.log.is_known()
-                && Some(trace.log.reach()) < committed
-        });
-        older.map(|trace| trace.node)
-    }
-
-    pub(super) fn log(&self, origin: Origin) -> &Log {
-        match origin {
-            Origin::Given(at) => &self.traces[at].log,
-            Origin::Empty => &EMPTY,
-            Origin::Unknown => &UNKNOWN,
-        }
     }
 }
 

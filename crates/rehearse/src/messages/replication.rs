@@ -13,7 +13,8 @@ use records::NodeId;
 use records::metadata::PartitionRecord;
 
 use super::log::Log;
-use super::partitions::{Folder, Origin, Partition, Partitions, Placement};
+use super::partition::{Folder, Origin, Partition};
+use super::partitions::{Partitions, Placement};
 use super::{MessageLoss, Messages};
 
 #[derive(Clone, Debug, Default)]

@@ -9,7 +9,7 @@ use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
 
 use super::log::Log;
-use super::partitions::{Folder, Partition, Trace};
+use super::partition::{Folder, Partition, Trace};
 use crate::plan::PlannedNode;
 
 /// The files and folders that a broker cannot use as they are.
@@ -64,7 +64,7 @@ pub(super) fn read_directory(
             match topic_id {
                 None => directory.trace(partition, folder, Folder::WithoutTopicId),
                 Some(id) if id == partition.record.topic_id => {
-                    directory.trace(partition, folder, Folder::Present)
+                    directory.trace(partition, folder, Folder::Present);
                 }
                 // It belongs to an earlier topic of this name.
                 Some(_) => {}
