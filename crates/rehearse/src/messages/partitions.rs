@@ -1,4 +1,4 @@
-//! The partitions of the given metadata, each with the traces of its replicas on the given disks.
+//! The partitions of the given metadata, and which broker starts with which of their replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use raft_log::SegmentOffsets;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
-use super::log::{EMPTY, Log, UNKNOWN};
+use super::partition::{Folder, Origin, Partition, Trace};
 use super::traces::{Irregular, read_directory};
 use crate::plan::{Edit, Plan, PlannedNode};
 
@@ -44,41 +44,6 @@ pub(crate) struct Partitions {
     is_live: bool,
 }
 
-#[derive(Clone, Debug)]
-pub(super) struct Partition {
-    pub(super) topic: String,
-    pub(super) record: PartitionRecord,
-    pub(super) is_compacted: bool,
-    pub(super) traces: Vec<Trace>,
-}
-
-/// A folder with the name of a partition, or a high watermark that has outlived it.
-#[derive(Clone, Debug)]
-pub(super) struct Trace {
-    pub(super) node: NodeId,
-    pub(super) dir: String,
-    pub(super) folder: Folder,
-    pub(super) log: Log,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Folder {
-    Present,
-    WithoutTopicId,
-    /// Under another name, and so not loaded.
-    Renamed,
-    Gone,
-}
-
-/// Which log a broker has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
-    /// The index of a trace.
-    Given(usize),
-    Empty,
-    Unknown,
-}
-
 /// Which broker reads which of the given directories.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Placement {
@@ -86,7 +51,11 @@ pub(crate) struct Placement {
     pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
     /// Folders that get a new `partition.metadata`, or their name back.
     repaired: BTreeSet<(NodeId, String)>,
-    /// Folders that are moved into the backup.
+    /// The settings that decide which messages each broker deletes.
+    retention: BTreeMap<NodeId, Vec<(String, String)>>,
+    /// Whether a later configuration has other such settings.
+    pub(super) changes_retention: bool,
+    /// Files and folders that are moved into the backup.
     removed: BTreeSet<(NodeId, String)>,
     /// Brokers whose disks were replaced, or that are given up.
     pub(crate) emptied: BTreeSet<NodeId>,
@@ -117,6 +86,19 @@ impl Placement {
         placement
     }
 
+    /// Whether a broker starts with this file of a given node.
+    pub(crate) fn reads(&self, node: NodeId, file: &str) -> bool {
+        let mut dirs = self
+            .brokers
+            .values()
+            .filter(|(given, _)| *given == node)
+            .flat_map(|(_, dirs)| dirs);
+        let is_removed = |path: &str| self.removed.contains(&(node, path.to_owned()));
+        dirs.any(|dir| path::parent(file) == dir || path::parent(path::parent(file)) == dir)
+            && !is_removed(file)
+            && !is_removed(path::parent(file))
+    }
+
     /// The id in the given configuration of the broker that starts with this id.
     pub(crate) fn given_id(&self, id: NodeId) -> NodeId {
         self.brokers.get(&id).map_or(id, |(given, _)| *given)
@@ -124,45 +106,23 @@ impl Placement {
 
     /// Returns whether the broker reads other directories than before.
     pub(super) fn place(&mut self, given: NodeId, server: &config::ServerConfig) -> bool {
+        let is_retention =
+            |key: &str| key.starts_with("log.retention.") || key == "log.cleanup.policy";
+        let retention: Vec<_> = server
+            .lines
+            .clone()
+            .into_iter()
+            .filter(|(key, _)| is_retention(key))
+            .collect();
+        self.changes_retention |= self
+            .retention
+            .insert(given, retention.clone())
+            .is_some_and(|old| old != retention);
         let place = (
             given,
             server.log_dirs.iter().map(|dir| path::clean(dir)).collect(),
         );
         self.brokers.insert(server.node_id, place.clone()) != Some(place)
-    }
-}
-
-impl Partition {
-    pub(super) fn name(&self) -> String {
-        format!("{}-{}", self.topic, self.record.partition_id)
-    }
-
-    pub(super) fn replicas(&self) -> impl Iterator<Item = NodeId> + Clone {
-        self.record.replicas.iter().copied().map(NodeId)
-    }
-
-    /// The in-sync replicas that have never heard of records that another one has seen committed.
-    fn older_copies(&self) -> impl Iterator<Item = NodeId> {
-        let committed = self
-            .traces
-            .iter()
-            .map(|trace| trace.log.high_watermark)
-            .max();
-        let older = self.traces.iter().filter(move |trace| {
-            trace.folder == Folder::Present
-                && self.record.isr.contains(&trace.node.0)
-                && trace.log.is_known()
-                && Some(trace.log.reach()) < committed
-        });
-        older.map(|trace| trace.node)
-    }
-
-    pub(super) fn log(&self, origin: Origin) -> &Log {
-        match origin {
-            Origin::Given(at) => &self.traces[at].log,
-            Origin::Empty => &EMPTY,
-            Origin::Unknown => &UNKNOWN,
-        }
     }
 }
 

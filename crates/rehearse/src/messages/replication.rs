@@ -13,7 +13,8 @@ use records::NodeId;
 use records::metadata::PartitionRecord;
 
 use super::log::Log;
-use super::partitions::{Folder, Origin, Partition, Partitions, Placement};
+use super::partition::{Folder, Origin, Partition};
+use super::partitions::{Partitions, Placement};
 use super::{MessageLoss, Messages};
 
 #[derive(Clone, Debug, Default)]
@@ -146,6 +147,7 @@ impl Replication {
                     .map(|id| self.given.origin(partition, id, &self.placement))
             };
             let is_checked = leader.is_some()
+                && !self.placement.changes_retention
                 && at_start().all(|origin| origin != Origin::Unknown)
                 && partition.traces.iter().all(|trace| trace.log.is_known())
                 && !self.given.is_only_restored(partition);
