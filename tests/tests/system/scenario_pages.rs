@@ -1,6 +1,6 @@
 //! Runs all examples in `README.md` and on the pages of `docs/`. The output must match.
 //!
-//! A ```` ```scenario ```` block is a scenario with its output below the commands. A ```` ```console ```` block
+//! A ```` ```scenario ```` block is a scenario, with or without its output. A ```` ```console ```` block
 //! contains command lines after `$ kraftsim`, each with its standard output. They run in the root of the repository.
 //! A line `…` stands for any number of lines.
 //!
@@ -19,7 +19,10 @@ use kraftsim_tests::repository;
 const LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
 /// All commands of the language that this build executes, by their first words.
-const COMMANDS: [&str; 81] = [
+const COMMANDS: [&str; 84] = [
+    "try ",
+    "refused ",
+    "roll ",
     "brokers ",
     "start-broker ",
     "stop-broker ",
@@ -152,7 +155,9 @@ fn scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
     } else {
         Err(format!("{out}{err}"))
     };
-    let _ = kraftsim(&["run", "--bless", &file.name()]);
+    if block.text.contains("\n|") {
+        let _ = kraftsim(&["run", "--bless", &file.name()]);
+    }
     (held, fs::read_to_string(&path).expect("just written"))
 }
 
