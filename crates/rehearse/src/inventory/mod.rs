@@ -118,15 +118,11 @@ impl Inventory {
             held.add_to(&mut metadata, &deleted);
         }
         let registered_directories = metadata.directories.clone();
-        // A broker fetches its own registration before it serves.
-        let restored = sources.iter().filter(|log| {
-            let epoch = metadata.broker_epochs.get(&log.node);
-            log.is_configured
-                && !log.is_corrupt()
-                && epoch.is_some_and(|epoch| (1..=*epoch).contains(&log.end))
-        });
-        let restored: Vec<NodeId> = restored.map(|log| log.node).collect();
-        let mut partitions = if has_broker {
+        let sound = sources
+            .iter()
+            .filter(|log| log.is_configured && !log.is_corrupt());
+        metadata.log_ends = sound.map(|log| (log.node, log.end)).collect();
+        let partitions = if has_broker {
             Partitions::read(metadata, &directories, segments)
         } else {
             Partitions::without_brokers(
@@ -137,7 +133,6 @@ impl Inventory {
                     .unwrap_or(0),
             )
         };
-        partitions.restored.extend(restored);
         let mut expected = bootstrap::expected(&sources, &histories, &contents);
         for (history, contents) in histories.iter().zip(contents) {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));

@@ -50,7 +50,10 @@ impl Partition {
     }
 
     /// The in-sync replicas that have never heard of records that another one has seen committed.
-    pub(super) fn older_copies(&self) -> impl Iterator<Item = NodeId> {
+    pub(super) fn older_copies(
+        &self,
+        given_id: impl Fn(NodeId) -> NodeId,
+    ) -> impl Iterator<Item = NodeId> {
         let committed = self
             .traces
             .iter()
@@ -58,7 +61,11 @@ impl Partition {
             .max();
         let older = self.traces.iter().filter(move |trace| {
             trace.folder == Folder::Present
-                && self.record.isr.contains(&trace.node.0)
+                && self
+                    .record
+                    .isr
+                    .iter()
+                    .any(|id| given_id(NodeId(*id)) == trace.node)
                 && trace.log.is_known()
                 && Some(trace.log.reach()) < committed
         });

@@ -25,6 +25,8 @@ pub(crate) struct Metadata {
     pub(crate) directories: BTreeMap<NodeId, Vec<Uuid>>,
     /// The offset of the last registration of each broker.
     pub(crate) broker_epochs: BTreeMap<NodeId, i64>,
+    /// The end of the undamaged metadata log of each given node.
+    pub(crate) log_ends: BTreeMap<NodeId, i64>,
     /// The topics whose own `cleanup.policy` contains `compact`.
     pub(crate) compacted: BTreeSet<String>,
 }
@@ -155,15 +157,30 @@ impl Partitions {
         let nodes = dirs.iter().map(|(node, _)| *node);
         let not_copied =
             nodes.filter(|node| !has_traces && !has_new_disks(node, &metadata.directories));
+        let owners = dirs
+            .iter()
+            .filter_map(|(node, _)| Some((other_owner(node)?, node.config.node_id())));
+        let misplaced: BTreeMap<NodeId, NodeId> = owners.collect();
+        let given_id = |id| misplaced.get(&id).copied().unwrap_or(id);
+        // A broker fetches its own registration before it serves.
+        let epochs = metadata
+            .broker_epochs
+            .iter()
+            .map(|(id, epoch)| (given_id(*id), *epoch));
+        let older = epochs.filter(|(id, epoch)| {
+            metadata
+                .log_ends
+                .get(id)
+                .is_some_and(|end| (1..=*epoch).contains(end))
+        });
+        let copies = by_name.values().flat_map(|one| one.older_copies(given_id));
+        let restored = older.map(|(id, _)| id).chain(copies).collect();
         Partitions {
             not_copied: not_copied.map(|node| node.config.node_id()).collect(),
-            restored: by_name.values().flat_map(Partition::older_copies).collect(),
+            restored,
             all: by_name.into_values().collect(),
             irregular,
-            misplaced: dirs
-                .iter()
-                .filter_map(|(node, _)| Some((other_owner(node)?, node.config.node_id())))
-                .collect(),
+            misplaced,
             ..Partitions::default()
         }
     }
