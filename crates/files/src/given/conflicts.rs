@@ -18,6 +18,7 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
     for at in 0..nodes.len() {
         let a = &nodes[at];
         let mut doubts: Vec<NotChecked> = unknown_bootstrap_host(a, nodes).into_iter().collect();
+        doubts.extend(foreign_bind_addresses(a));
         for b in nodes.iter().filter(|b| b.1.node_id != a.1.node_id) {
             if let Some(error) = shared_directory(a, b).or_else(|| unreachable(a, b, nodes)) {
                 return Err(error);
@@ -166,6 +167,19 @@ fn doubtful_route(from: &Node, to: &Node) -> Option<NotChecked> {
         .unwrap_or(&service);
     let host = Some(host).filter(is_doubtful)?.to_owned();
     Some(NotChecked::BrokerHostName { host, service })
+}
+
+/// A container can bind only its own addresses.
+fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = NotChecked> {
+    node.1.listeners.iter().filter_map(|listener| {
+        let (own, host) = (isolated(node)?, listener.host.clone()?);
+        let is_any = host
+            .parse()
+            .is_ok_and(|address: IpAddr| address.is_unspecified());
+        let service = own.name.clone()?;
+        (!is_any && !is_loopback(&host) && !own.is_named(&host))
+            .then_some(NotChecked::BindAddress { host, service })
+    })
 }
 
 /// A broker without static voters finds the quorum only through its bootstrap servers.

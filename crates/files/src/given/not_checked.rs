@@ -34,6 +34,8 @@ pub enum NotChecked {
     HostName { host: String, service: String },
     /// The same for the listener over which brokers replicate.
     BrokerHostName { host: String, service: String },
+    /// The host of a listener, which is no known name or address of its service.
+    BindAddress { host: String, service: String },
     /// A log directory that no volume of its service contains.
     NoVolume { dir: String },
     /// A log directory in a volume without a name. `docker compose up` keeps it, and `down` abandons it.
@@ -58,6 +60,7 @@ impl NotChecked {
             NotChecked::ComposeParts { .. } => "compose-parts",
             NotChecked::ClusterId { .. } => "container-cluster-id",
             NotChecked::HostName { .. } | NotChecked::BrokerHostName { .. } => "service-host-name",
+            NotChecked::BindAddress { .. } => "bind-address",
             NotChecked::NoVolume { .. } => "directory-without-volume",
             NotChecked::AnonymousVolume { .. } => "anonymous-volume",
             NotChecked::NoContainer { .. } => "service-without-container",
@@ -75,6 +78,7 @@ impl NotChecked {
             | NotChecked::ClusterId { .. }
             | NotChecked::HostName { .. }
             | NotChecked::BrokerHostName { .. }
+            | NotChecked::BindAddress { .. }
             | NotChecked::AnonymousVolume { .. }
             | NotChecked::NoContainer { .. }
             | NotChecked::QuorumFlag => true,
@@ -106,6 +110,12 @@ impl fmt::Display for NotChecked {
             NotChecked::HostName { host, service }
             | NotChecked::BrokerHostName { host, service } => {
                 return write!(f, "that the host name {host} reaches service {service}");
+            }
+            NotChecked::BindAddress { host, service } => {
+                return write!(
+                    f,
+                    "that {host} is an address of the container of service {service} (it exits otherwise)"
+                );
             }
             NotChecked::ImageChecks { image } => {
                 return write!(

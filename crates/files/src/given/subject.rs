@@ -66,10 +66,19 @@ impl Subject {
             &mut loaded.disk,
             clock_ms,
         );
+        let segments = seen.offsets(directories);
+        // A procedure can move only what is on the simulated disk.
+        for (folder, offsets) in &segments {
+            for name in &offsets.misnamed {
+                loaded
+                    .disk
+                    .put(&disk::path::join(folder, name), bytes::Bytes::new());
+            }
+        }
         Subject {
             config_path: source.file.clone(),
             loaded,
-            segments: seen.offsets(directories),
+            segments,
             found,
             other_directories: directories.paths().split_off(dirs.len()),
             not_checked: [source.transient(&dirs), source.not_checked.clone()].concat(),
@@ -94,18 +103,15 @@ impl Subject {
             .copied()
     }
 
-    /// Whether its container runs a command that does not visibly start Kafka.
-    pub fn has_unknown_command(&self) -> bool {
-        let is_custom = |one: &NotChecked| matches!(one, NotChecked::CustomCommand { .. });
-        let starts_kafka = |service: &Service| {
-            let is_wrapped = self.source.entry_point().is_some();
-            is_wrapped
-                || service
-                    .words()
-                    .iter()
-                    .any(|word| word.contains("kafka-server-start"))
+    /// Whether its container runs a command that only waits, instead of Kafka.
+    pub fn has_idle_command(&self) -> bool {
+        let is_idle = |word: &&str| {
+            let program = disk::path::file_name(word);
+            ["sh", "bash", "sleep", "infinity", "tail", "null"].contains(&program)
+                || word.starts_with(|first: char| first == '-' || first.is_ascii_digit())
         };
-        self.not_checked.iter().any(is_custom) && !self.source.service().is_some_and(starts_kafka)
+        let words = self.source.service().map_or(Vec::new(), Service::words);
+        !words.is_empty() && words.iter().all(is_idle)
     }
 
     /// A path of the configuration as the host sees it.

@@ -30,7 +30,7 @@ pub enum Assumption {
         /// Whether the controllers without such parts are no majority.
         decides_leader: bool,
     },
-    /// Each of these advertised addresses is forwarded to where its broker listens for other brokers.
+    /// Each of these advertised addresses leads to where its broker listens for other brokers.
     #[non_exhaustive]
     BrokerAddresses { addresses: Vec<(NodeId, String)> },
 }
@@ -122,7 +122,7 @@ impl fmt::Display for Assumption {
                     .collect();
                 write!(
                     f,
-                    "the brokers reach {}, although the listeners have other addresses",
+                    "the brokers reach {}, although no given file shows that these addresses lead there",
                     each.join(", ")
                 )
             }

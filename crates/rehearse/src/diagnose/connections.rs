@@ -3,7 +3,9 @@
 use std::net::IpAddr;
 
 use config::preflight::{self, Cause as Rejection};
-use config::{Listener, ProcessRole, ServerConfig};
+use config::{HostAndPort, Listener, ProcessRole, ServerConfig};
+use node::{NodeConfig, Reach};
+use raft::Address;
 use records::NodeId;
 
 use super::assumption::Assumption;
@@ -70,19 +72,53 @@ fn is_bound_to_loopback(server: &ServerConfig, name: &str) -> bool {
         .any(|one| one.name == name && one.host.as_deref().is_some_and(is_loopback))
 }
 
+fn has_local_quorum(server: &ServerConfig) -> bool {
+    let voters = server.quorum_voters.iter().map(|(_, at)| at);
+    let mut quorum = voters.chain(&server.quorum_bootstrap_servers).peekable();
+    quorum.peek().is_some() && quorum.all(|at| is_loopback(&at.host))
+}
+
+/// Whether both are static voters at different IP addresses.
+fn are_apart(one: &ServerConfig, other: &ServerConfig) -> bool {
+    let ip = |id| {
+        one.quorum_voter(id)?
+            .host
+            .parse()
+            .ok()
+            .filter(|ip: &IpAddr| !ip.is_loopback())
+    };
+    ip(one.node_id)
+        .zip(ip(other.node_id))
+        .is_some_and(|(own, theirs)| own != theirs)
+}
+
+/// A node without static voters needs its bootstrap servers as soon as its stored voters are gone or out of date.
+pub(super) fn useless_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding> {
+    let controllers = || {
+        all.iter()
+            .filter(|one| one.server().has_role(ProcessRole::Controller))
+    };
+    let is_reached = |at: &HostAndPort| {
+        controllers()
+            .any(|one| one.reached_at(&Address::new(at.host.as_str(), at.port)) != Reach::No)
+    };
+    let servers = all.iter().map(|one| one.server()).filter(|server| {
+        let listed = &server.quorum_bootstrap_servers;
+        server.quorum_voters.is_empty()
+            && !listed.is_empty()
+            && controllers().count() > 1
+            && !listed.iter().any(is_reached)
+    });
+    let fact = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
+    servers
+        .map(|server| Finding::of(Cause::OtherAddress, server.node_id, fact))
+        .collect()
+}
+
 /// Nodes that find their quorum at loopback addresses are on one machine, and so are nodes that bind the same IP address.
 fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
-    let is_local = |server: &ServerConfig| {
-        let mut quorum = server
-            .quorum_voters
-            .iter()
-            .map(|(_, at)| at)
-            .chain(&server.quorum_bootstrap_servers)
-            .peekable();
-        !isolated.contains(&server.node_id)
-            && quorum.peek().is_some()
-            && quorum.all(|at| is_loopback(&at.host))
-    };
+    let is_local =
+        |server: &ServerConfig| !isolated.contains(&server.node_id) && has_local_quorum(server);
     let ip = |one: &Listener| {
         one.host
             .as_deref()?
@@ -136,11 +172,12 @@ fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId])
     }
     let at = address(theirs)?;
     let is_own = address(own).as_ref() == Some(&at)
-        || isolated.contains(&from.node_id) && theirs.host.as_deref().is_some_and(is_loopback);
+        || (isolated.contains(&from.node_id) || are_apart(from, to))
+            && theirs.host.as_deref().is_some_and(is_loopback);
     is_own.then(|| format!("cannot replicate, because another broker advertises its listener {name} at an address that leads back to this node: give each broker its own address in advertised.listeners"))
 }
 
-/// The brokers that advertise to the others an address at which they do not listen.
+/// The brokers that advertise to the others an address at which they do not listen, or a loopback address although the quorum has none.
 pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
     let brokers = all
         .iter()
@@ -152,10 +189,14 @@ pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
             .listeners
             .iter()
             .find(|one| one.name == advertised.name)?;
-        (bound.port != advertised.port
-            || is_bound_to_loopback(server, &bound.name)
-                && !is_loopback(advertised.host.as_deref()?))
-        .then_some((server.node_id, address(advertised)?))
+        let is_local = is_loopback(advertised.host.as_deref()?);
+        let is_doubtful = if is_local {
+            !has_local_quorum(server)
+        } else {
+            is_bound_to_loopback(server, &bound.name)
+        };
+        (bound.port != advertised.port || is_doubtful)
+            .then_some((server.node_id, address(advertised)?))
     });
     let addresses: Vec<_> = each.collect();
     (brokers.count() > 1 && !addresses.is_empty())

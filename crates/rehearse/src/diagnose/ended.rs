@@ -40,46 +40,10 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     {
         return Some(because(Cause::BrokerExits, reason).ways(without_foreign_folders(machine)));
     }
-    if let Down::Refused(StartRefusal::Directories(refusal)) = down {
-        let said = down.to_string();
-        match refusal {
-            // `before_start` has the procedures: it also finds logs that Kafka does not notice.
-            DirectoryRefusal::MetadataLogElsewhere { .. } => {
-                return Some(because(Cause::LogElsewhere, &said));
-            }
-            DirectoryRefusal::OtherNode { dir, found, .. } => {
-                let why = format!(
-                    "its configuration has node.id={id}, but {dir} belongs to node {found}{}",
-                    if quorum
-                        .world
-                        .machine(*found)
-                        .is_some_and(|other| other_node_id(other).is_some())
-                    {
-                        "; if the disks were swapped, swap them back"
-                    } else {
-                        ""
-                    }
-                );
-                let finding = because(Cause::OtherNodeId, &why).ways(restore_node_ids(quorum));
-                return Some(finding.ways(identity(quorum, machine)));
-            }
-            DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
-                return Some(
-                    because(Cause::NotFormatted, &said).ways(unformatted(quorum, machine)),
-                );
-            }
-            DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
-                let ways = [second, first]
-                    .into_iter()
-                    .filter_map(|dir| without_dirs(machine, std::slice::from_ref(dir)));
-                return Some(because(Cause::OwnWords, &said).ways(ways));
-            }
-            DirectoryRefusal::OtherCluster { dir, .. } => {
-                let finding = because(Cause::OtherClusterId, &said);
-                return Some(finding.ways(without_dirs(machine, std::slice::from_ref(dir))));
-            }
-            _ => {}
-        }
+    if let Down::Refused(StartRefusal::Directories(refusal)) = down
+        && let Some(finding) = of_directories(quorum, machine, refusal, &because)
+    {
+        return Some(finding);
     }
     let finding = match reason(quorum, machine, facts, down) {
         Reason::Damage(place, why) => {
@@ -102,6 +66,52 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
         Reason::Other => because(Cause::OwnWords, &down.to_string()),
     };
     Some(finding.ways(ways_out(quorum, machine, facts, down)))
+}
+
+fn of_directories(
+    quorum: &Quorum<'_>,
+    machine: &Machine,
+    refusal: &DirectoryRefusal,
+    because: &dyn Fn(Cause, &str) -> Finding,
+) -> Option<Finding> {
+    let (id, said) = (machine.id(), machine.down()?.to_string());
+    match refusal {
+        // `before_start` has the procedures: it also finds logs that Kafka does not notice.
+        DirectoryRefusal::MetadataLogElsewhere { .. } => {
+            return Some(because(Cause::LogElsewhere, &said));
+        }
+        DirectoryRefusal::OtherNode { dir, found, .. } => {
+            let why = format!(
+                "its configuration has node.id={id}, but {dir} belongs to node {found}{}",
+                if quorum
+                    .world
+                    .machine(*found)
+                    .is_some_and(|other| other_node_id(other).is_some())
+                {
+                    "; if the disks were swapped, swap them back"
+                } else {
+                    ""
+                }
+            );
+            let finding = because(Cause::OtherNodeId, &why).ways(restore_node_ids(quorum));
+            return Some(finding.ways(identity(quorum, machine)));
+        }
+        DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
+            return Some(because(Cause::NotFormatted, &said).ways(unformatted(quorum, machine)));
+        }
+        DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
+            let ways = [second, first]
+                .into_iter()
+                .filter_map(|dir| without_dirs(machine, std::slice::from_ref(dir)));
+            return Some(because(Cause::OwnWords, &said).ways(ways));
+        }
+        DirectoryRefusal::OtherCluster { dir, .. } => {
+            let finding = because(Cause::OtherClusterId, &said);
+            return Some(finding.ways(without_dirs(machine, std::slice::from_ref(dir))));
+        }
+        _ => {}
+    }
+    None
 }
 
 fn listed_twice(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {

@@ -49,11 +49,9 @@ impl Partition {
         self.record.replicas.iter().copied().map(NodeId)
     }
 
-    /// The in-sync replicas that have never heard of records that another one has seen committed.
-    pub(super) fn older_copies(
-        &self,
-        given_id: impl Fn(NodeId) -> NodeId,
-    ) -> impl Iterator<Item = NodeId> {
+    /// The replicas that have never heard of records that another one has seen committed. Their files do not tell a restored disk
+    /// from a broker that was stopped early.
+    pub(super) fn older_copies(&self) -> impl Iterator<Item = NodeId> {
         let committed = self
             .traces
             .iter()
@@ -61,11 +59,6 @@ impl Partition {
             .max();
         let older = self.traces.iter().filter(move |trace| {
             trace.folder == Folder::Present
-                && self
-                    .record
-                    .isr
-                    .iter()
-                    .any(|id| given_id(NodeId(*id)) == trace.node)
                 && trace.log.is_known()
                 && Some(trace.log.reach()) < committed
         });

@@ -41,7 +41,7 @@ pub(crate) struct Partitions {
     /// The given node that has the disk of a broker, if its configuration has another `node.id`.
     misplaced: BTreeMap<NodeId, NodeId>,
     pub(crate) irregular: Irregular,
-    /// Brokers whose disks are older than the cluster, as after restoring a backup.
+    /// Brokers whose disks may be older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
     is_live: bool,
 }
@@ -173,7 +173,7 @@ impl Partitions {
                 .get(id)
                 .is_some_and(|end| (1..=*epoch).contains(end))
         });
-        let copies = by_name.values().flat_map(|one| one.older_copies(given_id));
+        let copies = by_name.values().flat_map(Partition::older_copies);
         let restored = older.map(|(id, _)| id).chain(copies).collect();
         Partitions {
             not_copied: not_copied.map(|node| node.config.node_id()).collect(),

@@ -131,7 +131,7 @@ fn add_messages(
         .filter(|_| !restored.is_empty())
     {
         let what = format!(
-            "messages that {} got after a backup: all replicas are on disks that are older than the cluster",
+            "messages that {} got after a backup: all replicas are on disks that may be older than the cluster",
             first_of(&restored)
         );
         add("restored-disks", what, Some(*id));

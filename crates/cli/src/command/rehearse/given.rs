@@ -28,9 +28,15 @@ impl Given {
         let releases = rules_named(copies, steps)?;
         let mut subjects = copies.nodes.read(&releases, console)?;
         let plans = plans(copies, steps, &mut subjects, &releases)?;
+        let not_checked = subjects.iter().flat_map(|one| &one.not_checked);
+        let doubtful = not_checked.filter_map(|one| match one {
+            NotChecked::HostName { service, .. } => Some(service.clone()),
+            _ => None,
+        });
+        let doubtful: Vec<String> = doubtful.collect();
         let nodes = subjects
             .iter_mut()
-            .map(|one| (one.node(), node_input(one)))
+            .map(|one| (one.node(), node_input(one, &doubtful)))
             .collect();
         let mut inputs = if copies.live_copies {
             Inputs::of_running(plans, nodes)
@@ -53,23 +59,25 @@ impl Given {
     }
 }
 
-fn node_input(subject: &mut Subject) -> NodeInput {
+/// `doubtful` are the services that may not have the host name under which the quorum looks for them.
+fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
     node.segments = std::mem::take(&mut subject.segments);
     node.notes = [subject.notes.as_slice(), &subject.loaded.notes].concat();
-    node.is_vote_assumed = subject.has_unknown_command();
+    let service = subject.setting("node.id").service;
+    node.is_vote_assumed =
+        subject.has_idle_command() || service.as_ref().is_some_and(|name| doubtful.contains(name));
     for one in &subject.not_checked {
         node.not_checked.push((one.name(), one.to_string()));
         node.assumed
             .extend(one.is_assumption().then(|| one.to_string()));
-        node.is_vote_assumed |= matches!(one, NotChecked::HostName { .. });
         if let NotChecked::NoVolume { dir } = one {
             node.without_volume.push(dir.clone());
         }
     }
     node.exit = subject.exit.as_ref().map(early_exit);
     node.cluster_id_variable = subject.cluster_id_variable();
-    node.is_container = subject.setting("node.id").service.is_some();
+    node.is_container = service.is_some();
     let found = subject
         .found
         .iter()

@@ -230,7 +230,7 @@ fn set_property(setting: &Setting, key: &str, value: Option<&str>) -> String {
     let file = operand(&setting.file);
     // `sed -i` would replace a symbolic link, or a file that is mounted into a container.
     let remove = format!(
-        "cp -p {file} {file}.bak && sed{join} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}.bak > {file}"
+        "cp -p {file} {file}.kraftsim-tmp && sed{join} -e '/^[[:blank:]]*{pattern}[[:blank:]=:]/d' {file}.kraftsim-tmp > {file} && rm {file}.kraftsim-tmp"
     );
     let Some(value) = value else {
         return remove;
