@@ -8,7 +8,7 @@ macro_rules! error_codes {
         pub enum ErrorCode { $($(#[doc = $about])+ $variant,)+ }
 
         impl ErrorCode {
-            /// Every code.
+            /// In the order of their numbers.
             pub const ALL: &[ErrorCode] = &[$(ErrorCode::$variant,)+];
 
             /// The number on the wire.

@@ -185,6 +185,7 @@ mod tests {
 
     fn entry(millis: u64, node: i32, what: JournalEvent) -> JournalEntry {
         JournalEntry {
+            exception: None,
             at: Time::from_millis(millis),
             node: Some(NodeId(node)),
             what,

@@ -2,7 +2,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use kraftsim::recorded;
-use simulator::scenario::run::{Files, Session};
+use simulator::scenario::run::{Files, Options, Refusals, Session, converted};
 
 use super::align::{Step, align, same};
 use super::brokers::{BrokerVerdict, judge_brokers};
@@ -70,6 +70,18 @@ impl LivedVerdict {
 /// Repeats a recorded life, and compares the results.
 pub fn judge(recording: &Recording) -> LivedVerdict {
     let mut verdict = judge_against(recording, recording);
+    let mut load = |path: &str| given(recording, path);
+    match converted(
+        &verdict.scenario,
+        &Options::default(),
+        Refusals::Expected,
+        &mut load,
+    ) {
+        Ok(text) => verdict.scenario = text,
+        Err(problem) => verdict
+            .whole
+            .push(format!("its scenario does not run: {problem}")),
+    }
     verdict.brokers = judge_brokers(recording);
     let difference = verdict
         .brokers

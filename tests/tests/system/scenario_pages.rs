@@ -282,9 +282,10 @@ fn every_command_has_an_example() {
         .map(str::trim_start)
         .collect();
     for command in COMMANDS {
-        let shown = lines
+        let mut both = lines
             .iter()
-            .any(|line| format!("{line} ").starts_with(command));
+            .flat_map(|line| [*line, line.trim_start_matches("try ")]);
+        let shown = both.any(|line| format!("{line} ").starts_with(command));
         assert!(shown, "`{command}` has no example on {LANGUAGE_PAGES:?}");
     }
 }

@@ -110,10 +110,10 @@ pub(crate) fn run_sources(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
-    let for_output = match args.report {
-        Some(_) => viewer::options(),
-        None => Options::default(),
-    };
+    let for_output = args
+        .report
+        .as_ref()
+        .map_or_else(Options::default, |_| viewer::options());
     let options = Options {
         release: args.kafka,
         quirks: args.quirks.quirks()?,

@@ -70,7 +70,7 @@ pub(crate) static RELEASES: [Release; 2] = [
             "15d6a51a7210873c7fb5ae22a907624b6def3d0581563d5db473649be4e7dbd4",
             "feca206d092dec7bb9acb7eca2c8fbaa36ee4d9c39f7dbfcea44dade67df2481",
         ],
-        corrected_scenarios: &[],
+        corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_1,
         corrected_commands: &[],
         programs: frozen_code!("0.1.1"),
         superseded_programs: &[],
@@ -78,7 +78,11 @@ pub(crate) static RELEASES: [Release; 2] = [
     },
 ];
 
-const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 4] = [
+const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
+    // See the scenarios of 0.1.1.
+    CORRECTED_SCENARIOS_OF_0_1_1[0],
+    CORRECTED_SCENARIOS_OF_0_1_1[2],
+    CORRECTED_SCENARIOS_OF_0_1_1[3],
     // The release expected that node 4 never finds the new leader. Real servers do:
     // tests/reproduced/observer-of-a-silent-leader@4.4.0.json.
     (
@@ -98,6 +102,28 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 4] = [
         "LOG-3 violated",
     ),
 ];
+
+/// The manual of both releases says that `working` needs an active controller. In these, `run until working` ended while the new leader
+/// was still a standby: each frozen transcript has the line of its activation below the next command.
+const CORRECTED_SCENARIOS_OF_0_1_1: [(&str, &str); 4] = [
+    (
+        "simulations/findings/lost-truncation.scenario",
+        ACTIVATION_MOVES,
+    ),
+    (
+        "simulations/findings/old-address-of-a-leader.scenario",
+        ACTIVATION_MOVES,
+    ),
+    (
+        "simulations/findings/record-after-a-checkpoint.scenario",
+        ACTIVATION_MOVES,
+    ),
+    (
+        "simulations/museum/RECORD-AFTER-CHECKPOINT-mended.scenario",
+        ACTIVATION_MOVES,
+    ),
+];
+const ACTIVATION_MOVES: &str = "only the transcript differs";
 
 /// Both behaviours are released, and the later one stays. The changelog has an upgrade step for each.
 const SUPERSEDED_PROGRAMS_OF_0_1_0: [(&str, &str); 11] = [

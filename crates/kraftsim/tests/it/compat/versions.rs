@@ -141,16 +141,17 @@ fn a_newer_version_is_refused_and_left_alone() {
     ] {
         let files = Files::of(&RELEASES[0]);
         let old = files.read(file);
+        let version = 2 + u32::from(file == "small.scenario");
         let newer = match file.rsplit('.').next() {
             Some("json") => old.replacen('{', "{\"version\": 2,", 1),
             Some("toml") => format!("version = 2\n{old}"),
-            _ => format!("version 2\n{old}"),
+            _ => format!("version {version}\n{old}"),
         };
         fs::write(files.path(file), &newer).unwrap();
         let (status, text) = files.output(line);
         assert_eq!(status, Some(2), "{line}: {text}");
         assert!(
-            text.contains("version 2") && text.contains("newer kraftsim"),
+            text.contains(&format!("version {version}")) && text.contains("newer kraftsim"),
             "{line}: {text}"
         );
         assert_eq!(files.read(file), newer);

@@ -1,6 +1,7 @@
 //! `diagnose` and `rehearse` on the broken clusters of `tests/incidents`, against what real Kafka did with them.
 #![cfg(feature = "cli")]
 
+mod brokers;
 mod library;
 mod named;
 mod recorded;

@@ -111,6 +111,14 @@ fn check(name: &str) -> Option<bool> {
         "{name} is falsely green"
     );
 
+    let is_diminished = recording["held"]["diminished"] != json!([]);
+    for trial in [&document["now"], &document["ways_out"][0]["then"]] {
+        assert!(
+            !is_diminished || trial["messages"]["state"] != "kept",
+            "{name}"
+        );
+    }
+
     let (offered, pasted) = (&document["ways_out"][0], &recording["procedure"]);
     assert_eq!(
         offered.is_null(),

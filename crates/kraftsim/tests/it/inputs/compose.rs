@@ -242,3 +242,51 @@ fn other_yaml_is_refused_with_its_cause() {
         case.rehearse("-c c.yml", 2, &[said]);
     }
 }
+
+#[test]
+fn what_decides_the_leader_or_the_replication_is_not_assumed_silently() {
+    let project = |voter: &str, advertised: &str, more: &str| {
+        let case = Case::empty();
+        let services = [1, 2, 3].map(|id| {
+            let advertised = advertised.replace('N', &id.to_string());
+            format!(
+                "  k{id}:\n    image: apache/kafka:4.1.0\n{more}    environment:
+      KAFKA_NODE_ID: {id}
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_LISTENERS: PLAINTEXT://:919{id},CONTROLLER://:9093
+      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://{advertised}
+      KAFKA_CONTROLLER_QUORUM_VOTERS: 1@{voter}1:9093,2@{voter}2:9093,3@{voter}3:9093\n"
+            )
+        });
+        case.write("compose.yml", format!("services:\n{}", services.concat()));
+        case
+    };
+    let options = "-c compose.yml --new-cluster --require healthy";
+    project("k", "kN:919N", "").report(options, 0);
+    project("k", "localhost:919N", "").report(options, 1);
+    let foreign = project("k", "kN:919N", "");
+    foreign.sh("sed -i s,//:9191,//203.0.113.7:9191, compose.yml");
+    assert!(
+        foreign
+            .report(options, 0)
+            .listed("not_checked", "bind-address")
+            .contains("203.0.113.7")
+    );
+    let misspelt = project("k", "kafkaN:919N", "").report(options, 0);
+    assert!(
+        misspelt
+            .listed("not_checked", "service-host-name")
+            .contains("kafka2")
+    );
+    for case in [
+        project("kafka", "kN:919N", ""),
+        project("k", "kN:919N", "    command: sleep infinity\n"),
+    ] {
+        case.report(options, 1);
+        case.report(
+            &format!("{options} --assume deployment --assume voter-addresses"),
+            0,
+        );
+    }
+}

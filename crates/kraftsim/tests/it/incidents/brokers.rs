@@ -1,0 +1,204 @@
+//! Faults of brokers that no run shows, because messages are not replicated in the simulation.
+
+use serde_json::{Value, json};
+
+use super::{Incident, each, list};
+
+const ON: &str = "--on 4.4.0 --seeds 2";
+
+/// Three combined nodes with two segments in each partition of `orders` and `logs`.
+fn healthy_after(script: &str) -> Incident {
+    let incident = Incident::new("seed-003");
+    incident.shell(&format!("mv data-1/orders-2.bak data-1/orders-2; {script}"));
+    incident
+}
+
+fn diagnosed(script: &str) -> Value {
+    healthy_after(script).json(&format!("diagnose {ON}"))
+}
+
+fn meets(incident: &Incident, requirement: &str) -> bool {
+    let line = format!("rehearse {ON} --require {requirement}");
+    incident.run(&line).status.success()
+}
+
+#[test]
+fn every_checkpoint_that_a_broker_reads_is_checked() {
+    assert!(meets(&healthy_after("true"), "messages"));
+    let names = "replication-offset recovery-point-offset log-start-offset cleaner-offset logs-0/leader-epoch";
+    for (name, content) in names.split(' ').zip([
+        "x",
+        "1",
+        "0\\n2\\nlogs 0 0",
+        "0\\n1\\nlogs 0",
+        "0\\n1\\n0 x",
+    ]) {
+        let incident = healthy_after(&format!("printf '{content}\\n' > data-1/{name}-checkpoint"));
+        let line = format!("diagnose {ON}");
+        assert_eq!(
+            each(&incident.json(&line)["findings"], "cause"),
+            ["damaged-file"],
+            "{name}"
+        );
+        assert!(!meets(&incident, "messages"), "{name}");
+        incident.shell(&incident.text(&format!("{line} --procedure 1")));
+        assert_eq!(
+            incident.json(&line)["verdict"]["status"],
+            "passed",
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn records_that_no_segment_has_are_lost_unless_the_topic_is_compacted() {
+    let losses = |script: &str| diagnosed(script)["verdict"]["messages"]["losses"].clone();
+    let loss = |first: i64, last: i64, certain: bool| json!([{ "partition": "orders-0", "held_by": [], "first_offset": first, "last_offset": last, "certain": certain }]);
+    let emptied = "truncate -s 0 data-*/orders-0/*00.log";
+    assert_eq!(losses(emptied), loss(0, 9, true));
+    assert_eq!(
+        losses("truncate -s -1 data-*/orders-0/*00.log"),
+        loss(5, 9, true)
+    );
+    assert_eq!(
+        losses("truncate -s -1 data-*/orders-0/*10.log"),
+        loss(20, 24, false)
+    );
+    assert_eq!(
+        losses("truncate -s +999 data-*/orders-0/*10.log"),
+        json!([])
+    );
+    let cleaned = "for id in 1 2 3; do printf '0\\n1\\norders 0 10\\n' > data-$id/cleaner-offset-checkpoint; done";
+    assert_eq!(losses(&format!("{emptied}; {cleaned}")), json!([]));
+}
+
+#[test]
+fn a_replica_with_a_hole_fetches_everything_again() {
+    let document = diagnosed("rm data-2/orders-0/*00.log");
+    let procedure = &document["ways_out"][0];
+    assert_eq!(
+        (&procedure["kind"], &procedure["lossless"]),
+        (&json!("move-aside"), &json!(true))
+    );
+}
+
+#[test]
+fn the_only_copy_of_a_partition_gets_its_name_back() {
+    let incident = healthy_after(
+        "mv data-1/logs-0 data-1/logs-0.bak; mkdir data-1/lost+found; cp -r data-1/orders-0 data-1/orders-0.old",
+    );
+    let line = format!("diagnose {ON}");
+    assert_eq!(list(&incident.json(&line)["ways_out"]).len(), 1);
+    incident.shell(&incident.text(&format!("{line} --procedure 1")));
+    assert!(meets(&incident, "messages") && meets(&incident, "healthy"));
+}
+
+#[test]
+fn what_only_a_restored_disk_had_is_unchecked() {
+    let document = Incident::new("seed-018").json(&format!("diagnose {ON}"));
+    let messages = &document["ways_out"][0]["then"]["messages"];
+    assert_eq!(
+        (&messages["state"], &messages["unchecked_partitions"]),
+        (&json!("unchecked"), &json!(1))
+    );
+}
+
+#[test]
+fn brokers_that_cannot_replicate_are_unhealthy() {
+    let other_name = "sed -i s/PLAINTEXT:/B:/ 1.properties; printf 'inter.broker.listener.name=B\\nlistener.security.protocol.map=B:PLAINTEXT,CONTROLLER:PLAINTEXT\\n' >> 1.properties";
+    let other_protocol =
+        "echo listener.security.protocol.map=PLAINTEXT:SSL,CONTROLLER:PLAINTEXT >> 1.properties";
+    for script in [
+        other_name,
+        other_protocol,
+        "sed -i s/29621/29622/ 1.properties",
+    ] {
+        let incident = healthy_after(script);
+        let document = incident.json(&format!("diagnose {ON}"));
+        assert!(
+            each(&document["findings"], "cause").contains(&"configuration"),
+            "{script}"
+        );
+        assert!(
+            !meets(&incident, "available") && meets(&incident, "active"),
+            "{script}"
+        );
+    }
+    let forwarded = diagnosed("echo advertised.listeners=PLAINTEXT://127.0.0.1:9 >> 1.properties");
+    assert_eq!(
+        each(&forwarded["verdict"]["assumptions"], "kind"),
+        ["broker-addresses"]
+    );
+}
+
+#[test]
+fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
+    for (script, cause, kind) in [
+        (
+            "touch data-1/logs-0/dump.log data-2/orders-0/._0.index",
+            "damaged-file",
+            "move-aside",
+        ),
+        (
+            "for id in 1 2 3; do touch data-$id/__cluster_metadata-0/dump.log; done",
+            "damaged-file",
+            "move-aside",
+        ),
+        (
+            "echo log.dirs=data-1,data-1 >> 1.properties",
+            "configuration",
+            "change-config",
+        ),
+    ] {
+        let (incident, line) = (healthy_after(script), format!("diagnose {ON}"));
+        let document = incident.json(&line);
+        assert!(
+            each(&document["findings"], "cause").contains(&cause),
+            "{script}"
+        );
+        assert_eq!(document["ways_out"][0]["kind"], kind, "{script}");
+        incident.shell(&incident.text(&format!("{line} --procedure 1")));
+        assert!(meets(&incident, "messages"), "{script}");
+    }
+    for script in [
+        "echo authorizer.class.name=StandardAuthorizer >> 1.properties",
+        "sed -i s/29621/29602/ 1.properties",
+    ] {
+        assert!(
+            each(&diagnosed(script)["findings"], "cause").contains(&"configuration"),
+            "{script}"
+        );
+    }
+}
+
+#[test]
+fn messages_are_not_kept_after_a_change_of_retention_or_without_their_segment() {
+    let incident =
+        healthy_after("sed s/log.retention.ms=-1/log.retention.ms=1/ 1.properties > short.conf");
+    let changed = incident.json(&format!(
+        "rehearse {ON} --then 4.4.0 --then-config 1=short.conf"
+    ));
+    assert_eq!(changed["verdict"]["messages"]["state"], "unchecked");
+    let orphaned = diagnosed("rm data-1/logs-0/*10.log data-1/replication-offset-checkpoint");
+    assert_eq!(orphaned["verdict"]["messages"]["state"], "possibly-lost");
+}
+
+#[test]
+fn addresses_that_work_only_on_one_machine_do_not_pass_on_several() {
+    let apart = "for id in 1 2 3; do printf 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\\nadvertised.listeners=PLAINTEXT://10.0.0.%s:9092,CONTROLLER://10.0.0.%s:9093\\n' $id $id >> $id.properties
+        echo controller.quorum.voters=1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093 >> $id.properties; done";
+    assert_eq!(diagnosed(apart)["verdict"]["status"], "passed");
+    let local = diagnosed(&format!(
+        "{apart}; sed -i s,//10.0.0.2:9092,//localhost:9092, 2.properties"
+    ));
+    assert!(each(&local["findings"], "cause").contains(&"configuration"));
+}
+
+#[test]
+fn a_pasted_change_leaves_the_operators_own_copy_alone() {
+    let incident = healthy_after(
+        "cp 1.properties 1.properties.bak; cp 1.properties good; echo log.dirs=data-1,data-1 >> 1.properties",
+    );
+    incident.shell(&incident.text(&format!("diagnose {ON} --procedure 1")));
+    incident.shell("cmp good 1.properties.bak");
+}
