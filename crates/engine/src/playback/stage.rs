@@ -125,6 +125,10 @@ impl Agent for Stage {
                 "a trace shows at most {MAX_TRACE_EVENTS} messages and disk operations"
             )));
         }
+        // A waiting command can end the state that this event has made.
+        if !self.waiting.is_empty() {
+            self.check_never(run);
+        }
         self.end_step(run)?;
         self.triggers(run)?;
         self.keep(run, Occasion::Turn);
