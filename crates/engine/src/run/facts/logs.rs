@@ -61,11 +61,17 @@ impl Run {
     }
 
     pub(super) fn committed(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
-        let truth = self.number_on(("high watermark", count), on, found, high_watermark);
         // A node that knows no high watermark has not reached one, whatever the quorum has committed.
-        let is_below =
-            on.is_some() && matches!(count, Count::AtLeast(1..)) && truth == NO_HIGH_WATERMARK;
-        if is_below { Truth::False } else { truth }
+        let is_below = on.is_some() && matches!(count, Count::AtLeast(1..));
+        self.number_on(
+            ("high watermark", count),
+            on,
+            found,
+            |machine| match high_watermark(machine) {
+                Err(NO_HIGH_WATERMARK) if is_below => Err(Truth::False),
+                other => other,
+            },
+        )
     }
 
     pub(super) fn records(
