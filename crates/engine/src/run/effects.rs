@@ -33,7 +33,7 @@ pub(crate) enum Refusal {
 }
 
 /// An effect that takes time to show.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(super) enum Awaited {
     Fault(NodeId, DiskFault),
     /// With the count of hindered operations before.
@@ -42,8 +42,11 @@ pub(super) enum Awaited {
     Link(Direction, Impairment, u64),
     /// The index of a rule for messages.
     Rule(usize),
-    /// A property of one node or of all; without a key, a known bug or a release.
-    Setting(Option<NodeId>, Option<String>),
+    /// The key of a property of one node.
+    Property(NodeId, String),
+    /// The id of a known bug that was added or removed.
+    Bug(String),
+    DefaultRelease,
     Response(u32),
 }
 
@@ -148,16 +151,27 @@ impl Effects {
     /// A process of this release, or its storage tool, reads the configuration of a node.
     pub(super) fn read_settings(&mut self, id: NodeId, release: Release) {
         let has = |release, key: &str| Definitions::of(release).get(of_listener(key).1).is_some();
-        self.settle(|awaited| {
-            let Awaited::Setting(node, key) = awaited else {
-                return None;
-            };
-            // The keys of plug-ins have no definition in any release.
-            let is_read =
-                |key| has(release, key) || !Release::ALL.iter().any(|other| has(*other, key));
-            (node.is_none_or(|node| node == id) && key.as_deref().is_none_or(is_read))
-                .then_some(true)
+        // The keys of plug-ins have no definition in any release.
+        let is_read =
+            |key: &str| has(release, key) || !Release::ALL.iter().any(|other| has(*other, key));
+        self.settle(|awaited| match awaited {
+            Awaited::Property(node, key) => (*node == id && is_read(key)).then_some(true),
+            Awaited::Bug(_) => Some(true),
+            _ => None,
         });
+    }
+
+    /// A start or a format takes the default release, if it has no other.
+    pub(super) fn choose_release(&mut self, other: Option<Release>) {
+        if other.is_none() {
+            self.settle(|awaited| (*awaited == Awaited::DefaultRelease).then_some(true));
+        }
+    }
+
+    /// Nothing can read an earlier declaration about the same thing any more.
+    fn replace(&mut self, new: Awaited) {
+        self.settle(|awaited| (*awaited == new).then_some(false));
+        self.expect(new);
     }
 
     pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
@@ -197,8 +211,12 @@ impl Pending {
             }
             Awaited::Link(..) => "no message was sent there while this was in force".to_owned(),
             Awaited::Rule(_) => "no message matched".to_owned(),
-            Awaited::Setting(_, None) => "no process has started since".to_owned(),
-            Awaited::Setting(_, Some(key)) => {
+            Awaited::DefaultRelease => {
+                "no format or first start has taken this release; a node keeps its last one"
+                    .to_owned()
+            }
+            Awaited::Bug(_) => "no process has started since".to_owned(),
+            Awaited::Property(_, key) => {
                 format!("no process that reads {key} has started with this value")
             }
             Awaited::Response(_) => "the run ended before the response".to_owned(),
@@ -327,18 +345,18 @@ impl Run {
                 });
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
-                let (node, key) = (
-                    node.as_ref().map(|node| node.value),
-                    Some(key.value.clone()),
-                );
-                self.effects.settle(|awaited| {
-                    matches!(awaited, Awaited::Setting(old, same) if *same == key && (node.is_none() || node == *old)).then_some(false)
-                });
-                self.effects.expect(Awaited::Setting(node, key));
+                for id in node
+                    .as_ref()
+                    .map_or_else(|| self.setting().nodes(), |node| vec![node.value])
+                {
+                    self.effects
+                        .replace(Awaited::Property(id, key.value.clone()));
+                }
             }
-            Declaration::With(_) | Declaration::Without(_) | Declaration::Release(_) => {
-                self.effects.expect(Awaited::Setting(None, None))
+            Declaration::With(bug) | Declaration::Without(bug) => {
+                self.effects.replace(Awaited::Bug(bug.value.clone()))
             }
+            Declaration::Release(_) => self.effects.replace(Awaited::DefaultRelease),
             _ => {}
         }
     }

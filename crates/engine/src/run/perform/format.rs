@@ -91,6 +91,7 @@ impl Run {
                 self.effects.note(effect, || format!("node {id}: {said}"));
             }
             self.say(format!("node {id}: {said}"));
+            self.effects.choose_release(format.release);
             self.effects.read_settings(id, release);
         }
         if !has_tried {

@@ -15,7 +15,16 @@ impl Run {
                     let what = "a clock jumps by at least 1ms: nothing changes";
                     self.warn(span, what.to_owned());
                 }
-                for id in self.chosen(nodes, span) {
+                let chosen = self.chosen(nodes, span);
+                if *change == ClockChange::Steady {
+                    let is_steady = |run: &Run, id| {
+                        run.world()
+                            .machine(id)
+                            .is_some_and(|one| one.wall_clock().keeps_pace())
+                    };
+                    self.note_idle(nodes, &chosen, is_steady, "has a steady clock already");
+                }
+                for id in chosen {
                     let world = self.world_mut();
                     match change {
                         ClockChange::Forward(by) => world.move_clock(id, by.as_millis() as i64),

@@ -100,9 +100,11 @@ impl Run {
                 if *length == Some(Time::ZERO) {
                     self.warn(span, "a pause of 0s ends at once".to_owned());
                 }
-                for id in self.running(nodes, span) {
+                let running = self.running(nodes, span);
+                self.note_idle(nodes, &running, Run::is_paused, "is paused already");
+                for id in running {
                     if self.is_paused(id) {
-                        self.warn(span, format!("node {id} is paused already"));
+                        self.remark(span, format!("node {id} is paused already"));
                     }
                     self.world_mut().pause(id);
                     if let Some(length) = length {
@@ -157,18 +159,32 @@ impl Run {
         (why, printed): (&str, Printed),
     ) -> Vec<NodeId> {
         let chosen = self.chosen(nodes, span);
+        self.note_idle(nodes, &chosen, &is_idle, why);
         let (idle, others): (Vec<_>, Vec<_>) =
             chosen.into_iter().partition(|id| is_idle(self, *id));
         for id in idle {
             if printed == Printed::InVersion1 {
                 self.remark(span, format!("node {id} {why}"));
             }
-            if others.is_empty() || self.is_named(nodes, id) {
+        }
+        others
+    }
+
+    /// Reports the idle ones among the chosen nodes, if the command names them or has no others.
+    pub(super) fn note_idle(
+        &mut self,
+        nodes: &Nodes,
+        chosen: &[NodeId],
+        is_idle: impl Fn(&Run, NodeId) -> bool,
+        why: &str,
+    ) {
+        let are_all = chosen.iter().all(|id| is_idle(self, *id));
+        for &id in chosen {
+            if is_idle(self, id) && (are_all || self.is_named(nodes, id)) {
                 self.effects
                     .note(Effect::None, || format!("node {id} {why}"));
             }
         }
-        others
     }
 
     /// Starts a process with the given release, or else with the release that ran there before.
@@ -176,6 +192,7 @@ impl Run {
         let machine = self.world().machine(id);
         let before = machine.filter(|machine| machine.starts() > 0);
         let before = before.map(|machine| machine.rules().release);
+        self.effects.choose_release(release.or(before));
         let release = self.setting().process_release(release.or(before));
         let rules = self.setting().rules(release);
         self.world_mut().set_rules(id, rules);
