@@ -74,3 +74,19 @@ fn output_goes_under_a_last_line_without_a_line_end() {
     let blessed = scenario.bless(text, &[Vec::new(), vec!["x".to_owned()]]);
     assert_eq!(blessed, "controllers 1\nquorum\n| x\n");
 }
+
+#[test]
+fn an_alias_reads_as_the_usual_words() {
+    for (alias, usual) in [
+        ("kill 1", "crash 1"),
+        ("kill 1 at sync of *.log", "crash 1 at sync of *.log"),
+        ("partition 1 | 2 3", "split 1 | 2 3"),
+        ("expect high-watermark 3 on 1", "expect committed 3 on 1"),
+        ("controllers 1,2,3", "controllers 1 2 3"),
+        ("start 1, 2,3 leader", "start 1 2 3 leader"),
+        ("roll", "roll all"),
+    ] {
+        let read = |text| crate::parse_command(text).unwrap();
+        assert_eq!(read(alias), read(usual), "{alias}");
+    }
+}

@@ -9,35 +9,35 @@ use protocol::controller::Execution;
 use records::NodeId;
 use releases::Release;
 
+use super::conditions::condition;
 use crate::Action;
 use crate::action::{
     Change, ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, FileRef, Format,
     FormatVoters, Formatted, Keep, LinkEnds, MachineAction, MessageFate, NetworkAction,
     NodeSelector, Nodes, PowerLoss, ProcessAction, QuorumKind, Which,
 };
-use crate::condition::{Clause, Condition, Count, Fact, On, Sense};
 use crate::known;
 use crate::verbs::judging::Judging;
 use crate::verbs::looking::Looking;
 use crate::verbs::network::MESSAGE_KINDS;
 use crate::verbs::process::OPERATIONS;
 use crate::verbs::time::{Else, Timing, WriteUntil};
-use crate::{Command, Scenario, ScenarioLine, Spanned, Statement};
+use crate::{Command, Demand, Scenario, ScenarioLine, Spanned, Statement};
 use disk::DiskState;
 use protocol::delivery::Wire;
-use raft_log::SourceKind;
 
-type Made<T> = BoxedStrategy<T>;
+pub(super) type Made<T> = BoxedStrategy<T>;
 
-fn id() -> Made<Spanned<NodeId>> {
+pub(super) fn id() -> Made<Spanned<NodeId>> {
     (0..2000).prop_map(|id| Spanned::made(NodeId(id))).boxed()
 }
 
-fn node() -> Made<Spanned<NodeSelector>> {
+pub(super) fn node() -> Made<Spanned<NodeSelector>> {
     let part = select(vec![
         NodeSelector::Leader,
         NodeSelector::OldLeader,
         NodeSelector::Followers,
+        NodeSelector::Follower,
         NodeSelector::Brokers,
         NodeSelector::Controllers,
         NodeSelector::Active,
@@ -48,7 +48,7 @@ fn node() -> Made<Spanned<NodeSelector>> {
         .boxed()
 }
 
-fn nodes() -> Made<Nodes> {
+pub(super) fn nodes() -> Made<Nodes> {
     vec(node(), 1..4).prop_map(Nodes).boxed()
 }
 
@@ -67,7 +67,7 @@ fn word() -> Made<String> {
 }
 
 /// Random text, which may need quotes or escapes.
-fn any_text() -> Made<String> {
+pub(super) fn any_text() -> Made<String> {
     r#"[a-zé0-9 "\\#|:=,$\n\r\t\u{2028}]{0,16}"#.boxed()
 }
 
@@ -75,7 +75,7 @@ fn release() -> Made<Release> {
     select(Release::ALL.to_vec()).boxed()
 }
 
-fn file() -> Made<Spanned<FileRef>> {
+pub(super) fn file() -> Made<Spanned<FileRef>> {
     let node = prop_oneof![
         (0..99).prop_map(|id| NodeSelector::Number(NodeId(id))),
         Just(NodeSelector::Leader),
@@ -90,74 +90,17 @@ fn file() -> Made<Spanned<FileRef>> {
         .boxed()
 }
 
-fn among(words: impl Iterator<Item = &'static str>) -> Made<String> {
+pub(super) fn among(words: impl Iterator<Item = &'static str>) -> Made<String> {
     let words: Vec<String> = words.map(str::to_owned).collect();
     select(words).boxed()
 }
 
-fn version() -> Made<String> {
+pub(super) fn version() -> Made<String> {
     among(known::metadata_versions())
 }
 
-fn feature() -> Made<(String, i16)> {
+pub(super) fn feature() -> Made<(String, i16)> {
     (among(known::features()), any::<i16>()).boxed()
-}
-
-fn count() -> Made<Count> {
-    prop_oneof![
-        any::<i64>().prop_map(Count::Exactly),
-        any::<i64>().prop_map(Count::AtLeast),
-        any::<i64>().prop_map(Count::AtMost),
-    ]
-    .boxed()
-}
-
-fn on() -> Made<On> {
-    option::of(node()).boxed()
-}
-
-fn condition() -> Made<Condition> {
-    let source = select(SourceKind::NAMES.map(|(_, source)| source).to_vec());
-    let fact = prop_oneof![
-        on().prop_map(Fact::Active),
-        on().prop_map(Fact::Claimed),
-        on().prop_map(Fact::Leader),
-        nodes().prop_map(Fact::Running),
-        (nodes(), option::of(any_text())).prop_map(|(nodes, words)| Fact::Exited(nodes, words)),
-        nodes().prop_map(Fact::Registered),
-        nodes().prop_map(Fact::Unfenced),
-        nodes().prop_map(Fact::Fenced),
-        Just(Fact::Quiet),
-        Just(Fact::Answered),
-        count().prop_map(Fact::Epoch),
-        (count(), on()).prop_map(|(count, on)| Fact::LogEnd(count, on)),
-        (count(), on()).prop_map(|(count, on)| Fact::Committed(count, on)),
-        (option::of(version()), on()).prop_map(|(v, on)| Fact::MetadataVersion(v, on)),
-        (feature(), on()).prop_map(|((name, level), on)| Fact::Feature(name, level, on)),
-        (source, on()).prop_map(|(source, on)| Fact::Source(source, on)),
-        (count(), on()).prop_map(|(count, on)| Fact::BootstrapRecords(count, on)),
-        (among(known::records()), count(), on())
-            .prop_map(|(name, count, on)| Fact::Records(name, count, on)),
-        file().prop_map(Fact::File),
-        nodes().prop_map(Fact::SameLog),
-        nodes().prop_map(Fact::SameImage),
-    ];
-    let more = prop_oneof![
-        (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
-        Just(Fact::Working),
-        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
-        Just(Fact::InStep),
-        nodes().prop_map(Fact::CaughtUp),
-        id().prop_map(Fact::Voter),
-        id().prop_map(Fact::NonVoter),
-        nodes().prop_map(Fact::Down),
-    ];
-    let sense = select(vec![Sense::Holds, Sense::HoldsNot]);
-    let clause = (sense, prop_oneof![fact, more]);
-    let clause = clause.prop_map(|(sense, fact)| Clause { sense, fact });
-    vec(clause, 1..3)
-        .prop_map(|clauses| Condition { clauses })
-        .boxed()
 }
 
 fn declaration() -> Made<Declaration> {
@@ -440,6 +383,7 @@ fn timing() -> Made<Timing> {
             .prop_map(|(all, length, broken)| Timing::RunWhile(all, length, broken)),
         (nodes(), option::of(release())).prop_map(|(nodes, on)| Timing::Restart(nodes, on)),
         (nodes(), release()).prop_map(|(nodes, release)| Timing::Upgrade(nodes, release)),
+        (nodes(), option::of(release())).prop_map(|(nodes, to)| Timing::Roll(nodes, to)),
         (
             any_text(),
             select(vec![WriteUntil::Committed, WriteUntil::Logged])
@@ -464,15 +408,17 @@ fn output() -> Made<Vec<String>> {
 }
 
 fn line(command: Made<Command>, output: Made<Vec<String>>) -> Made<ScenarioLine> {
-    let statement =
-        (command, option::of(comment()), output).prop_map(|(command, comment, expected)| {
+    let demand = select(vec![Demand::Effect, Demand::Any, Demand::Refusal]);
+    let statement = (demand, command, option::of(comment()), output).prop_map(
+        |(demand, command, comment, expected)| {
             ScenarioLine::Statement(Statement {
-                demand: Spanned::made(crate::Demand::Effect),
+                demand: Spanned::made(demand),
                 command: Spanned::made(command),
                 comment,
                 expected: Spanned::made(expected),
             })
-        });
+        },
+    );
     prop_oneof![1 => Just(ScenarioLine::Blank), 1 => comment().prop_map(ScenarioLine::Comment), 6 => statement]
         .boxed()
 }

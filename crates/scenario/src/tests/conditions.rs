@@ -1,0 +1,73 @@
+//! Makes random conditions.
+
+use proptest::collection::vec;
+use proptest::option;
+use proptest::prelude::*;
+use proptest::sample::select;
+use raft_log::SourceKind;
+
+use super::strategies::{Made, among, any_text, feature, file, id, node, nodes, version};
+use crate::condition::{Clause, Condition, Count, Fact, On, PartitionState, Sense};
+use crate::known;
+
+fn count() -> Made<Count> {
+    prop_oneof![
+        any::<i64>().prop_map(Count::Exactly),
+        any::<i64>().prop_map(Count::AtLeast),
+        any::<i64>().prop_map(Count::AtMost),
+    ]
+    .boxed()
+}
+
+fn on() -> Made<On> {
+    option::of(node()).boxed()
+}
+
+pub(super) fn condition() -> Made<Condition> {
+    let source = select(SourceKind::NAMES.map(|(_, source)| source).to_vec());
+    let fact = prop_oneof![
+        on().prop_map(Fact::Active),
+        on().prop_map(Fact::Claimed),
+        on().prop_map(Fact::Leader),
+        nodes().prop_map(Fact::Running),
+        (nodes(), option::of(any_text())).prop_map(|(nodes, words)| Fact::Exited(nodes, words)),
+        nodes().prop_map(Fact::Registered),
+        nodes().prop_map(Fact::Unfenced),
+        nodes().prop_map(Fact::Fenced),
+        Just(Fact::Quiet),
+        Just(Fact::Answered),
+        count().prop_map(Fact::Epoch),
+        (count(), on()).prop_map(|(count, on)| Fact::LogEnd(count, on)),
+        (count(), on()).prop_map(|(count, on)| Fact::Committed(count, on)),
+        (option::of(version()), on()).prop_map(|(v, on)| Fact::MetadataVersion(v, on)),
+        (feature(), on()).prop_map(|((name, level), on)| Fact::Feature(name, level, on)),
+        (source, on()).prop_map(|(source, on)| Fact::Source(source, on)),
+        (count(), on()).prop_map(|(count, on)| Fact::BootstrapRecords(count, on)),
+        (among(known::records()), count(), on())
+            .prop_map(|(name, count, on)| Fact::Records(name, count, on)),
+        file().prop_map(Fact::File),
+        nodes().prop_map(Fact::SameLog),
+        nodes().prop_map(Fact::SameImage),
+    ];
+    let more = prop_oneof![
+        (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
+        Just(Fact::Working),
+        (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
+        Just(Fact::InStep),
+        nodes().prop_map(Fact::CaughtUp),
+        id().prop_map(Fact::Voter),
+        id().prop_map(Fact::NonVoter),
+        nodes().prop_map(Fact::Down),
+        among(known::error_codes()).prop_map(Fact::Response),
+        on().prop_map(Fact::OpenTransaction),
+        option::of(nodes()).prop_map(Fact::FetchedSnapshot),
+        (select(PartitionState::NAMES.to_vec()), count())
+            .prop_map(|((_, state), count)| Fact::Partitions(state, count)),
+    ];
+    let sense = select(vec![Sense::Holds, Sense::HoldsNot]);
+    let clause = (sense, prop_oneof![fact, more]);
+    let clause = clause.prop_map(|(sense, fact)| Clause { sense, fact });
+    vec(clause, 1..3)
+        .prop_map(|clauses| Condition { clauses })
+        .boxed()
+}
