@@ -268,7 +268,7 @@ impl<'l, 's> Executor<'l, 's> {
         unmet
     }
 
-    fn finish(
+    pub(super) fn finish(
         mut self,
         scenario: &Scenario,
         options: &Options,

@@ -9,6 +9,8 @@
 mod broker_sessions;
 mod convert;
 mod demands;
+#[cfg(test)]
+mod effect_tests;
 mod executor;
 mod external;
 mod history;
@@ -17,6 +19,8 @@ mod keeper;
 mod limit_tests;
 mod looking;
 mod never;
+#[cfg(test)]
+mod oracle;
 mod outcome;
 mod recorder;
 mod session;

@@ -7,15 +7,15 @@ use super::{Options, ScenarioOutcome, Verdict, run};
 use crate::run::Quirks;
 use scenario::{Problem, parse};
 
-fn nothing_to_load(_: &str) -> Result<crate::run::Files, String> {
+pub(super) fn nothing_to_load(_: &str) -> Result<crate::run::Files, String> {
     Err("there is nothing".to_owned())
 }
 
-fn outcome(text: &str) -> ScenarioOutcome {
+pub(super) fn outcome(text: &str) -> ScenarioOutcome {
     with_options(text, &Options::default())
 }
 
-fn with_options(text: &str, options: &Options) -> ScenarioOutcome {
+pub(super) fn with_options(text: &str, options: &Options) -> ScenarioOutcome {
     let scenario = parse(text)
         .map_err(|problem| problem.render("s", text))
         .unwrap();
@@ -117,8 +117,8 @@ fn a_command_without_effect_is_a_warning() {
             "node 1 is down, so this has no effect now",
             "the run ended before the condition or time for `crash 1` was reached",
             "the run ended before the condition or time for `crash 1` was reached",
-            "the run ended before the condition or time for `crash 1` was reached",
             "node 1 never did this operation",
+            "the run ended before the condition or time for `crash 1` was reached",
         ]
     );
 }

@@ -1,0 +1,247 @@
+//! Examples of version 2: commands that must have their effect, and conditions that can be unknown.
+
+use raft_log::SourceKind;
+use releases::Release;
+use scenario::{Demand, Problem, parse};
+
+use super::tests::{nothing_to_load, outcome, with_options};
+use super::{Options, Refusals, Verdict, converted};
+use crate::observer::JournalEvent;
+
+/// Lines 1 to 5. Node 1 leads.
+const QUIET: &str =
+    "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
+const NONE: [usize; 0] = [];
+
+fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
+    let mut lines = Vec::from_iter(problems.into_iter().map(|one| one.place(text).line));
+    lines.sort_unstable();
+    lines
+}
+
+/// The failing lines of commands that follow `QUIET`, counted from 1. `;` ends a line.
+fn failing(commands: &str) -> Vec<usize> {
+    let text = format!("{QUIET}{}\n", commands.replace("; ", "\n"));
+    let all = lines(&text, &outcome(&text).failures);
+    all.into_iter().map(|line| line - 5).collect()
+}
+
+fn on(release: Release) -> Options {
+    Options {
+        release: Some(release),
+        ..Options::default()
+    }
+}
+
+#[test]
+fn never_is_checked_from_its_own_line_on() {
+    assert_eq!(failing("never active; crash all; run 1s"), [1]);
+    assert_eq!(failing("crash all; never active; run 1s"), NONE);
+}
+
+#[test]
+fn never_sees_a_state_that_a_waiting_command_ends() {
+    assert_eq!(
+        failing("crash 1; never claimed; when claimed crash leader; run 4s"),
+        [2]
+    );
+}
+
+#[test]
+fn an_unknown_condition_does_not_pass() {
+    let offline = "partitions offline at-least 1";
+    assert_eq!(
+        failing(&format!(
+            "crash all; expect no {offline}; never {offline}; run 1s"
+        )),
+        [2, 3]
+    );
+    let text = format!("{QUIET}never {offline}\ncrash all\nrun 1s\n");
+    let partly = outcome(&text);
+    assert_eq!(partly.verdict(), Verdict::Held);
+    assert_eq!(lines(&text, &partly.warnings), [6]);
+}
+
+#[test]
+fn working_waits_for_the_activation() {
+    assert_eq!(
+        failing("crash leader; run until working within 20s; expect active"),
+        NONE
+    );
+}
+
+#[test]
+fn commands_without_effect_fail_and_in_version_1_warn() {
+    let text = format!(
+        "{QUIET}drop fetch-snapshot-response\nflip 2 at read of *.log\nset metadata.max.idle.interval.ms 0\n\
+         with KAFKA-20839\nwhen epoch at-least 7 crash leader\ncrash 2 at truncate of *.log\nrun 2s\n"
+    );
+    let expected = Vec::from_iter(6..=11);
+    assert_eq!(lines(&text, &outcome(&text).failures), expected);
+    let text = text.replace("version 2", "");
+    let old = outcome(&text);
+    assert_eq!(lines(&text, &old.warnings), expected);
+    assert!(old.expectations_hold());
+}
+
+#[test]
+fn a_declaration_must_be_read_before_it_is_replaced() {
+    let idle = "metadata.max.idle.interval.ms";
+    assert_eq!(
+        failing("with KAFKA-19192; without KAFKA-19192; restart 2"),
+        [1]
+    );
+    assert_eq!(
+        failing(&format!("set {idle} 900; set 2 {idle} 400; restart 2")),
+        [1]
+    );
+    assert_eq!(
+        failing(&format!("set {idle} 900; set 2 {idle} 400; restart 2 3")),
+        NONE
+    );
+    assert_eq!(failing("release 4.3.1; restart 2"), [1]);
+    assert_eq!(
+        failing("release 4.2.1; release 4.3.1; crash 2; format 2 again"),
+        [1]
+    );
+}
+
+#[test]
+fn one_node_of_a_group_is_enough() {
+    assert_eq!(failing("pause 2; pause all; pause all; pause 2"), [3, 4]);
+    assert_eq!(
+        failing("clock 2 gains 5ms; clock all steady; clock all steady"),
+        [3]
+    );
+}
+
+#[test]
+fn try_allows_anything_and_refused_demands_a_refusal() {
+    assert_eq!(
+        failing("start 1; try start 1; try delete-topic t; try crash 2; run 1s"),
+        [1]
+    );
+    assert_eq!(
+        failing("delete-topic t; refused delete-topic t; refused describe-quorum; run 1s"),
+        [1, 3]
+    );
+    assert_eq!(
+        failing("refused start 1; crash 2; refused format 2; refused start 2"),
+        [1, 4]
+    );
+}
+
+#[test]
+fn an_expectation_excuses_only_the_refusal_that_it_is_about() {
+    let refused = "delete-topic a; delete-topic b; run 1s";
+    assert_eq!(failing(&format!("{refused}; expect answered")), [1, 2]);
+    assert_eq!(
+        failing(&format!("{refused}; expect no response NONE")),
+        [1, 2]
+    );
+    assert_eq!(
+        failing(&format!(
+            "{refused}; expect response UNKNOWN_TOPIC_OR_PARTITION"
+        )),
+        [1]
+    );
+    assert_eq!(
+        failing("crash 2 3; wipe 2 3; start 2; start 3; expect exited 3"),
+        [3]
+    );
+}
+
+#[test]
+fn a_request_that_another_release_refuses_fails() {
+    let text = "version 2\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun until quiet within 10s\n\
+                upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
+    assert_eq!(outcome(text).verdict(), Verdict::Held);
+    let older = with_options(text, &on(Release::V4_1_2));
+    assert_eq!(lines(text, &older.failures), [6]);
+    assert!(older.ineffective[0].is_refusal());
+}
+
+#[test]
+fn a_forced_release_formats_and_in_version_1_a_warning_says_that_it_does_not() {
+    let old = "controllers 1\nformat 1\nstart 1\nrun until active within 10s\n";
+    let seen = |text: &str| {
+        let said = with_options(text, &on(Release::V4_3_1));
+        (said.activations[0].source, lines(text, &said.warnings))
+    };
+    assert_eq!(seen(old), (SourceKind::Default, vec![2]));
+    assert_eq!(
+        seen(&format!("version 2\n{old}")),
+        (SourceKind::LegacyFile, vec![])
+    );
+}
+
+/// The nodes that a roll starts after these commands, and the failing lines.
+fn rolled(commands: &str) -> (Vec<i32>, Vec<usize>) {
+    let text = format!(
+        "{}{commands}\nroll\n",
+        QUIET.replace("format", "brokers 0\nformat")
+    );
+    let said = outcome(&text);
+    let entries = said.journal[*said.began.last().unwrap()..].iter();
+    let starts = entries.filter(|one| matches!(one.what, JournalEvent::Started(_)));
+    (
+        starts.map(|one| one.node.unwrap().0).collect(),
+        lines(&text, &said.failures),
+    )
+}
+
+#[test]
+fn a_roll_takes_followers_then_the_leader_then_brokers() {
+    assert_eq!(rolled("expect leader 1"), (vec![2, 3, 1, 0], vec![]));
+}
+
+#[test]
+fn a_roll_ends_at_a_node_that_does_not_come_back() {
+    assert_eq!(rolled("isolate 3"), (vec![2, 3], vec![8]));
+}
+
+#[test]
+fn a_transcript_is_optional_but_not_in_part() {
+    assert_eq!(outcome(QUIET).verdict(), Verdict::Held);
+    assert_eq!(
+        outcome(&QUIET.replace("version 2", "")).verdict(),
+        Verdict::Failed
+    );
+    let whole = parse(QUIET).unwrap().bless(QUIET, &outcome(QUIET).printed);
+    assert_eq!(outcome(&whole).verdict(), Verdict::Held);
+    assert_eq!(outcome(&format!("{whole}crash 2\n")).mismatches.len(), 1);
+}
+
+#[test]
+fn a_converted_scenario_has_the_same_run_and_holds() {
+    let old = "controllers 1 2\nstart 1\nformat 1\nstart all\nheal\nrun 1s\n";
+    for (refusals, start) in [
+        (Refusals::Expected, Demand::Refusal),
+        (Refusals::Allowed, Demand::Any),
+    ] {
+        let new = converted(old, &Options::default(), refusals, &mut nothing_to_load).unwrap();
+        let demands = Vec::from_iter(
+            parse(&new)
+                .unwrap()
+                .statements()
+                .skip(2)
+                .map(|one| one.demand.value),
+        );
+        // `start all` is refused only in part.
+        assert_eq!(
+            demands,
+            [
+                start,
+                Demand::Effect,
+                Demand::Any,
+                Demand::Any,
+                Demand::Effect
+            ]
+        );
+        let said = outcome(&new);
+        assert_eq!(
+            (said.verdict(), said.hash),
+            (Verdict::Held, outcome(old).hash)
+        );
+    }
+}

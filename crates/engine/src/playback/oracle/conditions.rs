@@ -1,0 +1,362 @@
+//! Every condition has the value that the manual defines, after every event.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::{Digest, Rng, Time};
+use records::NodeId;
+use scenario::action::ClientAction;
+use scenario::verbs::judging::Judging;
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Condition, Problem, parse, parse_command};
+
+use super::definitions::{Manual, Value};
+use super::generator::{SELECTORS, pick, scenario};
+use crate::playback::Options;
+use crate::playback::executor::Executor;
+use crate::playback::stage::{Moment, Stage};
+use crate::playback::tests::nothing_to_load;
+use crate::run::{Agent, Run, Truth};
+
+/// The facts that are unknown only if a role has no node. `G` is a selector, `N` a node and `C` a count.
+const TWO_VALUED: &[&str] = &[
+    "active",
+    "active G",
+    "claimed",
+    "claimed G",
+    "leader",
+    "leader G",
+    "leads N epoch 1",
+    "working",
+    "moved-on G G beyond 12",
+    "caught-up G",
+    "in-step",
+    "quiet",
+    "running G G",
+    "down G",
+    "exited G",
+    "exited G \"fatal\"",
+    "answered",
+    "log-end C on G",
+    "open-transaction on G",
+    "file N:meta.properties",
+    "same-log G G",
+];
+
+const THREE_VALUED: &[&str] = &[
+    "voter N",
+    "non-voter N",
+    "registered G",
+    "unfenced G",
+    "fenced G",
+    "partitions offline C",
+    "partitions under-min-isr C",
+    "partitions under-replicated C",
+    "response NONE",
+    "epoch C",
+    "log-end C",
+    "committed C",
+    "committed C on G",
+    "metadata-version",
+    "metadata-version 4.4-IV2 on G",
+    "feature share.version=2",
+    "feature share.version=2 on G",
+    "source none",
+    "source zero-checkpoint on G",
+    "bootstrap-records C",
+    "bootstrap-records C on G",
+    "records FeatureLevelRecord C",
+    "records REGISTER_CONTROLLER_RECORD C on G",
+    "open-transaction",
+    "fetched-snapshot",
+    "file leader:bootstrap.checkpoint",
+    "fetched-snapshot G",
+    "same-image G G",
+];
+
+const COUNTS: &[&str] = &[
+    "0",
+    "1",
+    "at-least 0",
+    "at-least 1",
+    "at-least 3",
+    "at-least 12",
+    "at-most 6",
+];
+
+/// A fact with its placeholders filled in.
+struct Sample {
+    form: &'static str,
+    text: String,
+    /// Any fact is unknown for a role without a node, which says nothing about the cases of its own.
+    has_role: bool,
+    condition: Condition,
+}
+
+fn condition(text: &str) -> Condition {
+    match parse_command(&format!("never {text}")) {
+        Ok(Command::Judging(Judging::Never(condition))) => condition,
+        other => panic!("{text}: {other:?}"),
+    }
+}
+
+fn sample(rng: &mut Rng, form: &'static str) -> Sample {
+    let (mut text, mut has_role) = (
+        form.replace(" C", &format!(" {}", pick(rng, COUNTS))),
+        false,
+    );
+    while text.contains(" G") {
+        let selector = pick(rng, SELECTORS);
+        has_role |= selector != "N";
+        text = text.replacen(" G", &format!(" {selector}"), 1);
+    }
+    while text.contains(" N") && !text.contains("NONE") {
+        text = text.replacen(" N", &format!(" {}", rng.below(3) + 1), 1);
+    }
+    let condition = condition(&text);
+    Sample {
+        form,
+        text,
+        has_role,
+        condition,
+    }
+}
+
+struct Comparison {
+    rng: Rng,
+    /// For each form, some samples.
+    samples: Vec<Vec<Sample>>,
+    /// Samples with `no` and `and`.
+    compounds: Vec<(String, Condition)>,
+    reached: BTreeSet<(&'static str, Value)>,
+    /// The first disagreement of each form.
+    wrong: BTreeMap<&'static str, String>,
+}
+
+impl Comparison {
+    fn new() -> Self {
+        let mut rng = Rng::from_seed(1);
+        let forms = TWO_VALUED.iter().chain(THREE_VALUED);
+        let samples: Vec<Vec<Sample>> = forms
+            .map(|form| (0..60).map(|_| sample(&mut rng, form)).collect())
+            .collect();
+        let mut clause = || {
+            let of_form = rng.pick(&samples).unwrap();
+            format!(
+                "{}{}",
+                pick(&mut rng, &["", "no "]),
+                rng.pick(of_form).unwrap().text
+            )
+        };
+        let texts = (0..600).map(|number| match number % 2 {
+            0 => clause(),
+            _ => format!("{} and {}", clause(), clause()),
+        });
+        let compounds = texts.map(|text| (text.clone(), condition(&text))).collect();
+        Comparison {
+            rng,
+            samples,
+            compounds,
+            reached: BTreeSet::new(),
+            wrong: BTreeMap::new(),
+        }
+    }
+
+    /// Compares one in `rarity` of the forms.
+    fn compare(&mut self, manual: &Manual<'_>, seed: u64, rarity: u64) {
+        let mut check = |form, text: &str, condition| {
+            let (run, defined) = (manual.run, manual.value(condition));
+            let found = match run.evaluate(condition) {
+                Truth::Unknown(_) => None,
+                known => Some(known == Truth::True),
+            };
+            if found != defined || run.holds(condition) != (defined == Some(true)) {
+                self.wrong.entry(form).or_insert_with(|| {
+                    let (now, state) = (run.now(), run.found(condition));
+                    format!(
+                        "seed {seed} at {now}: `{text}` is {found:?} and not {defined:?}: {state}"
+                    )
+                });
+            }
+            defined
+        };
+        for of_form in &self.samples {
+            if self.rng.chance(1, rarity) {
+                let one = self.rng.pick(of_form).unwrap();
+                let value = check(one.form, &one.text, &one.condition);
+                if value.is_some() || !one.has_role {
+                    self.reached.insert((one.form, value));
+                }
+            }
+        }
+        if self.rng.chance(4, rarity.max(4)) {
+            let (text, condition) = self.rng.pick(&self.compounds).unwrap();
+            check("no, and", text, condition);
+        }
+    }
+}
+
+/// Looks at a run before and after everything that its stage does.
+struct Watcher<'c> {
+    comparison: &'c mut Comparison,
+    seed: u64,
+    stage: Stage,
+    requests: Vec<ClientAction>,
+    last_request: Option<(String, usize)>,
+    /// The conditions of `never`, and their highest value so far: unknown is below false, and false below true.
+    never: Vec<(Condition, Value)>,
+    standing: u64,
+}
+
+impl Watcher<'_> {
+    fn look(&mut self, run: &Run) {
+        let manual = Manual {
+            run,
+            last_request: self.last_request.as_ref(),
+        };
+        for (condition, highest) in self.never.iter_mut().filter(|one| one.1 != Some(true)) {
+            *highest = manual.value(condition).max(*highest);
+        }
+        // Most events are fetches of an idle cluster, and a sample of the forms is enough after those.
+        let mut digest = Digest::new();
+        digest.write_u64(run.observer().journal().len() as u64);
+        let nodes = run.world().machines().filter_map(world::Machine::node);
+        nodes.for_each(|node| node.standing(&mut digest));
+        let is_idle = std::mem::replace(&mut self.standing, digest.value()) == digest.value();
+        self.comparison
+            .compare(&manual, self.seed, if is_idle { 100 } else { 1 });
+    }
+
+    fn begin_never(&mut self, run: &mut Run) {
+        let Comparison { rng, compounds, .. } = self.comparison;
+        let (text, condition) = rng.pick(compounds).unwrap().clone();
+        // To read whole logs after every event would take most of the time.
+        if !["records", "same-log", "open-transaction"]
+            .iter()
+            .any(|word| text.contains(word))
+        {
+            self.watch(run, condition);
+        }
+    }
+
+    fn watch(&mut self, run: &mut Run, condition: Condition) {
+        let span = self.never.len()..usize::MAX;
+        let command = Command::Judging(Judging::Never(condition.clone()));
+        self.stage.command(run, &command, &span).unwrap();
+        self.never.push((condition, None));
+    }
+
+    fn execute(&mut self, run: &mut Run, command: &Command) -> Result<(), Problem> {
+        let span = &(0..0);
+        match command {
+            Command::Declaration(declaration) => run.declare(declaration, span)?,
+            Command::Timing(Timing::RunFor(length)) => {
+                run.advance(run.now() + *length, self, |_| false)?;
+            }
+            Command::Timing(Timing::When(condition, inner)) => {
+                // The command can end the very state that `never` forbids.
+                self.watch(run, condition.clone());
+                self.stage
+                    .wait(Moment::When(condition.clone()), inner, span);
+            }
+            // The journal could not tell the responses to two equal requests apart.
+            Command::Action(Action::Client(request))
+                if run.world().unanswered() > 0 && self.requests.contains(request) => {}
+            Command::Action(Action::Client(request)) => {
+                self.requests.push(request.clone());
+                let (open, entries) = (run.world().unanswered(), run.observer().journal().len());
+                self.last_request = Some((request.to_string(), entries));
+                self.stage.command(run, command, span)?;
+                self.last_request
+                    .take_if(|_| run.world().unanswered() == open);
+            }
+            Command::Action(_) => self.stage.command(run, command, span)?,
+            // These would let time pass unobserved.
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+impl Agent for Watcher<'_> {
+    fn next_at(&self) -> Option<Time> {
+        None
+    }
+
+    fn woken(&mut self, _: &mut Run) -> Result<(), Problem> {
+        Ok(())
+    }
+
+    fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem> {
+        self.look(run);
+        let waiting = self.stage.waiting.len();
+        self.stage.touched(run, node)?;
+        if self.stage.waiting.len() != waiting {
+            self.look(run);
+        }
+        Ok(())
+    }
+}
+
+/// Returns the highest value of each `never`.
+fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
+    let (header, lines) = scenario(&mut Rng::from_seed(seed), 12);
+    let mut load = nothing_to_load;
+    let Executor { mut run, stage, .. } =
+        Executor::new(&parse(&header).unwrap(), &Options::default(), &mut load).unwrap();
+    let mut watcher = Watcher {
+        comparison,
+        seed,
+        stage,
+        requests: Vec::new(),
+        last_request: None,
+        never: Vec::new(),
+        standing: 0,
+    };
+    for line in &lines {
+        if watcher.comparison.rng.chance(1, 3) {
+            watcher.begin_never(&mut run);
+        }
+        watcher.look(&run);
+        // An impossible command, such as an edit of a missing file, is left out.
+        watcher
+            .execute(&mut run, &parse_command(line).unwrap())
+            .ok();
+        watcher.look(&run);
+    }
+    watcher.stage.finish_never(&run);
+    for (number, (condition, highest)) in watcher.never.iter().enumerate() {
+        let has_failed = watcher
+            .stage
+            .failures
+            .iter()
+            .any(|one| one.span == (number..usize::MAX));
+        if has_failed == (*highest == Some(false)) {
+            let what =
+                format!("seed {seed}: `{condition}` reached {highest:?}; failed: {has_failed}");
+            watcher.comparison.wrong.entry("never").or_insert(what);
+        }
+    }
+    watcher.never.into_iter().map(|one| one.1).collect()
+}
+
+#[test]
+fn every_condition_has_its_documented_value() {
+    let mut comparison = Comparison::new();
+    let never: BTreeSet<Value> = (0..40)
+        .flat_map(|seed| play(&mut comparison, seed))
+        .collect();
+    let known = TWO_VALUED
+        .iter()
+        .chain(THREE_VALUED)
+        .flat_map(|form| [(*form, Some(false)), (*form, Some(true))]);
+    let documented = known.chain(THREE_VALUED.iter().map(|form| (*form, None)));
+    let missed: Vec<_> = documented
+        .filter(|one| !comparison.reached.contains(one))
+        .collect();
+    let wrong = comparison.wrong;
+    assert!(
+        wrong.is_empty() && missed.is_empty(),
+        "{wrong:#?}\nnot reached: {missed:?}"
+    );
+    assert_eq!(never, BTreeSet::from([None, Some(false), Some(true)]));
+}

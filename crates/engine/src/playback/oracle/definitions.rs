@@ -1,0 +1,471 @@
+//! The table "Conditions" of docs/scenarios.md, evaluated naively. It uses nothing of `run::facts` and `run::select`,
+//! so that a mistake there is not repeated here.
+
+use config::ProcessRole::{Broker, Controller};
+use image::MetadataImage;
+use node::{BrokerState, Ended, Node, RegistrationState, Thread};
+use raft::Role;
+use raft_log::batch::{Batch, read_batches};
+use records::NodeId;
+use records::metadata::MetadataRecord;
+use scenario::action::{NodeSelector, Nodes};
+use scenario::condition::{Condition, Count, Fact, On, PartitionState, Sense};
+use world::{Down, Machine};
+
+use crate::observer::{ActivationRow, EventData, JournalEvent};
+use crate::run::Run;
+
+/// `None` is unknown.
+pub(super) type Value = Option<bool>;
+
+fn and(values: impl IntoIterator<Item = Value>) -> Value {
+    let values: Vec<Value> = values.into_iter().collect();
+    if values.contains(&Some(false)) {
+        return Some(false);
+    }
+    (!values.contains(&None)).then_some(true)
+}
+
+fn not(value: Value) -> Value {
+    value.map(|value| !value)
+}
+
+fn admits(count: Count, found: i64) -> bool {
+    match count {
+        Count::Exactly(wanted) => (wanted..=wanted).contains(&found),
+        Count::AtLeast(least) => (least..).contains(&found),
+        Count::AtMost(most) => (..=most).contains(&found),
+    }
+}
+
+fn leads(node: &Node) -> bool {
+    matches!(node.replica().role(), Role::Leader | Role::Resigned)
+}
+
+fn claim(node: &Node) -> Option<i32> {
+    node.controller()?.claim_epoch()
+}
+
+fn is_active(node: &Node) -> bool {
+    let mut activations = node.activations().iter();
+    activations.any(|one| Some(one.epoch) == claim(node))
+}
+
+/// What a controller has committed, without an open transaction.
+fn committed(node: &Node) -> Option<&MetadataImage> {
+    let offsets = node.controller()?.offsets();
+    let state = offsets.timeline().state_at(offsets.last_stable_offset())?;
+    Some(state.image())
+}
+
+fn is_registered_controller(node: &Node) -> bool {
+    node.image().cluster().controller(node.id()).is_some()
+        && node.registration_state() == RegistrationState::Settled
+}
+
+fn is_registered(node: &Node) -> bool {
+    let as_broker = node.broker().is_none_or(|broker| {
+        let registration = node.image().cluster().broker(node.id());
+        registration.is_some_and(|one| one.incarnation_id == broker.incarnation())
+    });
+    as_broker && (node.controller().is_none() || is_registered_controller(node))
+}
+
+fn batches(machine: &Machine) -> Vec<Batch> {
+    let files = machine.disk().files_in(machine.partition_dir());
+    let segments = files.filter(|file| file.name.rsplit('.').next() == Some("log"));
+    let read = segments.flat_map(|file| read_batches(file.name, &file.content(), 0));
+    read.map_while(Result::ok).collect()
+}
+
+/// The metadata records on the disk below an offset.
+fn records(machine: &Machine, end: i64) -> Vec<MetadataRecord> {
+    let batches = batches(machine).into_iter();
+    let data = batches.filter(|batch| !batch.is_control() && batch.last_offset() < end);
+    let all = data.flat_map(|batch| batch.data_records().unwrap());
+    all.map(|one| one.record).collect()
+}
+
+fn log_end(machine: &Machine) -> i64 {
+    match machine.node() {
+        Some(node) => node.replica().log_end_offset(),
+        None => {
+            // After a fetched snapshot, the only segment is empty, and its name says where the log ends.
+            let files = machine.disk().files_in(machine.partition_dir());
+            let bases = files.filter_map(|file| file.name.strip_suffix(".log")?.parse().ok());
+            bases
+                .chain(batches(machine).last().map(Batch::next_offset))
+                .max()
+                .unwrap_or(0)
+        }
+    }
+}
+
+fn is_in_transaction(machine: &Machine) -> bool {
+    let marker = |record: &MetadataRecord| match record {
+        MetadataRecord::BeginTransaction(_) => Some(true),
+        MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
+        _ => None,
+    };
+    records(machine, i64::MAX).iter().rev().find_map(marker) == Some(true)
+}
+
+fn has_exited(machine: &Machine, words: Option<&str>) -> bool {
+    let by_itself = match machine.down() {
+        Some(down @ (Down::Refused(_) | Down::Ended(Ended::Fault { .. }))) => down,
+        _ => return false,
+    };
+    by_itself.to_string().contains(words.unwrap_or_default())
+}
+
+fn partitions(image: &MetadataImage, state: PartitionState) -> i64 {
+    let mut count = 0;
+    for topic in image.topics().iter() {
+        let least = image.configs().get(2, topic.name(), "min.insync.replicas");
+        let least = least.map_or(1, |text| text.parse().unwrap());
+        for one in topic.partitions() {
+            count += i64::from(match state {
+                PartitionState::Offline => one.leader < 0,
+                PartitionState::UnderMinIsr => {
+                    one.leader >= 0 && one.isr.len() < one.replicas.len().min(least)
+                }
+                _ => one.leader < 0 || one.replicas.iter().any(|id| !one.isr.contains(id)),
+            });
+        }
+    }
+    count
+}
+
+/// A run, and what its driver knows about the requests.
+pub(super) struct Manual<'a> {
+    pub(super) run: &'a Run,
+    /// The text of the last request, if it was sent, and the length of the journal then.
+    pub(super) last_request: Option<&'a (String, usize)>,
+}
+
+impl<'a> Manual<'a> {
+    pub(super) fn value(&self, condition: &Condition) -> Value {
+        and(condition.clauses.iter().map(|clause| match clause.sense {
+            Sense::Holds => self.fact(&clause.fact),
+            Sense::HoldsNot => not(self.fact(&clause.fact)),
+        }))
+    }
+
+    fn fact(&self, fact: &Fact) -> Value {
+        let runs =
+            |test: fn(&Node) -> bool| move |one: &Machine| Some(one.node().is_some_and(test));
+        match fact {
+            Fact::Active(on) => self.this_or_any(on, is_active),
+            Fact::Claimed(on) => {
+                self.this_or_any(on, |one| claim(one).is_some() && !is_active(one))
+            }
+            Fact::Leader(on) => self.this_or_any(on, leads),
+            Fact::Leads(id, epoch) => {
+                let leaders = || self.running().filter(|one| leads(one));
+                let is_it = leaders().any(|one| (one.id(), one.epoch()) == (id.value, *epoch));
+                Some(is_it && leaders().all(|one| one.epoch() <= *epoch))
+            }
+            Fact::Working => Some(self.running().filter(|one| is_active(one)).any(|one| {
+                committed(one).is_some_and(|image| image.features().metadata_version().is_some())
+            })),
+            Fact::MovedOn(nodes, offset) => not(self.each(nodes, |one| {
+                let active = one.node().filter(|node| is_active(node));
+                Some(active.and_then(|node| node.replica().high_watermark()) <= Some(*offset))
+            })),
+            Fact::CaughtUp(nodes) => self.each(nodes, |one| {
+                Some(one.node().is_some_and(|node| self.is_caught_up(node)))
+            }),
+            Fact::InStep => Some(self.is_in_step()),
+            Fact::Quiet => Some(self.is_quiet()),
+            Fact::Voter(id) => self.is_voter(id.value),
+            Fact::NonVoter(id) => not(self.is_voter(id.value)),
+            Fact::Running(nodes) => self.each(nodes, runs(|_| true)),
+            Fact::Down(nodes) => self.each(nodes, |one| Some(one.node().is_none())),
+            Fact::Exited(nodes, words) => {
+                self.each(nodes, |one| Some(has_exited(one, words.as_deref())))
+            }
+            Fact::Registered(nodes) => self.each(nodes, |one| self.registered(one)),
+            Fact::Unfenced(nodes) => self.each(nodes, |one| self.unfenced(one)),
+            Fact::Fenced(nodes) => self.each(nodes, |one| self.fenced(one)),
+            Fact::Partitions(state, count) => {
+                Some(admits(*count, partitions(self.loaded()?, *state)))
+            }
+            Fact::Answered => Some(self.run.world().unanswered() == 0),
+            Fact::Response(code) => Some(self.response()? == code),
+            Fact::Epoch(count) => Some(admits(
+                *count,
+                self.running().map(Node::epoch).max()?.into(),
+            )),
+            Fact::LogEnd(count, on) => self.on(on, |one| Some(admits(*count, log_end(one)))),
+            Fact::Committed(count, on) => self.on(on, |one| {
+                match (one.node()?.replica().high_watermark(), count) {
+                    (None, Count::AtLeast(least)) if on.is_some() && *least > 0 => Some(false),
+                    (known, _) => Some(admits(*count, known?)),
+                }
+            }),
+            Fact::MetadataVersion(wanted, on) => self.on_running(on, |node| {
+                let level = node.image().features().metadata_version().map(|one| one.0);
+                let named = |name: &String| {
+                    scenario::feature_level(
+                        "metadata.version",
+                        &scenario::Spanned::made(name.clone()),
+                    )
+                    .ok()
+                };
+                Some(level.is_some() && wanted.as_ref().is_none_or(|name| named(name) == level))
+            }),
+            Fact::Feature(name, level, on) => self.on_running(on, |node| {
+                let features = node.image().features();
+                features
+                    .metadata_version()
+                    .map(|_| features.level(name) == *level)
+            }),
+            Fact::Source(source, on) => self.activation(on, |row| row.source == *source),
+            Fact::BootstrapRecords(count, on) => {
+                self.activation(on, |row| admits(*count, row.bootstrap_records as i64))
+            }
+            Fact::Records(name, count, on) => self.on(on, |one| {
+                let all = records(one, one.node()?.replica().high_watermark()?);
+                let kinds = all.iter().map(MetadataRecord::kind);
+                let named = kinds.filter(|kind| kind.name() == name || kind.type_name() == name);
+                Some(admits(*count, named.count() as i64))
+            }),
+            Fact::OpenTransaction(on) => self.on(on, |one| Some(is_in_transaction(one))),
+            Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref()),
+            Fact::File(file) => self.all(&[file.value.node], |one| {
+                let path = format!("{}/{}", one.metadata_dir(), file.value.path);
+                Some(one.disk().look(&path).is_some())
+            }),
+            Fact::SameLog(nodes) => self.same(nodes, |one| Some(batches(one))),
+            Fact::SameImage(nodes) => self.same(nodes, |one| one.node().map(Node::image)),
+        }
+    }
+
+    fn running(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
+        self.run.world().machines().filter_map(Machine::node)
+    }
+
+    fn leader(&self) -> Option<&'a Node> {
+        self.running()
+            .filter(|one| leads(one))
+            .max_by_key(|one| one.epoch())
+    }
+
+    fn active(&self) -> Option<&'a Node> {
+        self.running()
+            .filter(|one| is_active(one))
+            .max_by_key(|one| claim(one))
+    }
+
+    /// The metadata of the active controller, once it has loaded them.
+    fn loaded(&self) -> Option<&'a MetadataImage> {
+        let loader = self.active()?.loader()?;
+        (!loader.is_catching_up()).then(|| loader.image())
+    }
+
+    fn follows(&self, node: &Node) -> bool {
+        self.leader()
+            .is_some_and(|leader| leader.leader_and_epoch() == node.leader_and_epoch())
+    }
+
+    pub(super) fn select(&self, selector: NodeSelector) -> Vec<&'a Machine> {
+        let leader = self.leader().map(Node::id);
+        let only = match selector {
+            NodeSelector::Number(id) => Some(id),
+            NodeSelector::Leader => leader,
+            NodeSelector::Active => self.active().map(Node::id),
+            NodeSelector::OldLeader => {
+                let journal = self.run.observer().journal().iter().rev();
+                let elected = journal.filter(|one| matches!(one.what, JournalEvent::Leads(_)));
+                elected
+                    .filter_map(|one| one.node)
+                    .find(|id| Some(*id) != leader)
+            }
+            NodeSelector::Follower => {
+                let followers = self
+                    .running()
+                    .filter(|one| self.follows(one) && !leads(one));
+                followers
+                    .filter(|one| one.replica().is_voter())
+                    .map(Node::id)
+                    .min()
+            }
+            NodeSelector::Followers
+            | NodeSelector::Brokers
+            | NodeSelector::Controllers
+            | NodeSelector::All => None,
+        };
+        let is_meant = |one: &&Machine| match selector {
+            NodeSelector::All => true,
+            NodeSelector::Brokers => one.has_role(Broker),
+            NodeSelector::Controllers => one.has_role(Controller),
+            NodeSelector::Followers => {
+                one.has_role(Controller) && one.node().is_some() && Some(one.id()) != leader
+            }
+            _ => Some(one.id()) == only,
+        };
+        self.run.world().machines().filter(is_meant).collect()
+    }
+
+    fn all(&self, selectors: &[NodeSelector], test: impl Fn(&'a Machine) -> Value) -> Value {
+        and(selectors.iter().map(|selector| {
+            let machines = self.select(*selector);
+            machines.first()?;
+            and(machines.into_iter().map(&test))
+        }))
+    }
+
+    fn each(&self, nodes: &Nodes, test: impl Fn(&'a Machine) -> Value) -> Value {
+        self.all(&Vec::from_iter(nodes.0.iter().map(|one| one.value)), test)
+    }
+
+    /// By default on the leader.
+    fn on(&self, on: &On, test: impl Fn(&'a Machine) -> Value) -> Value {
+        self.all(
+            &[on.as_ref().map_or(NodeSelector::Leader, |one| one.value)],
+            test,
+        )
+    }
+
+    /// By default on every running node.
+    fn on_running(&self, on: &On, test: impl Fn(&Node) -> Value) -> Value {
+        if on.is_some() {
+            return self.on(on, |one| test(one.node()?));
+        }
+        self.running().next()?;
+        and(self.running().map(test))
+    }
+
+    fn this_or_any(&self, on: &On, test: fn(&Node) -> bool) -> Value {
+        match on {
+            Some(_) => self.on(on, |one| Some(one.node().is_some_and(test))),
+            None => Some(self.running().any(test)),
+        }
+    }
+
+    fn activation(&self, on: &On, test: impl Fn(&ActivationRow) -> bool) -> Value {
+        let machines = self.select(on.as_ref().map_or(NodeSelector::All, |one| one.value));
+        let mut rows = self.run.observer().activations().iter();
+        rows.rfind(|row| machines.iter().any(|one| one.id() == row.node))
+            .map(test)
+    }
+
+    fn same<T: PartialEq>(&self, nodes: &Nodes, of: impl Fn(&'a Machine) -> Option<T>) -> Value {
+        let first = nodes
+            .0
+            .iter()
+            .flat_map(|one| self.select(one.value))
+            .find_map(&of);
+        self.each(nodes, |one| Some(Some(of(one)?) == first))
+    }
+
+    fn fetched_snapshot(&self, nodes: Option<&Nodes>) -> Value {
+        let has = |node: &Node| node.replica().fetched_snapshot().is_some();
+        match nodes {
+            Some(nodes) => self.each(nodes, |one| one.node().map(has)),
+            None => self.running().map(has).max(),
+        }
+    }
+
+    fn is_voter(&self, id: NodeId) -> Value {
+        let replica = self.leader()?.replica();
+        let is_committed = replica.high_watermark()? > replica.voters_offset().unwrap_or(-1);
+        is_committed.then(|| replica.voters().voter(id).is_some())
+    }
+
+    fn is_caught_up(&self, node: &Node) -> bool {
+        let (Some(end), Some(loader)) = (node.replica().high_watermark(), node.loader()) else {
+            return false;
+        };
+        let is_told = loader.leader_and_epoch() == node.leader_and_epoch();
+        let has_loaded =
+            !loader.is_catching_up() && loader.provenance().last_contained_offset + 1 >= end;
+        let controller_is_done = node.controller().is_none_or(|_| {
+            let can_register = node.image().features().metadata_version().is_some();
+            self.is_idle(node, Thread::Controller)
+                && (!can_register || is_registered_controller(node))
+        });
+        self.follows(node) && is_told && has_loaded && controller_is_done
+    }
+
+    fn is_idle(&self, node: &Node, thread: Thread) -> bool {
+        node.next_at(thread) > self.run.now()
+    }
+
+    fn is_in_step(&self) -> bool {
+        let standing = |one: &Machine| {
+            let replica = one.node()?.replica();
+            Some((
+                replica.leader()?,
+                replica.epoch(),
+                replica.log().end().ok()?,
+            ))
+        };
+        let all: Vec<_> = self.run.world().machines().map(standing).collect();
+        let committed = self
+            .running()
+            .filter_map(|one| one.replica().high_watermark())
+            .max();
+        all[0].is_some_and(|(.., end)| end.offset == committed.unwrap_or(0))
+            && all.iter().all(|one| *one == all[0])
+    }
+
+    fn is_quiet(&self) -> bool {
+        let Some(active) = self.active() else {
+            return false;
+        };
+        let is_no_op = |one: &records::metadata::VersionedRecord| {
+            matches!(one.record, MetadataRecord::NoOp(_))
+        };
+        let log = active.replica().log();
+        let last = log.batches().rfind(|batch| {
+            batch.is_control() || !batch.data_records().unwrap().iter().all(is_no_op)
+        });
+        let end = last.map_or(log.start_offset(), Batch::next_offset);
+        self.running().all(|node| {
+            let has_all =
+                node.replica().high_watermark() >= Some(end) && self.is_idle(node, Thread::Loader);
+            has_all
+                && node.registration_state() == RegistrationState::Settled
+                && node.broker().is_none_or(node::Broker::is_settled)
+        })
+    }
+
+    fn registered(&self, machine: &Machine) -> Value {
+        if let Some(node) = machine.node() {
+            return Some(is_registered(node));
+        }
+        let (cluster, id) = (self.loaded()?.cluster(), machine.id());
+        (cluster.controller(id).is_none() && cluster.broker(id).is_none()).then_some(false)
+    }
+
+    fn unfenced(&self, machine: &Machine) -> Value {
+        let Some(broker) = machine.node().and_then(Node::broker) else {
+            return Some(false);
+        };
+        let registration = self.active()?.image().cluster().broker(machine.id());
+        Some(registration.is_some_and(|one| {
+            !one.fenced
+                && broker.state() == BrokerState::Running
+                && one.incarnation_id == broker.incarnation()
+        }))
+    }
+
+    fn fenced(&self, machine: &Machine) -> Value {
+        let registration = self.active()?.image().cluster().broker(machine.id());
+        Some(registration.is_some_and(|one| one.fenced))
+    }
+
+    fn response(&self) -> Option<&'static str> {
+        let (text, entries) = self.last_request?;
+        let mut since = self.run.observer().journal()[*entries..].iter();
+        since.find_map(|entry| match (&entry.what, &entry.data) {
+            (JournalEvent::Answered { command, .. }, EventData::Response(_, code))
+                if command == text =>
+            {
+                Some(code.name)
+            }
+            _ => None,
+        })
+    }
+}

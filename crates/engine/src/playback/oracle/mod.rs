@@ -1,0 +1,6 @@
+//! Compares conditions and effects with their definitions in docs/scenarios.md, over generated scenarios.
+
+mod conditions;
+mod definitions;
+mod generator;
+mod removals;

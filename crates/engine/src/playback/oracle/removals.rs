@@ -1,0 +1,245 @@
+//! A command without which the run is the same is reported as without effect.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::{Fingerprint, Rng};
+use scenario::action::{
+    Declaration, DiskAction, MachineAction, MessageKind, NetworkAction, PowerLoss, ProcessAction,
+};
+use scenario::{Action, Command, Problem, parse, parse_command};
+use world::{Detail, Direction, DiskState, Machine, TraceEvent};
+
+use super::generator::scenario;
+use crate::observer::{JournalEntry, JournalEvent};
+use crate::playback::Options;
+use crate::playback::executor::Executor;
+use crate::playback::tests::nothing_to_load;
+use crate::run::Run;
+
+#[derive(Default)]
+struct Played {
+    hash: u64,
+    /// Indexes of lines.
+    reported: BTreeSet<usize>,
+    /// With every message and disk operation.
+    journal: Vec<JournalEntry>,
+    /// Before each line, the length of the journal.
+    began: Vec<usize>,
+    /// After each line.
+    states: Vec<u128>,
+    /// After each line, the number of faults that each disk has met.
+    faults: Vec<u64>,
+    /// What each process and each `format` was given.
+    read: Vec<String>,
+}
+
+/// What commands can change without an event.
+fn state(run: &Run) -> u128 {
+    let (mut all, network) = (Fingerprint::default(), run.world().network());
+    all.add(&network.is_whole());
+    for machine in run.world().machines() {
+        let (disk, from) = (machine.disk(), machine.id());
+        all.add(&(disk.armed(), disk.disk_state()));
+        for file in disk.files_in("") {
+            all.add_bytes(file.name.as_bytes());
+            all.add_bytes(&file.content());
+        }
+        for to in run.world().machines().map(Machine::id) {
+            let link = Direction { from, to };
+            all.add(&(network.is_impaired(link), network.resolved(link)));
+        }
+    }
+    all.value()
+}
+
+/// A trace takes time, and only exemptions need it.
+fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Played, Problem> {
+    let text = format!("{header}{}\n", lines.join("\n"));
+    let index = |problem: &Problem| text[header.len()..problem.span.start].matches('\n').count();
+    let scenario = parse(&text).unwrap();
+    let detail = Detail {
+        messages: is_traced,
+        disk: is_traced,
+        progress: false,
+    };
+    let (options, mut load) = (
+        Options {
+            detail,
+            ..Options::default()
+        },
+        nothing_to_load,
+    );
+    let mut executor = Executor::new(&scenario, &options, &mut load).unwrap();
+    let mut played = Played::default();
+    for statement in scenario.statements() {
+        let before = executor.run.observer().journal().len();
+        executor
+            .statement(statement)
+            .map_err(|problem| Problem::new(statement.command.span.clone(), problem.message))?;
+        if statement.command.span.start < header.len() {
+            continue;
+        }
+        let (run, setting) = (&executor.run, executor.run.setting());
+        let is_format = matches!(
+            statement.command.value,
+            Command::Action(Action::Disk(DiskAction::Format(_)))
+        );
+        for entry in &run.observer().journal()[before..] {
+            let is_start = matches!(
+                entry.what,
+                JournalEvent::Started(_) | JournalEvent::Refused(_)
+            );
+            if let Some(id) = entry.node.filter(|_| is_traced && (is_start || is_format)) {
+                let of_process = run.world().machine(id).unwrap().rules().release;
+                let release = if is_format {
+                    setting.tool_release(None)
+                } else {
+                    of_process
+                };
+                played.read.push(format!(
+                    "{:?}",
+                    (setting.properties_of(id), setting.rules(release))
+                ));
+            }
+        }
+        played.began.push(before);
+        played.states.push(state(run));
+        let disks = run.world().machines().map(Machine::disk);
+        played.faults.extend(
+            disks.map(|disk| disk.faults_that_happened().len() as u64 + disk.hindered_operations()),
+        );
+    }
+    let outcome = executor.finish(&scenario, &options, Vec::new(), Vec::new());
+    let problems = outcome.ineffective.iter().map(|one| &one.problem);
+    played.reported = problems
+        .filter(|one| one.span.start >= header.len())
+        .map(index)
+        .collect();
+    (played.hash, played.journal) = (outcome.hash, outcome.journal);
+    Ok(played)
+}
+
+/// Whether its effect is the state that it leaves, even if no process looks at that.
+fn changes_state(command: &Command) -> bool {
+    use NetworkAction::{Heal, Mend, Resolve};
+    match command {
+        Command::Action(Action::Network(Resolve {
+            name, to: Some(to), ..
+        })) => name.value == to.value,
+        Command::Action(action) => matches!(
+            action,
+            Action::Disk(_)
+                | Action::Network(Heal | Mend(..))
+                | Action::Process(
+                    ProcessAction::Disarm(_)
+                        | ProcessAction::LoseUnsynced(_, PowerLoss { at: None, .. })
+                )
+                | Action::Machine(MachineAction::Disk(_, DiskState::Works))
+        ),
+        _ => false,
+    }
+}
+
+/// Why the manual allows a command to go unreported although the run is the same without it.
+fn exemption(
+    command: &Command,
+    at: usize,
+    with: &Played,
+    without: &Played,
+) -> Option<&'static str> {
+    use NetworkAction::{Cut, CutOneWay, Isolate, Single, Split};
+    let is_lost = |kind: MessageKind| {
+        without.journal[without.began[at]..].iter().any(|entry| {
+matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. }) if kind == MessageKind::Any || lost == kind.name())
+})
+    };
+    let shadowed = Some("another fault loses the messages that meet it");
+    match command.deferred().unwrap_or(command) {
+        Command::Action(Action::Network(Single { kind, .. })) if is_lost(*kind) => shadowed,
+        Command::Action(Action::Network(Cut(..) | CutOneWay(_) | Isolate(_) | Split(_)))
+            if is_lost(MessageKind::Any) =>
+        {
+            shadowed
+        }
+        Command::Action(Action::Disk(DiskAction::Copy { .. } | DiskAction::BackUp { .. })) => {
+            Some("it only saves something")
+        }
+        Command::Declaration(
+            Declaration::Set { .. }
+            | Declaration::Unset { .. }
+            | Declaration::With(_)
+            | Declaration::Without(_)
+            | Declaration::Release(_),
+        ) if with.read != without.read => Some("a process has read it, and does not mind"),
+        _ if with.journal != without.journal || with.faults != without.faults => {
+            Some("a message or an operation has met it, and the cluster does not mind")
+        }
+        _ if !with.reported.is_subset(&without.reported) => {
+            Some("a command that was redundant takes its place")
+        }
+        _ => None,
+    }
+}
+
+#[test]
+fn a_command_that_changes_nothing_is_reported() {
+    let (mut counts, mut silent) = (BTreeMap::<&str, u32>::new(), Vec::new());
+    for seed in 0..45 {
+        let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 5);
+        // This line does nothing, and keeps the positions of the others.
+        let removed = || "expect epoch at-least 0".to_owned();
+        let with = loop {
+            match play(&header, &lines, false) {
+                Ok(played) => break played,
+                Err(problem) => {
+                    let text = lines.join("\n");
+                    lines[text[..problem.span.start - header.len()]
+                        .matches('\n')
+                        .count()] = removed();
+                }
+            }
+        };
+        // The lines before the first wait are much the same in all scenarios.
+        let first = lines
+            .iter()
+            .position(|line| line.starts_with("run "))
+            .unwrap_or(1);
+        for (at, line) in lines.iter().enumerate().skip(first) {
+            if line.starts_with("run ") || *line == removed() {
+                continue;
+            }
+            let (command, mut others) = (parse_command(line).unwrap(), lines.clone());
+            others[at] = removed();
+            // A later command can undo a change of the state, so all states count and not only the last.
+            let is_same = |without: &Played| {
+                let inner = command.deferred().unwrap_or(&command);
+                without.hash == with.hash
+                    && (!changes_state(inner) || without.states == with.states)
+            };
+            let verdict = match play(&header, &others, false).ok().filter(is_same) {
+                None => Some("changed"),
+                Some(_) if with.reported.contains(&at) => Some("reported"),
+                Some(_) => {
+                    let [with, without] =
+                        [&lines, &others].map(|lines| play(&header, lines, true).unwrap());
+                    exemption(&command, at, &with, &without)
+                }
+            };
+            match verdict {
+                Some(verdict) => *counts.entry(verdict).or_default() += 1,
+                None => silent.push(format!(
+                    "seed {seed}: `{line}`, number {at} of {}",
+                    lines.join("; ")
+                )),
+            }
+        }
+    }
+
+    assert!(silent.is_empty(), "{silent:#?}");
+    let (changed, reported) = (counts["changed"], counts["reported"]);
+    let exempt = counts.values().sum::<u32>() - changed - reported;
+    assert!(
+        changed > 100 && reported > 100 && exempt * 3 < reported,
+        "{counts:#?}"
+    );
+}
