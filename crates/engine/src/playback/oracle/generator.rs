@@ -149,6 +149,19 @@ fn filled(rng: &mut Rng, entry: &str) -> String {
         .replace(" M", &format!(" {}", (node + 1 + rng.below(2)) % 3 + 1))
 }
 
+/// The lines of one entry of each list. Consecutive numbers leave no entry to chance.
+pub(super) fn in_turn(rng: &mut Rng, number: usize) -> Vec<String> {
+    let [other, fault] = [OTHERS, FAULTS].map(|list| list[number % list.len()]);
+    let lines = filled(rng, &format!("{other};run 200ms;{fault};run T"));
+    lines.split(';').map(str::to_owned).collect()
+}
+
+pub(super) const TURNS: usize = if OTHERS.len() > FAULTS.len() {
+    OTHERS.len()
+} else {
+    FAULTS.len()
+};
+
 /// The lines that describe the cluster, and the others.
 pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
     let (is_dynamic, has_brokers) = (rng.chance(1, 2), rng.chance(1, 2));

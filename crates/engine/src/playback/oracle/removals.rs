@@ -9,7 +9,7 @@ use scenario::action::{
 use scenario::{Action, Command, Problem, parse, parse_command};
 use world::{Detail, Direction, DiskState, Machine, TraceEvent};
 
-use super::generator::scenario;
+use super::generator::{TURNS, in_turn, scenario};
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::playback::Options;
 use crate::playback::executor::Executor;
@@ -184,8 +184,10 @@ matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. }) if k
 #[test]
 fn a_command_that_changes_nothing_is_reported() {
     let (mut counts, mut silent) = (BTreeMap::<&str, u32>::new(), Vec::new());
-    for seed in 0..45 {
-        let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 5);
+    for seed in 0..TURNS {
+        let mut rng = Rng::from_seed(seed as u64);
+        let (header, mut lines) = scenario(&mut rng, 3);
+        lines.extend(in_turn(&mut rng, seed));
         // This line does nothing, and keeps the positions of the others.
         let removed = || "expect epoch at-least 0".to_owned();
         let with = loop {
