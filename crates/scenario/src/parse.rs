@@ -62,6 +62,7 @@ fn source_lines(text: &str) -> Vec<SourceLine<'_>> {
         .collect()
 }
 
+#[expect(clippy::large_enum_variant, reason = "most lines are statements")]
 enum Read {
     Blank,
     Comment(String),

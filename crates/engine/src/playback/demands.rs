@@ -61,7 +61,7 @@ impl Demands {
                 ));
             }
             (None, Effect::None | Effect::Refused(_)) => {
-                self.unmet.push(Ineffective { problem, effect })
+                self.unmet.push(Ineffective { problem, effect });
             }
             _ => {}
         }

@@ -14,7 +14,10 @@ const QUIET: &str =
 const NONE: [usize; 0] = [];
 
 fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
-    let mut lines = Vec::from_iter(problems.into_iter().map(|one| one.place(text).line));
+    let mut lines: Vec<_> = problems
+        .into_iter()
+        .map(|one| one.place(text).line)
+        .collect();
     lines.sort_unstable();
     lines
 }
@@ -76,7 +79,7 @@ fn commands_without_effect_fail_and_in_version_1_warn() {
         "{QUIET}drop fetch-snapshot-response\nflip 2 at read of *.log\nset metadata.max.idle.interval.ms 0\n\
          with KAFKA-20839\nwhen epoch at-least 7 crash leader\ncrash 2 at truncate of *.log\nrun 2s\n"
     );
-    let expected = Vec::from_iter(6..=11);
+    let expected = [6, 7, 8, 9, 10, 11];
     assert_eq!(lines(&text, &outcome(&text).failures), expected);
     let text = text.replace("version 2", "");
     let old = outcome(&text);
@@ -220,13 +223,12 @@ fn a_converted_scenario_has_the_same_run_and_holds() {
         (Refusals::Allowed, Demand::Any),
     ] {
         let new = converted(old, &Options::default(), refusals, &mut nothing_to_load).unwrap();
-        let demands = Vec::from_iter(
-            parse(&new)
-                .unwrap()
-                .statements()
-                .skip(2)
-                .map(|one| one.demand.value),
-        );
+        let read = parse(&new).unwrap();
+        let demands: Vec<_> = read
+            .statements()
+            .skip(2)
+            .map(|one| one.demand.value)
+            .collect();
         // `start all` is refused only in part.
         assert_eq!(
             demands,

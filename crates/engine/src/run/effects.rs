@@ -354,7 +354,7 @@ impl Run {
                 }
             }
             Declaration::With(bug) | Declaration::Without(bug) => {
-                self.effects.replace(Awaited::Bug(bug.value.clone()))
+                self.effects.replace(Awaited::Bug(bug.value.clone()));
             }
             Declaration::Release(_) => self.effects.replace(Awaited::DefaultRelease),
             _ => {}

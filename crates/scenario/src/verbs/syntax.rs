@@ -64,6 +64,7 @@ pub enum WriteUntil {
 
 /// A line with everything that belongs to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[expect(clippy::large_enum_variant, reason = "most lines are statements")]
 pub enum ScenarioLine {
     Blank,
     /// A comment without its `#`.

@@ -87,18 +87,16 @@ fn records(machine: &Machine, end: i64) -> Vec<MetadataRecord> {
 }
 
 fn log_end(machine: &Machine) -> i64 {
-    match machine.node() {
-        Some(node) => node.replica().log_end_offset(),
-        None => {
-            // After a fetched snapshot, the only segment is empty, and its name says where the log ends.
-            let files = machine.disk().files_in(machine.partition_dir());
-            let bases = files.filter_map(|file| file.name.strip_suffix(".log")?.parse().ok());
-            bases
-                .chain(batches(machine).last().map(Batch::next_offset))
-                .max()
-                .unwrap_or(0)
-        }
+    if let Some(node) = machine.node() {
+        return node.replica().log_end_offset();
     }
+    // After a fetched snapshot, the only segment is empty, and its name says where the log ends.
+    let files = machine.disk().files_in(machine.partition_dir());
+    let bases = files.filter_map(|file| file.name.strip_suffix(".log")?.parse().ok());
+    bases
+        .chain(batches(machine).last().map(Batch::next_offset))
+        .max()
+        .unwrap_or(0)
 }
 
 fn is_in_transaction(machine: &Machine) -> bool {
@@ -111,9 +109,9 @@ fn is_in_transaction(machine: &Machine) -> bool {
 }
 
 fn has_exited(machine: &Machine, words: Option<&str>) -> bool {
-    let by_itself = match machine.down() {
-        Some(down @ (Down::Refused(_) | Down::Ended(Ended::Fault { .. }))) => down,
-        _ => return false,
+    let Some(by_itself @ (Down::Refused(_) | Down::Ended(Ended::Fault { .. }))) = machine.down()
+    else {
+        return false;
     };
     by_itself.to_string().contains(words.unwrap_or_default())
 }
@@ -316,7 +314,8 @@ impl<'a> Manual<'a> {
     }
 
     fn each(&self, nodes: &Nodes, test: impl Fn(&'a Machine) -> Value) -> Value {
-        self.all(&Vec::from_iter(nodes.0.iter().map(|one| one.value)), test)
+        let selectors: Vec<_> = nodes.0.iter().map(|one| one.value).collect();
+        self.all(&selectors, test)
     }
 
     /// By default on the leader.
