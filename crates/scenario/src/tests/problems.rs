@@ -17,7 +17,7 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "isolate lider",
-        "s:2:9: `lider` is not one of `active`, `all`, `brokers`, `controllers`, `followers`, `leader`, `old-leader`, a node \
+        "s:2:9: `lider` is not one of `active`, `all`, `brokers`, `controllers`, `follower`, `followers`, `leader`, `old-leader`, a node \
          number\n  isolate lider\n          ^^^^^ did you mean `leader`?",
     ),
     (
@@ -35,8 +35,7 @@ const CASES: &[(&str, &str)] = &[
     ),
     (
         "run until active",
-        "s:2:17: something is missing: one of `active`, `all`, `and`, `brokers`, `controllers`, `followers`, `leader`, `old-leader`, \
-         `within`, a node number\n  run until active\n                  ^",
+        "s:2:17: `run until` needs a time limit\n  run until active\n                  ^ add one, such as `within 10s`",
     ),
     (
         "start 1 on 4.5.0",
