@@ -201,17 +201,7 @@ impl<'a> Manual<'a> {
                     (known, _) => Some(admits(*count, known?)),
                 }
             }),
-            Fact::MetadataVersion(wanted, on) => self.on_running(on, |node| {
-                let level = node.image().features().metadata_version().map(|one| one.0);
-                let named = |name: &String| {
-                    scenario::feature_level(
-                        "metadata.version",
-                        &scenario::Spanned::made(name.clone()),
-                    )
-                    .ok()
-                };
-                Some(level.is_some() && wanted.as_ref().is_none_or(|name| named(name) == level))
-            }),
+            Fact::MetadataVersion(wanted, on) => self.metadata_version(wanted.as_ref(), on),
             Fact::Feature(name, level, on) => self.on_running(on, |node| {
                 let features = node.image().features();
                 features
@@ -222,12 +212,7 @@ impl<'a> Manual<'a> {
             Fact::BootstrapRecords(count, on) => {
                 self.activation(on, |row| admits(*count, row.bootstrap_records as i64))
             }
-            Fact::Records(name, count, on) => self.on(on, |one| {
-                let all = records(one, one.node()?.replica().high_watermark()?);
-                let kinds = all.iter().map(MetadataRecord::kind);
-                let named = kinds.filter(|kind| kind.name() == name || kind.type_name() == name);
-                Some(admits(*count, named.count() as i64))
-            }),
+            Fact::Records(name, count, on) => self.records(name, *count, on),
             Fact::OpenTransaction(on) => self.on(on, |one| Some(is_in_transaction(one))),
             Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref()),
             Fact::File(file) => self.all(&[file.value.node], |one| {
@@ -364,6 +349,26 @@ impl<'a> Manual<'a> {
             Some(nodes) => self.each(nodes, |one| one.node().map(has)),
             None => self.running().map(has).max(),
         }
+    }
+
+    fn metadata_version(&self, wanted: Option<&String>, on: &On) -> Value {
+        self.on_running(on, |node| {
+            let level = node.image().features().metadata_version().map(|one| one.0);
+            let named = |name: &String| {
+                scenario::feature_level("metadata.version", &scenario::Spanned::made(name.clone()))
+                    .ok()
+            };
+            Some(level.is_some() && wanted.is_none_or(|name| named(name) == level))
+        })
+    }
+
+    fn records(&self, name: &str, count: Count, on: &On) -> Value {
+        self.on(on, |one| {
+            let all = records(one, one.node()?.replica().high_watermark()?);
+            let kinds = all.iter().map(MetadataRecord::kind);
+            let named = kinds.filter(|kind| kind.name() == name || kind.type_name() == name);
+            Some(admits(count, named.count() as i64))
+        })
     }
 
     fn is_voter(&self, id: NodeId) -> Value {

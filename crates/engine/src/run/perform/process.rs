@@ -58,24 +58,7 @@ impl Run {
             ProcessAction::Flip { nodes, at, bit } => {
                 self.fail_all_at(nodes, at, &FaultEffect::FlipBit(*bit), span);
             }
-            ProcessAction::Disarm(nodes) => {
-                let has_none = |run: &Run, id| {
-                    run.world()
-                        .machine(id)
-                        .is_some_and(|one| one.disk().armed().is_empty())
-                };
-                for id in self.except(
-                    nodes,
-                    span,
-                    has_none,
-                    ("has no fault that waits", Printed::No),
-                ) {
-                    self.settle_faults(id);
-                    if let Some(disk) = self.world_mut().disk_mut(id) {
-                        disk.disarm();
-                    }
-                }
-            }
+            ProcessAction::Disarm(nodes) => self.disarm(nodes, span),
             ProcessAction::LoseUnsynced(
                 nodes,
                 PowerLoss {
@@ -96,22 +79,7 @@ impl Run {
                 }
                 self.note_if_unchanged(before);
             }
-            ProcessAction::Pause(nodes, length) => {
-                if *length == Some(Time::ZERO) {
-                    self.warn(span, "a pause of 0s ends at once".to_owned());
-                }
-                let running = self.running(nodes, span);
-                self.note_idle(nodes, &running, Run::is_paused, "is paused already");
-                for id in running {
-                    if self.is_paused(id) {
-                        self.remark(span, format!("node {id} is paused already"));
-                    }
-                    self.world_mut().pause(id);
-                    if let Some(length) = length {
-                        self.world_mut().resume_after(id, *length);
-                    }
-                }
-            }
+            ProcessAction::Pause(nodes, length) => self.pause(nodes, *length, span),
             ProcessAction::Resume(nodes) => {
                 for id in self.except(
                     nodes,
@@ -122,6 +90,42 @@ impl Run {
                     self.world_mut().resume(id);
                     self.look(id);
                 }
+            }
+        }
+    }
+
+    fn disarm(&mut self, nodes: &Nodes, span: &Span) {
+        let has_none = |run: &Run, id| {
+            run.world()
+                .machine(id)
+                .is_some_and(|one| one.disk().armed().is_empty())
+        };
+        for id in self.except(
+            nodes,
+            span,
+            has_none,
+            ("has no fault that waits", Printed::No),
+        ) {
+            self.settle_faults(id);
+            if let Some(disk) = self.world_mut().disk_mut(id) {
+                disk.disarm();
+            }
+        }
+    }
+
+    fn pause(&mut self, nodes: &Nodes, length: Option<Time>, span: &Span) {
+        if length == Some(Time::ZERO) {
+            self.warn(span, "a pause of 0s ends at once".to_owned());
+        }
+        let running = self.running(nodes, span);
+        self.note_idle(nodes, &running, Run::is_paused, "is paused already");
+        for id in running {
+            if self.is_paused(id) {
+                self.remark(span, format!("node {id} is paused already"));
+            }
+            self.world_mut().pause(id);
+            if let Some(length) = length {
+                self.world_mut().resume_after(id, length);
             }
         }
     }
@@ -209,7 +213,7 @@ impl Run {
             Some(Down::Refused(why)) => {
                 self.effects.note(Effect::Refused(Refusal::Start(id)), || {
                     format!("node {id} does not start: {why}")
-                })
+                });
             }
             _ => self
                 .effects
