@@ -58,24 +58,7 @@ impl Run {
             ProcessAction::Flip { nodes, at, bit } => {
                 self.fail_all_at(nodes, at, &FaultEffect::FlipBit(*bit), span);
             }
-            ProcessAction::Disarm(nodes) => {
-                let has_none = |run: &Run, id| {
-                    run.world()
-                        .machine(id)
-                        .is_some_and(|one| one.disk().armed().is_empty())
-                };
-                for id in self.except(
-                    nodes,
-                    span,
-                    has_none,
-                    ("has no fault that waits", Printed::No),
-                ) {
-                    self.settle_faults(id);
-                    if let Some(disk) = self.world_mut().disk_mut(id) {
-                        disk.disarm();
-                    }
-                }
-            }
+            ProcessAction::Disarm(nodes) => self.disarm(nodes, span),
             ProcessAction::LoseUnsynced(
                 nodes,
                 PowerLoss {
@@ -96,20 +79,7 @@ impl Run {
                 }
                 self.note_if_unchanged(before);
             }
-            ProcessAction::Pause(nodes, length) => {
-                if *length == Some(Time::ZERO) {
-                    self.warn(span, "a pause of 0s ends at once".to_owned());
-                }
-                for id in self.running(nodes, span) {
-                    if self.is_paused(id) {
-                        self.warn(span, format!("node {id} is paused already"));
-                    }
-                    self.world_mut().pause(id);
-                    if let Some(length) = length {
-                        self.world_mut().resume_after(id, *length);
-                    }
-                }
-            }
+            ProcessAction::Pause(nodes, length) => self.pause(nodes, *length, span),
             ProcessAction::Resume(nodes) => {
                 for id in self.except(
                     nodes,
@@ -120,6 +90,42 @@ impl Run {
                     self.world_mut().resume(id);
                     self.look(id);
                 }
+            }
+        }
+    }
+
+    fn disarm(&mut self, nodes: &Nodes, span: &Span) {
+        let has_none = |run: &Run, id| {
+            run.world()
+                .machine(id)
+                .is_some_and(|one| one.disk().armed().is_empty())
+        };
+        for id in self.except(
+            nodes,
+            span,
+            has_none,
+            ("has no fault that waits", Printed::No),
+        ) {
+            self.settle_faults(id);
+            if let Some(disk) = self.world_mut().disk_mut(id) {
+                disk.disarm();
+            }
+        }
+    }
+
+    fn pause(&mut self, nodes: &Nodes, length: Option<Time>, span: &Span) {
+        if length == Some(Time::ZERO) {
+            self.warn(span, "a pause of 0s ends at once".to_owned());
+        }
+        let running = self.running(nodes, span);
+        self.note_idle(nodes, &running, Run::is_paused, "is paused already");
+        for id in running {
+            if self.is_paused(id) {
+                self.remark(span, format!("node {id} is paused already"));
+            }
+            self.world_mut().pause(id);
+            if let Some(length) = length {
+                self.world_mut().resume_after(id, length);
             }
         }
     }
@@ -157,18 +163,32 @@ impl Run {
         (why, printed): (&str, Printed),
     ) -> Vec<NodeId> {
         let chosen = self.chosen(nodes, span);
+        self.note_idle(nodes, &chosen, &is_idle, why);
         let (idle, others): (Vec<_>, Vec<_>) =
             chosen.into_iter().partition(|id| is_idle(self, *id));
         for id in idle {
             if printed == Printed::InVersion1 {
                 self.remark(span, format!("node {id} {why}"));
             }
-            if others.is_empty() || self.is_named(nodes, id) {
+        }
+        others
+    }
+
+    /// Reports the idle ones among the chosen nodes, if the command names them or has no others.
+    pub(super) fn note_idle(
+        &mut self,
+        nodes: &Nodes,
+        chosen: &[NodeId],
+        is_idle: impl Fn(&Run, NodeId) -> bool,
+        why: &str,
+    ) {
+        let are_all = chosen.iter().all(|id| is_idle(self, *id));
+        for &id in chosen {
+            if is_idle(self, id) && (are_all || self.is_named(nodes, id)) {
                 self.effects
                     .note(Effect::None, || format!("node {id} {why}"));
             }
         }
-        others
     }
 
     /// Starts a process with the given release, or else with the release that ran there before.
@@ -176,6 +196,7 @@ impl Run {
         let machine = self.world().machine(id);
         let before = machine.filter(|machine| machine.starts() > 0);
         let before = before.map(|machine| machine.rules().release);
+        self.effects.choose_release(release.or(before));
         let release = self.setting().process_release(release.or(before));
         let rules = self.setting().rules(release);
         self.world_mut().set_rules(id, rules);
@@ -192,7 +213,7 @@ impl Run {
             Some(Down::Refused(why)) => {
                 self.effects.note(Effect::Refused(Refusal::Start(id)), || {
                     format!("node {id} does not start: {why}")
-                })
+                });
             }
             _ => self
                 .effects
