@@ -64,7 +64,7 @@ fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
     ));
     assert_eq!(
         left[left.len() - 3..],
-        ["remove-voter 3", "run 3s", "expect non-voter 3"]
+        ["try remove-voter 3", "run 3s", "expect non-voter 3"]
     );
     assert!(left.len() <= 7, "{left:#?}");
 }

@@ -117,9 +117,9 @@ fn an_upgrade_path_is_told_with_its_cause_and_written_as_a_scenario() {
     assert!(printed.contains("KAFKA-20839"), "{printed}");
     let hash = printed.trim_end().rsplit("hash ").next().unwrap();
     // Nobody leads at the end of this path: its last requests have no effect.
-    let (_, ran, warnings) = kraftsim_with_warnings(&["run", file]);
+    let (_, ran, _) = kraftsim_with_warnings(&["run", file]);
     assert!(ran.contains(hash), "{hash}: {ran}");
-    assert!(warnings.contains("nobody leads"), "{warnings}");
+    assert!(std::fs::read_to_string(file).unwrap().contains("\ntry "));
 }
 
 /// Explores with a planted bug. The failure is written with a shorter scenario, and `shrink` finds the same scenario.

@@ -49,7 +49,7 @@ fn what_has_no_effect_is_warned_of() {
         );
     }
     assert_eq!(
-        run_text("controllers 1 2\ndrop any number 1\ncut 1 2\n").err,
+        run_text("controllers 1 2\ntry drop any number 1\ntry cut 1 2\n").err,
         ""
     );
 }

@@ -244,7 +244,7 @@ impl<'l, 's> Executor<'l, 's> {
     }
 
     /// The commands that were refused or had no effect, which become failures or warnings.
-    fn finish_demands(&mut self) -> Vec<Ineffective> {
+    pub(super) fn finish_demands(&mut self) -> Vec<Ineffective> {
         let (run, stage) = (&mut self.run, &mut self.stage);
         run.settle_all();
         stage.take_effects(run);

@@ -22,6 +22,8 @@ pub struct Session<'l, 's> {
     executor: Executor<'l, 's>,
     checker: Checker,
     text: String,
+    /// The number of ineffective commands before the last one, and its position.
+    last: (usize, scenario::Span),
 }
 
 impl<'l, 's> Session<'l, 's> {
@@ -46,6 +48,7 @@ impl<'l, 's> Session<'l, 's> {
             executor,
             checker,
             text,
+            last: (0, 0..0),
         })
     }
 
@@ -105,6 +108,11 @@ impl<'l, 's> Session<'l, 's> {
             ));
         }
         self.executor.in_preamble = false;
+        self.executor.stage.take_effects(&mut self.executor.run);
+        self.last = (
+            self.executor.stage.demands.unmet.len(),
+            statement.command.span.clone(),
+        );
         self.executor.statement(statement)
     }
 
@@ -142,9 +150,12 @@ impl<'l, 's> Session<'l, 's> {
         &self.executor.stage.warnings
     }
 
-    /// The commands so far that were refused, or are known to have no effect.
-    pub fn ineffective(&self) -> &[super::Ineffective] {
-        &self.executor.stage.demands.unmet
+    /// Why the last command was refused or had no effect, if that is known already.
+    pub fn ineffective(&self) -> Option<&Problem> {
+        let (before, span) = &self.last;
+        let new = self.executor.stage.demands.unmet.iter().skip(*before);
+        new.map(|one| &one.problem)
+            .find(|problem| problem.span == *span)
     }
 
     /// The violations that no `expect violation` names.

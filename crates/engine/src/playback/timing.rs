@@ -90,7 +90,14 @@ impl Executor<'_, '_> {
         release: Option<Release>,
         span: &Span,
     ) -> Result<(), Problem> {
-        let (mut ids, leader) = (self.run.running(nodes, span), self.run.leader());
+        // A node that is left out would keep its release, so each one counts as named.
+        let chosen = self.run.select_all(nodes);
+        let named = if chosen.is_empty() {
+            nodes.clone()
+        } else {
+            Nodes::some(chosen)
+        };
+        let (mut ids, leader) = (self.run.running(&named, span), self.run.leader());
         self.stage.hear(&mut self.run);
         ids.sort_by_key(|id| {
             (

@@ -99,15 +99,12 @@ pub fn finished_with_warnings(
                 .suggesting("`kraftsim run` shows how"));
         }
     }
+    // A command that still waits for its moment is refused below, even with `try`.
+    if executor.stage.is_strict && executor.stage.waiting.is_empty() {
+        executor.finish_demands();
+    }
     let Executor { run, mut stage, .. } = executor;
     stage.warnings.extend(unchecked(scenario, &run));
-    let unmet = std::mem::take(&mut stage.demands).into_unmet();
-    stage.failures.extend(
-        unmet
-            .iter()
-            .filter(|_| stage.is_strict)
-            .map(super::Ineffective::failure),
-    );
     let waiting = stage.waiting.first().map(|waiting| waiting.in_vain(&run));
     let watching = stage.never.first().map(|never| {
         Problem::new(

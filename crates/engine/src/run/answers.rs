@@ -16,25 +16,6 @@ pub(super) struct LastRequest {
     pub(super) code: Option<ResponseCode>,
 }
 
-impl super::Run {
-    /// The refusal, if any, that `response` is about.
-    pub(crate) fn last_refusal(&self) -> Option<super::Refusal> {
-        self.last_request
-            .map(|last| super::Refusal::Request(last.number))
-    }
-
-    pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
-        self.effects.responded(number, code);
-        if let Some(last) = self
-            .last_request
-            .as_mut()
-            .filter(|last| last.number == Some(number))
-        {
-            last.code = Some(code);
-        }
-    }
-}
-
 pub(super) fn kind(question: &AdminRequest) -> CommandKind {
     match question {
         AdminRequest::Raft(Request::AddRaftVoter(_)) => CommandKind::AddVoter,

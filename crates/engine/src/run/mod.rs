@@ -10,6 +10,7 @@ mod admin_changes;
 mod admin_model;
 mod agent;
 mod answers;
+mod awaiting;
 mod broker_processes;
 mod busy_loop;
 mod effects;

@@ -100,10 +100,7 @@ impl Cluster {
     ///
     /// Also where a format or a start is refused, and where it has no effect, such as a crash of the leader while nobody leads.
     pub fn apply(&mut self, action: Action) -> Result<(), Error> {
-        let (warnings, ineffective) = (
-            self.session.warnings().len(),
-            self.session.ineffective().len(),
-        );
+        let warnings = self.session.warnings().len();
         let done = match action {
             Action::Format(nodes, release) => self.format(&nodes.to_string(), release),
             Action::Start(nodes, release) => self.start(&nodes.to_string(), release),
@@ -120,11 +117,7 @@ impl Cluster {
             .warnings()
             .get(warnings)
             .filter(|_| !matches!(action, Action::Roll(_)));
-        let ineffective = self
-            .session
-            .ineffective()
-            .get(ineffective)
-            .map(|one| &one.problem);
+        let ineffective = self.session.ineffective();
         let warning = warning.or(ineffective).cloned();
         self.checked(done.and(warning.map_or(Ok(()), Err)))
     }

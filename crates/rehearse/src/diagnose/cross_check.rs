@@ -81,8 +81,9 @@ impl CrossCheck {
     }
 
     /// Checks the connections of brokers, with the configurations of the start and of each later step.
-    pub(crate) fn add_connections(&mut self, plan: &Plan, isolated: &[NodeId]) {
-        let edited = plan.nodes.iter().map(|node| {
+    pub(crate) fn add_connections(&mut self, plan: &Plan, given: usize, isolated: &[NodeId]) {
+        // The operator configures the nodes that a procedure creates, which follow the given ones.
+        let edited = plan.nodes.iter().take(given).map(|node| {
             plan.edited_config(node)
                 .unwrap_or_else(|| node.config.clone())
         });

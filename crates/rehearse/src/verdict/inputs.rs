@@ -146,7 +146,7 @@ impl Inputs {
         let mut check = CrossCheck::of(plan, &self.inventory, &containers);
         // A part that is not read may put a container on the network of its host.
         let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
-        check.add_connections(plan, &isolated);
+        check.add_connections(plan, self.plans[0].nodes.len(), &isolated);
         let parts: BTreeSet<&str> = self
             .nodes
             .values()

@@ -67,6 +67,7 @@ impl Disk for SimDisk {
             self.file_mut(id).written.append(fits);
             self.content_changed(id, false);
             self.errors += 1;
+            self.hindered += 1;
             return Err(failed(Operation::Append, path, NO_SPACE));
         }
         let (content, shared) = self.content_mut(id);

@@ -341,7 +341,9 @@ fn exited(machine: &Machine, words: Option<&str>, found: &mut Found<'_>) -> bool
         return false;
     }
     found.say(|| down.to_string());
-    words.is_none_or(|words| down.to_string().contains(words))
+    words.is_none_or(|words| {
+        down.to_string().contains(words) || machine.exit_exception() == Some(words)
+    })
 }
 
 /// The active controller shows whether the registration of a dead process is gone.

@@ -34,6 +34,11 @@ impl Run {
             }
             ProcessAction::Stop(nodes, limit) => {
                 for id in self.running(nodes, span) {
+                    if self.is_paused(id) {
+                        self.effects.note(Effect::None, || {
+                            format!("node {id} is paused, and does not stop")
+                        });
+                    }
                     self.world_mut()
                         .stop_within(id, limit.unwrap_or(STOP_LIMIT));
                     self.look(id);
@@ -163,6 +168,7 @@ impl Run {
         (why, printed): (&str, Printed),
     ) -> Vec<NodeId> {
         let chosen = self.chosen(nodes, span);
+        self.effects.span = span.clone();
         self.note_idle(nodes, &chosen, &is_idle, why);
         let (idle, others): (Vec<_>, Vec<_>) =
             chosen.into_iter().partition(|id| is_idle(self, *id));
