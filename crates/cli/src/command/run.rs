@@ -37,6 +37,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
     after_help = "Exit status: 0 all scenarios held; 1 an expectation, an output or an invariant did not, or a command had no effect; \
                         2 a scenario cannot be read."
 )]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub struct RunArgs {
     /// Scenario files, or directories of them
     #[arg(value_name = "FILE|DIR", required = true)]
@@ -110,17 +111,7 @@ pub(crate) fn run_sources(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
-    let for_output = args
-        .report
-        .as_ref()
-        .map_or_else(Options::default, |_| viewer::options());
-    let options = Options {
-        release: args.kafka,
-        quirks: args.quirks.quirks()?,
-        wire: args.wire,
-        detail: args.trace.detail().and(for_output.detail),
-        ..for_output
-    };
+    let options = options(args)?;
     check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
     if let Some(dir) = &args.keep {
         keep::check(&sources, dir)?;
@@ -184,6 +175,20 @@ pub(crate) fn run_sources(
     kept?;
     saved?;
     Ok(exit)
+}
+
+fn options(args: &RunArgs) -> Result<Options, CommandError> {
+    let for_output = match args.report {
+        Some(_) => viewer::options(),
+        None => Options::default(),
+    };
+    Ok(Options {
+        release: args.kafka,
+        quirks: args.quirks.quirks()?,
+        wire: args.wire,
+        detail: args.trace.detail().and(for_output.detail),
+        ..for_output
+    })
 }
 
 /// Writes the page of `--report`.

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use records::{NodeId, OffsetAndEpoch};
 use world::TraceEvent;
 
 use super::{EventData, JournalEntry, JournalEvent, ResponseCode};
@@ -19,6 +20,23 @@ impl JournalEntry {
 pub(super) struct Current<'a>(pub(super) &'a JournalEntry);
 
 impl Current<'_> {
+    fn is_disconnected(&self) -> bool {
+        matches!(
+            self.0.data,
+            EventData::Response(_, ResponseCode::DISCONNECTED)
+        )
+    }
+
+    /// A broker without a machine has no node.
+    fn subject(&self) -> Option<NodeId> {
+        match self.0.what {
+            JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => {
+                self.0.node.or(Some(id))
+            }
+            _ => self.0.node,
+        }
+    }
+
     fn exception(&self) -> String {
         self.0
             .exception
@@ -29,11 +47,7 @@ impl Current<'_> {
 impl fmt::Display for Current<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let entry = self.0;
-        let broker = match entry.what {
-            JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => Some(id),
-            _ => None,
-        };
-        let Some(node) = entry.node.or(broker) else {
+        let Some(node) = self.subject() else {
             return match &entry.what {
                 JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
                 JournalEvent::Acted(command) => write!(f, "command: {command}"),
@@ -86,12 +100,7 @@ impl fmt::Display for Current<'_> {
             JournalEvent::Callback(hearer, heard) => {
                 write!(f, "node {node}'s {}: {heard}", hearer.name())
             }
-            JournalEvent::Answered { command, .. }
-                if matches!(
-                    entry.data,
-                    EventData::Response(_, ResponseCode::DISCONNECTED)
-                ) =>
-            {
+            JournalEvent::Answered { command, .. } if self.is_disconnected() => {
                 write!(
                     f,
                     "node {node} does not respond to `{command}`: the connection is closed"
@@ -100,24 +109,25 @@ impl fmt::Display for Current<'_> {
             JournalEvent::Answered { command, outcome } => {
                 write!(f, "node {node} responds to `{command}`: {outcome}")
             }
-            JournalEvent::SnapshotLoaded(id) => write!(
-                f,
-                "node {node} loads snapshot {}-{} from the leader",
-                id.offset, id.epoch
-            ),
-            JournalEvent::Saw(TraceEvent::Sent { to, kind, .. }) => {
-                write!(f, "node {node} sends {kind} to {to}")
+            JournalEvent::SnapshotLoaded(OffsetAndEpoch { offset, epoch }) => {
+                write!(
+                    f,
+                    "node {node} loads snapshot {offset}-{epoch} from the leader"
+                )
             }
-            JournalEvent::Saw(TraceEvent::Lost { to, kind }) => {
-                write!(f, "node {node}'s {kind} to {to} is lost")
-            }
-            JournalEvent::Saw(TraceEvent::Arrived { from, kind }) => {
-                write!(f, "node {node} receives {kind} from {from}")
-            }
-            JournalEvent::Saw(TraceEvent::Disk { operation, path }) => {
-                write!(f, "node {node}'s disk: {} {path}", operation.name())
-            }
+            JournalEvent::Saw(event) => traced(f, node, event),
             JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
+        }
+    }
+}
+
+fn traced(f: &mut fmt::Formatter<'_>, node: NodeId, event: &TraceEvent) -> fmt::Result {
+    match event {
+        TraceEvent::Sent { to, kind, .. } => write!(f, "node {node} sends {kind} to {to}"),
+        TraceEvent::Lost { to, kind } => write!(f, "node {node}'s {kind} to {to} is lost"),
+        TraceEvent::Arrived { from, kind } => write!(f, "node {node} receives {kind} from {from}"),
+        TraceEvent::Disk { operation, path } => {
+            write!(f, "node {node}'s disk: {} {path}", operation.name())
         }
     }
 }

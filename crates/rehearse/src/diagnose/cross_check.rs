@@ -97,10 +97,9 @@ impl CrossCheck {
             configs.extend(changed);
             let all: Vec<_> = configs.values().map(NodeConfig::server).collect();
             self.faults.extend(connections::faults(&all, isolated));
-            self.warnings
-                .extend(connections::useless_bootstrap_servers(&Vec::from_iter(
-                    configs.values(),
-                )));
+            self.warnings.extend(connections::useless_bootstrap_servers(
+                &configs.values().collect::<Vec<_>>(),
+            ));
             let new = connections::forwarded(&all).filter(|new| !self.assumptions.contains(new));
             self.assumptions.extend(new);
         }

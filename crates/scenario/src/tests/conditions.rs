@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use raft_log::SourceKind;
 
-use super::strategies::{Made, among, any_text, feature, file, id, node, nodes, version};
+use super::words::{Made, among, any_text, feature, file, id, node, nodes, version};
 use crate::condition::{Clause, Condition, Count, Fact, On, PartitionState, Sense};
 use crate::known;
 

@@ -5,3 +5,4 @@ mod problems;
 mod round_trip;
 mod strategies;
 mod values;
+mod words;

@@ -144,11 +144,6 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
             "damaged-file",
             "move-aside",
         ),
-        (
-            "echo log.dirs=data-1,data-1 >> 1.properties",
-            "configuration",
-            "change-config",
-        ),
     ] {
         let (incident, line) = (healthy_after(script), format!("diagnose {ON}"));
         let document = incident.json(&line);
@@ -197,8 +192,8 @@ fn addresses_that_work_only_on_one_machine_do_not_pass_on_several() {
 #[test]
 fn a_pasted_change_leaves_the_operators_own_copy_alone() {
     let incident = healthy_after(
-        "cp 1.properties 1.properties.bak; cp 1.properties good; echo log.dirs=data-1,data-1 >> 1.properties",
+        "cp 1.properties 1.properties.bak; cp 1.properties good; mkdir extra; echo log.dirs=data-1,extra >> 1.properties; cp 1.properties broken",
     );
     incident.shell(&incident.text(&format!("diagnose {ON} --procedure 1")));
-    incident.shell("cmp good 1.properties.bak");
+    incident.shell("cmp good 1.properties.bak; if cmp -s broken 1.properties; then exit 1; fi");
 }

@@ -1,0 +1,89 @@
+//! Makes the random words of commands and conditions.
+
+use determinism::Time;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::select;
+use records::NodeId;
+use releases::Release;
+
+use crate::Spanned;
+use crate::action::{FileRef, NodeSelector, Nodes};
+use crate::known;
+
+pub(super) type Made<T> = BoxedStrategy<T>;
+
+pub(super) fn id() -> Made<Spanned<NodeId>> {
+    (0..2000).prop_map(|id| Spanned::made(NodeId(id))).boxed()
+}
+
+pub(super) fn node() -> Made<Spanned<NodeSelector>> {
+    let part = select(vec![
+        NodeSelector::Leader,
+        NodeSelector::OldLeader,
+        NodeSelector::Followers,
+        NodeSelector::Follower,
+        NodeSelector::Brokers,
+        NodeSelector::Controllers,
+        NodeSelector::Active,
+        NodeSelector::All,
+    ]);
+    prop_oneof![id().prop_map(|id| NodeSelector::Number(id.value)), part]
+        .prop_map(Spanned::made)
+        .boxed()
+}
+
+pub(super) fn nodes() -> Made<Nodes> {
+    vec(node(), 1..4).prop_map(Nodes).boxed()
+}
+
+pub(super) fn time() -> Made<Time> {
+    prop_oneof![
+        0..10u64,
+        (0..5000u64).prop_map(|ms| ms * 1000),
+        any::<u32>().prop_map(u64::from)
+    ]
+    .prop_map(Time::from_micros)
+    .boxed()
+}
+
+pub(super) fn word() -> Made<String> {
+    "[A-Za-z][A-Za-z0-9._-]{0,12}".boxed()
+}
+
+/// Random text, which may need quotes or escapes.
+pub(super) fn any_text() -> Made<String> {
+    r#"[a-zé0-9 "\\#|:=,$\n\r\t\u{2028}]{0,16}"#.boxed()
+}
+
+pub(super) fn release() -> Made<Release> {
+    select(Release::ALL.to_vec()).boxed()
+}
+
+pub(super) fn file() -> Made<Spanned<FileRef>> {
+    let node = prop_oneof![
+        (0..99).prop_map(|id| NodeSelector::Number(NodeId(id))),
+        Just(NodeSelector::Leader),
+    ];
+    (node, vec("[a-z0-9_.-]{0,5}[a-z0-9]", 1..3))
+        .prop_map(|(node, parts)| {
+            Spanned::made(FileRef {
+                node,
+                path: parts.join("/"),
+            })
+        })
+        .boxed()
+}
+
+pub(super) fn among(words: impl Iterator<Item = &'static str>) -> Made<String> {
+    let words: Vec<String> = words.map(str::to_owned).collect();
+    select(words).boxed()
+}
+
+pub(super) fn version() -> Made<String> {
+    among(known::metadata_versions())
+}
+
+pub(super) fn feature() -> Made<(String, i16)> {
+    (among(known::features()), any::<i16>()).boxed()
+}
