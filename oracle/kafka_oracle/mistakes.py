@@ -52,5 +52,5 @@ MISTAKES = {
     "corrupt-checkpoints": Mistake("resync", STATIC, corrupt(f"{LOG_3}/*.checkpoint", 200)),
     "static-majority-lost": Mistake("shrink-quorum", STATIC, TWO_HOSTS_LOST),
     "dynamic-majority-lost": Mistake("recreate-voters", DYNAMIC, TWO_HOSTS_LOST),
-    "only-copy-destroyed": Mistake("reformat", SINGLE, f"rm {LOG_1}/*.log && " + corrupt(f"{LOG_1}/*.checkpoint", 200)),
+    "only-copy-destroyed": Mistake("move-aside", SINGLE, f"rm {LOG_1}/*.log && " + corrupt(f"{LOG_1}/*.checkpoint", 200)),
 }
