@@ -101,7 +101,7 @@ impl Serialize for PageRun<'_> {
         let saved = if !has_scenario {
             Saved::Obstacle(Obstacle::NoScenario)
         } else if loaded.is_empty() {
-            Saved::of(text, scenario, options, outcome, self.embedding)
+            Saved::of(text, scenario, options, outcome, self.embedding, self.held)
         } else {
             Saved::Obstacle(Obstacle::LoadsFiles)
         };

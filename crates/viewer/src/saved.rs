@@ -39,9 +39,10 @@ impl Saved {
         options: &Options,
         outcome: &ScenarioOutcome,
         embedding: Embedding,
+        passed: bool,
     ) -> Self {
         // `kraftsim run` compares the output, so the file needs it. A run that failed because of its output must fail again.
-        let keeps_output = ran.has_transcript() && !outcome.mismatches.is_empty();
+        let keeps_output = (ran.has_transcript() || !passed) && !outcome.mismatches.is_empty();
         let file = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
             Saved::Text(if keeps_output {
                 text.to_owned()
