@@ -1,11 +1,10 @@
 //! Warns of conditions that can hold only because the sessions of brokers do not expire.
 
 use scenario::condition::Fact;
-use scenario::verbs::judging::Judging;
-use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario};
 use world::Machine;
 
+use super::pitfalls::conditions;
 use crate::run::Run;
 
 /// A warning at the first condition about partitions, if Kafka would fence a broker that this run leaves unfenced.
@@ -29,19 +28,6 @@ pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem
 }
 
 fn is_about_partitions(command: &Command) -> bool {
-    match command {
-        Command::Judging(Judging::Expect(condition, _) | Judging::Never(condition))
-        | Command::Timing(
-            Timing::RunUntil(condition, ..)
-            | Timing::RunWhile(condition, ..)
-            | Timing::When(condition, _),
-        ) => condition
-            .clauses
-            .iter()
-            .any(|clause| matches!(clause.fact, Fact::Partitions(..))),
-        Command::Timing(Timing::At(_, later) | Timing::After(_, later)) => {
-            is_about_partitions(later)
-        }
-        _ => false,
-    }
+    let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
+    clauses.any(|clause| matches!(clause.fact, Fact::Partitions(..)))
 }

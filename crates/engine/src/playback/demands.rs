@@ -19,7 +19,7 @@ pub struct Ineffective {
 impl Ineffective {
     /// Whether a format, a start or a request was refused.
     pub fn is_refusal(&self) -> bool {
-        matches!(self.effect, Effect::Refused(_))
+        matches!(self.effect, Effect::Refused(_) | Effect::Undecided(_))
     }
 
     /// As a failure of a scenario.
@@ -28,6 +28,9 @@ impl Ineffective {
         match self.effect {
             Effect::Refused(_) => Problem::new(span, message).suggesting(
                 "if it must be refused, write `refused` before it; if it may be, `try`",
+            ),
+            Effect::Undecided(_) => Problem::new(span, message).suggesting(
+                "if it must have this code, add `expect response CODE`; if it may have, write `try` before it",
             ),
             _ => Problem::new(span, format!("this command has no effect: {message}"))
                 .suggesting("if it need not have one, write `try` before it"),
@@ -54,13 +57,13 @@ impl Demands {
     /// Returns a failure if the command had to be refused, and was not.
     pub(super) fn take(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
         match (self.by_position.get(&problem.span.start), effect) {
-            (Some(Demand::Refusal), Effect::Granted | Effect::None) => {
+            (Some(Demand::Refusal), Effect::Granted | Effect::None | Effect::Undecided(_)) => {
                 return Some(Problem::new(
                     problem.span,
                     format!("expected a refusal, but {}", problem.message),
                 ));
             }
-            (None, Effect::None | Effect::Refused(_)) => {
+            (None, Effect::None | Effect::Refused(_) | Effect::Undecided(_)) => {
                 self.unmet.push(Ineffective { problem, effect });
             }
             _ => {}
@@ -92,10 +95,11 @@ impl Demands {
                     ),
                     _ => true,
                 };
-                let last = self
-                    .unmet
-                    .iter()
-                    .rposition(|one| is_current && one.effect == Effect::Refused(refusal));
+                let last = self.unmet.iter().rposition(|one| {
+                    is_current
+                        && [Effect::Refused(refusal), Effect::Undecided(refusal)]
+                            .contains(&one.effect)
+                });
                 if let Some(at) = last {
                     self.unmet.remove(at);
                 }

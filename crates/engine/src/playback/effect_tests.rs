@@ -178,6 +178,71 @@ fn a_forced_release_formats_and_in_version_1_a_warning_says_that_it_does_not() {
     );
 }
 
+#[test]
+fn a_timeout_is_no_refusal() {
+    let late = "isolate 1; refused create-topic t; run until answered within 60s";
+    assert_eq!(
+        failing("refused create-topic t; run until answered within 60s"),
+        NONE
+    );
+    let late = late.replace(
+        "create-topic t",
+        "alter-config cluster set log.retention.ms 1",
+    );
+    assert_eq!(failing(&late), [2]);
+    let plain = late.replace("refused ", "");
+    assert_eq!(failing(&plain), [2]);
+    assert_eq!(
+        failing(&format!("{plain}; expect response NOT_CONTROLLER")),
+        NONE
+    );
+}
+
+#[test]
+fn commands_that_change_nothing_fail() {
+    for (commands, lines) in [
+        ("pause 2; resume 2", &[2][..]),
+        ("pause 2; run 1s; resume 2", &[]),
+        ("crash 2; disk 2 full; run 1s", &[2]),
+        ("disk 2 full; run 2s", &[]),
+        ("crash 3; roll", &[2]),
+    ] {
+        assert_eq!(failing(commands), lines, "{commands}");
+    }
+}
+
+#[test]
+fn a_directory_is_a_file() {
+    assert_eq!(
+        failing(
+            "expect no file 1:__cluster_metadata-0; crash 1; wipe 1; expect no file 1:__cluster_metadata-0"
+        ),
+        [1]
+    );
+}
+
+#[test]
+fn lines_that_check_less_than_they_seem_to_get_a_warning() {
+    for (commands, expected) in [
+        ("never down all; crash 2", &[6][..]),
+        ("never down all; run 1s", &[]),
+        (
+            "crash 2; expect no down 1 2; expect no down 1 3; expect running 1 3",
+            &[7],
+        ),
+        ("expect same-log 1; expect same-log 1 2", &[6]),
+        ("never fenced 1", &[6]),
+        ("repeat 0; expect down 1; end", &[6]),
+    ] {
+        let text = format!("{QUIET}{}\n", commands.replace("; ", "\n"));
+        assert_eq!(
+            lines(&text, &outcome(&text).warnings),
+            expected,
+            "{commands}"
+        );
+    }
+}
+
 /// The nodes that a roll starts after these commands, and the failing lines.
 fn rolled(commands: &str) -> (Vec<i32>, Vec<usize>) {
     let text = format!(

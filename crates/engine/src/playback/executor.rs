@@ -403,6 +403,7 @@ pub(super) fn unchecked(scenario: &Scenario, run: &Run) -> impl Iterator<Item = 
     run.unjudged_requests()
         .into_iter()
         .chain(without_sessions(scenario, run))
+        .chain(super::pitfalls::constant(scenario, run))
 }
 
 /// Whether a command has printed the lines of its transcript.

@@ -22,6 +22,7 @@ mod never;
 #[cfg(test)]
 mod oracle;
 mod outcome;
+mod pitfalls;
 mod recorder;
 mod session;
 mod show;

@@ -1,8 +1,10 @@
 //! [`Never`]: a condition that is watched until the end of the scenario.
 
 use determinism::Time;
+use scenario::condition::Sense;
 use scenario::{Condition, Problem, Span, duration};
 
+use super::pitfalls::true_for_some;
 use crate::run::{Run, Truth};
 
 #[derive(Clone, Debug)]
@@ -14,6 +16,8 @@ pub(super) struct Never {
     was_known: bool,
     /// How long it was unknown, and the last reason.
     unknown: (Time, &'static str),
+    /// The warning that it was true for some of its nodes.
+    pub(super) in_part: Option<Problem>,
 }
 
 impl Never {
@@ -24,6 +28,7 @@ impl Never {
             last: (Time::ZERO, Truth::False),
             was_known: false,
             unknown: (Time::ZERO, ""),
+            in_part: None,
         }
     }
 
@@ -35,6 +40,9 @@ impl Never {
             && now > since
         {
             self.unknown = (self.unknown.0 + now.since(since), why);
+        }
+        if self.in_part.is_none() {
+            self.in_part = true_for_some(run, condition, Sense::Holds, &self.span);
         }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {

@@ -6,6 +6,7 @@ use records::NodeId;
 use super::demands::Demands;
 use super::keeper::{Keeper, Occasion};
 use super::never::Never;
+use super::pitfalls::true_for_some;
 use super::recorder::Recorder;
 use crate::describe::visible;
 use crate::observer::{CommandKind, Weight};
@@ -13,6 +14,7 @@ use crate::run::{Agent, Run, Said, Truth};
 use invariants::Invariants;
 use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
+use scenario::condition::Sense;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
 use scenario::verbs::judging::Judging;
 use scenario::{Condition, Problem, Span};
@@ -309,10 +311,14 @@ impl Stage {
                 self.fail(run, &never.span, &what);
             }
             self.warnings.extend(never.warning());
+            self.warnings.extend(never.in_part);
         }
     }
 
-    pub(super) fn met(&mut self, run: &mut Run, condition: &Condition) {
+    pub(super) fn met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
+        let in_part = true_for_some(run, condition, Sense::HoldsNot, span);
+        self.warnings
+            .extend(in_part.filter(|one| !self.warnings.contains(one)));
         self.take_effects(run);
         self.demands.excuse(run, condition);
     }
@@ -338,7 +344,7 @@ impl Stage {
             Judging::Expect(condition, broken) => {
                 let id = broken.as_ref().map(|id| id.value.as_str());
                 match run.expect(condition, id) {
-                    Ok(()) => self.met(run, condition),
+                    Ok(()) => self.met(run, condition, span),
                     Err(what) if id.is_none() => self.unmet(run, condition, span, &what),
                     Err(_) => {}
                 }

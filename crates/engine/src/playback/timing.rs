@@ -158,7 +158,7 @@ impl Executor<'_, '_> {
         span: &Span,
     ) {
         let Err(what) = judged else {
-            return self.stage.met(&mut self.run, condition);
+            return self.stage.met(&mut self.run, condition, span);
         };
         self.stage.tell(&self.run);
         if broken.is_none() {

@@ -1,6 +1,6 @@
 //! Follows each command until it has had its effect, or cannot have it any more.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
 use records::NodeId;
@@ -11,12 +11,22 @@ use world::{Direction, DiskFault, FaultEffect, LinkState, Network, Resolved};
 
 use crate::observer::ResponseCode;
 
+/// Kafka also returns these codes after it has appended the records of a request.
+const UNDECIDED: [&str; 4] = [
+    "REQUEST_TIMED_OUT",
+    "NOT_CONTROLLER",
+    "NOT_LEADER_OR_FOLLOWER",
+    "UNKNOWN_SERVER_ERROR",
+];
+
 /// What came of a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Effect {
     /// A format, a start or a request has succeeded.
     Granted,
     Refused(Refusal),
+    /// The error code of a request leaves open whether its change is made.
+    Undecided(Refusal),
     None,
 }
 
@@ -94,6 +104,8 @@ pub(crate) struct Effects {
     /// The groups with pending members that have had an effect.
     effective: BTreeSet<u32>,
     known: Vec<(Effect, Problem)>,
+    /// When each node was last paused.
+    pub(super) paused_at: BTreeMap<NodeId, Time>,
 }
 
 impl Effects {
@@ -180,6 +192,13 @@ impl Effects {
             ResponseCode::DISCONNECTED => (
                 Effect::None,
                 "the connection was closed before a response".to_owned(),
+            ),
+            _ if UNDECIDED.contains(&code.name) => (
+                Effect::Undecided(Refusal::Request(Some(number))),
+                format!(
+                    "the response is {}, after which a change can still be committed",
+                    code.name
+                ),
             ),
             _ => (
                 Effect::Refused(Refusal::Request(Some(number))),

@@ -123,6 +123,11 @@ impl SimDisk {
         Some(self.changes.since(since)?.map(|change| &change.path))
     }
 
+    /// Whether a file or a directory has this path.
+    pub fn has_entry(&self, path: &str) -> bool {
+        self.names.contains_key(&*key(path))
+    }
+
     /// All files below `dir`, sorted by path.
     pub fn files_in<'a>(&'a self, dir: &'a str) -> impl Iterator<Item = FileView<'a>> {
         let dir = key(dir);

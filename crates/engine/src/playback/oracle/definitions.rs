@@ -217,7 +217,10 @@ impl<'a> Manual<'a> {
             Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref()),
             Fact::File(file) => self.all(&[file.value.node], |one| {
                 let path = format!("{}/{}", one.metadata_dir(), file.value.path);
-                Some(one.disk().look(&path).is_some())
+                let mut disk = one.disk().clone();
+                disk.disarm();
+                disk.recover();
+                Some(disk.look(&path).is_some() || disk::Disk::list(&mut disk, &path).is_ok())
             }),
             Fact::SameLog(nodes) => self.same(nodes, |one| Some(batches(one))),
             Fact::SameImage(nodes) => self.same(nodes, |one| one.node().map(Node::image)),

@@ -150,7 +150,7 @@ impl Run {
         };
         all(machines, found, |machine, found| {
             let path = disk::path::join(machine.metadata_dir(), &file.value.path);
-            let is_there = machine.disk().look(&path).is_some();
+            let is_there = machine.disk().has_entry(&path);
             found.say(|| {
                 if is_there {
                     "it is there"
