@@ -112,6 +112,11 @@ pub enum Cause {
         not_super_user(Some(principal))
     )]
     ClusterActionDenied { principal: String },
+    /// The same for the followers of a broker's partitions.
+    #[error(
+        "the other brokers connect as {principal}, who is not in super.users, and the ACLs do not allow it ClusterAction, so they cannot replicate"
+    )]
+    ReplicationDenied { principal: String },
 }
 
 impl Cause {
@@ -145,6 +150,7 @@ impl Cause {
             Cause::ListenerStartsLate { .. } => ("listener-starts-late", RequestsFail),
             Cause::AuthorizerBlocksVotes { .. } => ("authorizer-blocks-votes", RequestsFail),
             Cause::ClusterActionDenied { .. } => ("cluster-action-denied", RequestsFail),
+            Cause::ReplicationDenied { .. } => ("replication-denied", RequestsFail),
         }
     }
 

@@ -164,6 +164,7 @@ fn advice(cause: &Cause) -> String {
             "use mutual TLS between controllers, or set {CONTROLLER_MECHANISM} to PLAIN or GSSAPI and enable it on \
              the controller listener; the other listeners can keep SCRAM"
         ),
+        Cause::ReplicationDenied { principal } => format!("add {principal} to {SUPER_USERS} of the brokers, or allow it ClusterAction with kafka-acls"),
         Cause::ListenerStartsLate { listener } => format!("add {listener} to {EARLY_START}"),
         Cause::MalformedSuperUser | Cause::AuthorizerBlocksVotes { .. } | Cause::ClusterActionDenied { .. } => {
             format!("list the principal of every controller in {SUPER_USERS}, as User:NAME;User:NAME")

@@ -78,7 +78,10 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
         class: class.to_owned(),
     }));
     let principal = Channel::outbound(config).and_then(|channel| channel.principal_of(channel));
-    if has_standard_authorizer(config) && principal.and(super_users(config)).is_none() {
+    let of_broker = Channel::between_brokers(config).map(|channel| channel.principal_of(channel));
+    if has_standard_authorizer(config)
+        && (principal.and(super_users(config)).is_none() || of_broker == Some(None))
+    {
         found.insert(NotChecked::ControllerPrincipal);
     }
     for (key, value) in &config.lines {
@@ -116,8 +119,8 @@ impl fmt::Display for NotChecked {
             NotChecked::BrokerHalf => f.write_str("the broker half of a combined node"),
             NotChecked::Tls { listener } => write!(f, "TLS keys and certificates of the listener {listener}"),
             NotChecked::SaslCredentials { listener } => write!(f, "SASL credentials and JAAS files of the listener {listener}"),
-            NotChecked::ControllerPrincipal => f.write_str("whether the principals of the controllers are in super.users"),
-            NotChecked::PortMapping { node, port } => write!(f, "whether port {port} is forwarded to node {node}, which does not listen on it"),
+            NotChecked::ControllerPrincipal => f.write_str("whether the principals of the nodes are in super.users"),
+            NotChecked::PortMapping { node, port } => write!(f, "whether port {port} is forwarded to node {node}, which has no controller listener on it"),
             NotChecked::PluginClass { class } => write!(f, "the plug-in class {class}"),
             NotChecked::OAuthAllowedUrls => f.write_str(
                 "whether the system property org.apache.kafka.sasl.oauthbearer.allowed.urls lists the OAuth \

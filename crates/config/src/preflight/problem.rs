@@ -58,10 +58,18 @@ pub fn problems_with(
     let configs = nodes
         .iter()
         .filter_map(|(config, rules)| config.read_by(rules).ok());
-    let configs: Vec<_> = configs
+    let mut brokers: Vec<_> = configs.collect();
+    let configs: Vec<_> = brokers
+        .iter()
         .filter(|config| config.has_role(ProcessRole::Controller))
+        .cloned()
         .collect();
+    brokers.retain(|config| config.has_role(ProcessRole::Broker));
     let mut found: Vec<(Cause, Vec<&ServerConfig>)> = Vec::new();
+    let mut add = |cause: Cause, config| match found.iter_mut().find(|(known, _)| *known == cause) {
+        Some((_, affected)) => affected.push(config),
+        None => found.push((cause, vec![config])),
+    };
     for config in &configs {
         let rejections = configs.iter().filter_map(|sender| {
             let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
@@ -79,10 +87,15 @@ pub fn problems_with(
             .chain(addresses::collisions(config, &configs))
             .chain(addresses::missing_voters(config, &configs));
         for cause in causes.chain(rejections) {
-            match found.iter_mut().find(|(known, _)| *known == cause) {
-                Some((_, affected)) => affected.push(config),
-                None => found.push((cause, vec![config])),
-            }
+            add(cause, config);
+        }
+    }
+    for leader in &brokers {
+        for cause in brokers
+            .iter()
+            .filter_map(|follower| requests::replication_rejection(follower, leader, metadata))
+        {
+            add(cause, leader);
         }
     }
     let problems = found.into_iter().map(|(cause, mut affected)| {

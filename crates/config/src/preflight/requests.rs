@@ -78,6 +78,21 @@ pub(super) fn security_rejection(
         .or_else(|| authorization(client, server, metadata))
 }
 
+/// A follower needs `ClusterAction` for its fetches (`4.4:core/…/server/KafkaApis.scala`, `handleFetchRequest`).
+pub(super) fn replication_rejection(
+    follower: &ServerConfig,
+    leader: &ServerConfig,
+    metadata: Option<&dyn LoadedMetadata>,
+) -> Option<Cause> {
+    let client =
+        Channel::between_brokers(follower).filter(|_| follower.node_id != leader.node_id)?;
+    let server = Channel::named(leader, &client.listener.name)?;
+    match authorization(client, server, Some(metadata?))? {
+        Cause::ClusterActionDenied { principal } => Some(Cause::ReplicationDenied { principal }),
+        _ => None,
+    }
+}
+
 /// `4.4:clients/…/common/network/SaslChannelBuilder.java`, `createServerCallbackHandlers`.
 fn authentication(
     client: Channel<'_>,

@@ -44,6 +44,10 @@ impl<'a> Channel<'a> {
         Self::named(config, config.controller_listener_names.first()?)
     }
 
+    pub(super) fn between_brokers(config: &'a ServerConfig) -> Option<Self> {
+        Self::named(config, &config.inter_broker_listener_name()?)
+    }
+
     /// The listener of `receiver` at which a connection from this channel arrives. Without a known port, or with a
     /// mapped one, it is the listener of the same name.
     pub(super) fn peer(self, receiver: &'a ServerConfig, port: Option<u16>) -> Option<Self> {
@@ -82,9 +86,18 @@ impl<'a> Channel<'a> {
             .unwrap_or(DEFAULT_MECHANISM)
     }
 
-    /// The mechanism with which this node connects to controllers.
+    /// The mechanism with which this node connects to controllers, or from a broker's listener to brokers.
     pub(super) fn client_mechanism(self) -> &'a str {
-        line(self.config, CONTROLLER_MECHANISM).unwrap_or(DEFAULT_MECHANISM)
+        let is_of_controller = self
+            .config
+            .controller_listener_names
+            .contains(&self.listener.name);
+        let key = if is_of_controller {
+            CONTROLLER_MECHANISM
+        } else {
+            "sasl.mechanism.inter.broker.protocol"
+        };
+        line(self.config, key).unwrap_or(DEFAULT_MECHANISM)
     }
 
     pub(super) fn jaas(self, mechanism: &str) -> Option<JaasEntry<'a>> {

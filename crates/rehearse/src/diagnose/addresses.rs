@@ -153,6 +153,14 @@ pub(super) fn before_start<'a>(
         for voter in &voters {
             // A leader of a dynamic quorum stores the new address of a voter.
             let is_wrong = fit_of(voter) == Fit::Wrong && (decides || facts.kraft_version == 0);
+            // The others can elect a leader without this voter, until it wins an election itself.
+            let is_closed = facts.kraft_version == 0
+                && voters.len() > 1
+                && config(voter.0).is_some_and(|own| {
+                    own.server().has_role(ProcessRole::Controller)
+                        && own.reached_at(&voter.1) == Reach::No
+                });
+            let is_wrong = is_wrong || is_closed;
             if is_wrong || other_owner(quorum, voter).is_some() {
                 faults.push(finding(quorum, facts, &voters, voter));
             } else if fit_of(voter) != Fit::Own && quorum.facts.len() > 1 {
@@ -195,7 +203,7 @@ fn finding(
     voter: &(NodeId, Address),
 ) -> Finding {
     let instead = other_owner(quorum, voter).map_or_else(
-        || "and no configuration given listens there".to_owned(),
+        || "and no configuration given has a controller listener there".to_owned(),
         |other| format!("where node {} listens", other.id()),
     );
     let sentence = format!("voter {} is looked for at {}, {instead}", voter.0, voter.1);

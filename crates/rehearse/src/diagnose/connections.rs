@@ -171,6 +171,17 @@ fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId])
         ));
     }
     let at = address(theirs)?;
+    let controller = to.controller_listeners().filter_map(address);
+    let voter = to
+        .quorum_voter(id)
+        .map(|own| format!("{}:{}", own.host.to_lowercase(), own.port));
+    if controller.chain(voter).any(|own| own == at)
+        && to.controller_listeners().any(|own| own.port == theirs.port)
+    {
+        return Some(format!(
+            "cannot replicate from broker {id}, which advertises {name} at its controller listener, {at}: correct advertised.listeners"
+        ));
+    }
     let is_own = address(own).as_ref() == Some(&at)
         || (isolated.contains(&from.node_id) || are_apart(from, to))
             && theirs.host.as_deref().is_some_and(is_loopback);

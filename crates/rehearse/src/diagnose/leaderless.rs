@@ -112,8 +112,13 @@ fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
     let id = node.id();
     let log = quorum.facts[&id].log_place();
     if node.replica().log_end_offset() == 0 {
+        let state = if quorum.facts[&id].log.1 == 0 {
+            "its log is empty"
+        } else {
+            "it has truncated its whole log"
+        };
         let fact =
-            "knows no voter: its log is empty, and no controller that it can reach told it of one";
+            &format!("knows no voter: {state}, and no controller that it can reach told it of one");
         let ways = (quorum.facts.len() > 1).then(|| start_last(id));
         let finding = Finding::of(Cause::NoVoterKnown, id, fact);
         return finding.seen_at(Some(log)).ways(ways).ways(reformat(quorum));

@@ -76,8 +76,22 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
 pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> [RecoveryProcedure; 2] {
     let (source, mut way) = (&quorum.facts[&from], copied(from, to));
     let (mut before, mut after, mut empty) = (Vec::new(), Vec::new(), Vec::new());
-    let cluster_id = source.cluster_id.as_deref().or(quorum.cluster_id());
-    let damaged = source.cluster_id.is_none().then_some(&from);
+    // If the majority has the same log under another cluster id, then the id of the source is the mistake.
+    let continues = |other: &super::NodeFacts| {
+        other.cluster_id.as_deref() == quorum.cluster_id()
+            && other.log.1 > 0
+            && source
+                .batches
+                .common_end(&other.batches)
+                .is_some_and(|end| end == other.log.1.min(source.log.1))
+    };
+    let own = source
+        .cluster_id
+        .as_deref()
+        .filter(|_| !quorum.facts.values().any(continues));
+    let cluster_id = own.or(quorum.cluster_id());
+    let damaged = (source.cluster_id.is_none() || source.cluster_id.as_deref() != cluster_id)
+        .then_some(&from);
     for machine in to
         .iter()
         .chain(damaged)

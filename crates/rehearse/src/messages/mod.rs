@@ -84,8 +84,10 @@ impl Messages {
 impl fmt::Display for MessageLoss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.partition)?;
-        if let (Some(first), Some(last)) = (self.first_offset, self.last_offset) {
-            write!(f, " offsets {first} to {last}")?;
+        match self.first_offset.zip(self.last_offset) {
+            Some((first, last)) if first == last => write!(f, " offset {first}")?,
+            Some((first, last)) => write!(f, " offsets {first} to {last}")?,
+            None => {}
         }
         match self.held_by.as_slice() {
             [] => f.write_str(" (on no given replica)"),

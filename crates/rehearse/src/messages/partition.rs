@@ -20,6 +20,8 @@ pub(super) struct Trace {
     pub(super) dir: String,
     pub(super) folder: Folder,
     pub(super) log: Log,
+    /// Whether its directory has `replication-offset-checkpoint`. Without it, nothing shows that the last segments are gone.
+    pub(super) has_high_watermarks: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

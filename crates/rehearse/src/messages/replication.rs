@@ -150,6 +150,11 @@ impl Replication {
                 && !self.placement.changes_retention
                 && at_start().all(|origin| origin != Origin::Unknown)
                 && partition.traces.iter().all(|trace| trace.log.is_known())
+                && (partition.traces.is_empty()
+                    || partition
+                        .traces
+                        .iter()
+                        .any(|trace| trace.has_high_watermarks))
                 && !self.given.is_only_restored(partition);
             messages.unchecked += usize::from(!is_checked);
             let mut losses = losses(partition, partition.log(origin));

@@ -183,6 +183,10 @@ impl Directory<'_> {
             node: self.node.config.node_id(),
             dir: self.dir.to_owned(),
             folder,
+            has_high_watermarks: self
+                .node
+                .disk
+                .has_entry(&path::join(self.dir, HIGH_WATERMARKS)),
             log: Log::new(epochs, held, start, high_watermark.unwrap_or(0)),
         });
     }

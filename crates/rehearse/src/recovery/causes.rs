@@ -37,6 +37,9 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
     }
     found.extend(fenced_brokers(verdict, now));
     found.extend(lost_messages(now, &found));
+    found.extend(
+        stray_folders(now).filter(|_| found.iter().all(|one| one.cause == Cause::LogsApart)),
+    );
     (found, logs_agree)
 }
 
@@ -47,6 +50,11 @@ pub(super) fn shown(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Ve
     let mut shown = diagnose::gathered(found);
     if !logs_matter && is_healthy(verdict.timings) {
         shown.retain(|finding| finding.cause != Cause::LogsApart);
+    }
+    // While nodes exit one after the other, each run has another last one.
+    let is_count = |finding: &Finding| finding.cause == Cause::TooFewVoters;
+    if shown.iter().filter(|one| is_count(one)).count() > 1 && !shown.iter().all(is_count) {
+        shown.retain(|one| !is_count(one));
     }
     shown.sort_by_key(|finding| match finding.cause {
         Cause::LogsApart if logs_matter => 1,
@@ -91,6 +99,20 @@ fn fenced_brokers(verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
             )
         })
         .collect()
+}
+
+fn stray_folders(now: &Trial) -> Option<Finding> {
+    let names = now.missing.iter().filter_map(|entity| match entity {
+        crate::Entity::PartitionFolder { name, .. } => Some(name.clone()),
+        _ => None,
+    });
+    let mut names: Vec<String> = names.collect();
+    names.dedup();
+    let sentence = format!(
+        "the metadata does not assign {} to the brokers that have these folders, so they are set aside or deleted: the metadata log is older than the data, or the folders were moved",
+        first_of(&names)
+    );
+    (!names.is_empty()).then(|| Finding::new(Cause::PartitionsElsewhere, sentence))
 }
 
 fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {

@@ -96,7 +96,11 @@ impl<'a> Verdict<'a> {
             }
             (Requirement::Available, kind) => matches!(
                 kind,
-                Kind::Partitions(_) | Kind::NoController | Kind::NotCompared | Kind::RollStopped
+                Kind::Partitions(_)
+                    | Kind::NoController
+                    | Kind::NotCompared
+                    | Kind::RollStopped
+                    | Kind::Degraded(Cause::Configuration)
             ),
             (Requirement::Healthy, kind) => kind.status() >= Status::Unhealthy,
         };

@@ -197,3 +197,60 @@ fn a_pasted_change_leaves_the_operators_own_copy_alone() {
     incident.shell(&incident.text(&format!("diagnose {ON} --procedure 1")));
     incident.shell("cmp good 1.properties.bak; if cmp -s broken 1.properties; then exit 1; fi");
 }
+
+#[test]
+fn an_address_or_a_principal_that_one_connection_cannot_use_does_not_pass() {
+    let principal = "sed -i s/PLAINTEXT:/B:/ ?.properties; for id in 1 2 3; do
+        printf '%s\\n' inter.broker.listener.name=B listener.security.protocol.map=B:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT \
+            sasl.mechanism.inter.broker.protocol=PLAIN sasl.enabled.mechanisms=PLAIN \
+            'listener.name.b.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username=\"b\" password=\"p\" user_b=\"p\";' >> $id.properties; done";
+    let allowed = format!("{principal}; sed -i 's/^super.users.*/&;User:b/' ?.properties");
+    assert_eq!(diagnosed(&allowed)["verdict"]["status"], "passed");
+    for (script, cause) in [
+        (principal, "configuration"),
+        (
+            "echo advertised.listeners=PLAINTEXT://127.0.0.1:29601 >> 1.properties",
+            "configuration",
+        ),
+        (
+            "sed -i /voters/s/29602/29622/ ?.properties",
+            "other-address",
+        ),
+    ] {
+        let document = diagnosed(script);
+        assert!(
+            each(&document["findings"], "cause").contains(&cause),
+            "{script}"
+        );
+        assert!(!meets(&healthy_after(script), "available"), "{script}");
+    }
+}
+
+#[test]
+fn messages_are_unchecked_without_any_high_watermark() {
+    let document = diagnosed("rm data-1/logs-0/*10.* data-1/replication-offset-checkpoint");
+    assert_eq!(document["verdict"]["messages"]["state"], "unchecked");
+}
+
+#[test]
+fn no_procedure_spreads_the_cluster_id_of_one_node() {
+    let other = "AAAAbbbbCCCCddddEEEEfQ";
+    let document = diagnosed(&format!(
+        "sed -i s/^cluster.id=.*/cluster.id={other}/ data-1/meta.properties; truncate -s -200 data-[23]/__cluster_metadata-0/*.log"
+    ));
+    assert!(!list(&document["ways_out"]).is_empty());
+    assert!(
+        !document["ways_out"]
+            .to_string()
+            .contains(&format!("cluster.id={other}"))
+    );
+}
+
+#[test]
+fn folders_that_the_metadata_does_not_assign_are_a_cause() {
+    let document = diagnosed("cp -a data-1/logs-0 data-1/logs-7");
+    assert_eq!(
+        each(&document["findings"], "cause"),
+        ["partitions-elsewhere"]
+    );
+}
