@@ -106,8 +106,7 @@ fn a_voter_that_nobody_finds_is_named() {
         format(config, "4.0.1", CLUSTER);
     }
     let said = rehearse(&configs, "4.0.1");
-    let reason =
-        "voter 2 is looked for at c2.example:9094, and no configuration given listens there";
+    let reason = "voter 2 is looked for at c2.example:9094, and no configuration given has a controller listener there";
     assert!(said.contains(reason), "{said}");
     let alone = field.voter(
         1,
@@ -370,7 +369,7 @@ fn each_kind_of_damage_is_named() {
             "4.0.2",
             "123",
             other_host,
-            "and no configuration given listens there",
+            "and no configuration given has a controller listener there",
         ),
         (
             dynamic,
