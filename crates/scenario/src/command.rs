@@ -52,6 +52,14 @@ impl Command {
         }
     }
 
+    /// Whether it sends a request of an administrator, now or later.
+    pub fn is_request(&self) -> bool {
+        matches!(
+            self.deferred().unwrap_or(self),
+            Command::Action(Action::Client(_))
+        ) && self.can_be_refused()
+    }
+
     /// Whether it is a format, a start or a request.
     pub(crate) fn can_be_refused(&self) -> bool {
         use ClientAction::{MeetBug, StartBroker, StopBroker};

@@ -70,7 +70,15 @@ impl Scenario {
     #[must_use]
     pub fn without_demands(&self) -> Self {
         let mut scenario = self.clone();
-        drop_demands(&mut scenario.lines);
+        drop_demands(&mut scenario.lines, |_| true);
+        scenario
+    }
+
+    /// The same for a run with an additional fault, which can make other faults needless. Requests must still succeed.
+    #[must_use]
+    pub fn with_demands_on_requests(&self) -> Self {
+        let mut scenario = self.clone();
+        drop_demands(&mut scenario.lines, |command| !command.is_request());
         scenario
     }
 
@@ -153,12 +161,14 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
     })
 }
 
-fn drop_demands(lines: &mut [ScenarioLine]) {
+fn drop_demands(lines: &mut [ScenarioLine], is_meant: fn(&Command) -> bool) {
     for line in lines {
         if let ScenarioLine::Statement(statement) = line {
             match &mut statement.command.value {
-                Command::Timing(Timing::Repeat(_, body)) => drop_demands(body),
-                command if command.can_lack_effect() => statement.demand.value = Demand::Any,
+                Command::Timing(Timing::Repeat(_, body)) => drop_demands(body, is_meant),
+                command if command.can_lack_effect() && is_meant(command) => {
+                    statement.demand.value = Demand::Any
+                }
                 _ => {}
             }
         }

@@ -140,7 +140,7 @@ impl<'a> Sweep<'a> {
 
     /// Runs the scenario with a fault at this point.
     pub fn run(&self, point: &SweepPoint) -> SweepRun {
-        let scenario = self.with(point).without_demands();
+        let scenario = self.with(point).with_demands_on_requests();
         match run(&scenario, &Options::default(), &mut files_of(self.given)) {
             Ok(outcome) if ends_before_restart(point, &outcome) => SweepRun {
                 ending: SweepEnding::BeforeRestart,
@@ -348,6 +348,20 @@ mod tests {
                 assert!(outcome.journal.iter().any(ends), "{point}");
             }
         }
+    }
+
+    #[test]
+    fn a_request_that_a_fault_prevents_is_a_failure() {
+        let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
+        let (scenario, given) = (parse(text).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &given).unwrap();
+        assert_eq!(sweep.without.ending, SweepEnding::Held);
+        assert!(
+            sweep
+                .points
+                .iter()
+                .any(|point| matches!(sweep.run(point).ending, SweepEnding::Unmet(_)))
+        );
     }
 
     #[test]

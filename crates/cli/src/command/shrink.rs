@@ -142,10 +142,16 @@ pub(crate) fn run_with(
         }
     };
     let Some(shrunk) = shrunk else {
+        let failures = report_with(&source.text, source)?.outcome.failures;
+        let why = failures.first().map_or_else(
+            || "no invariant is violated, and no expectation fails".to_owned(),
+            |first| format!("only a violation or a false expectation can be shrunk, and this fails otherwise: {}", first.message),
+        );
         writeln!(
             console.err,
-            "{}: no invariant is violated, and no expectation fails",
-            source.name
+            "{}: {}",
+            source.name,
+            engine::describe::visible(&why)
         )?;
         return Ok(Exit::Failed);
     };

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use engine::describe::{counted, visible};
+use engine::playback::Refusals;
 use scenario::action::Declaration;
 use search::{Sweep, SweepEnding, SweepPoint, SweepRun};
 use serde_json::{Value, json};
@@ -327,6 +328,11 @@ fn write(
                 &text,
                 &engine::playback::Options::default(),
                 sweep.given(),
+                if scenario.demands_effects() {
+                    Refusals::OfRequestsFail
+                } else {
+                    Refusals::Allowed
+                },
             );
             let text = written.unwrap_or_else(|| scenario::versioned(&text));
             let text = moved(&text, &source.path, &folder.path().join(&name))?;

@@ -16,6 +16,8 @@ pub enum Refusals {
     Allowed,
     /// `refused`, where it is refused every time.
     Expected,
+    /// `try`, but nothing before a request, so that its refusal fails the scenario.
+    OfRequestsFail,
 }
 
 /// The text with the current version, with its transcript, and with `try` before each command that has no effect. With the same
@@ -42,7 +44,19 @@ pub fn converted(
     let scenario = parse(&text)?;
     let outcome = run(&scenario, options, load)?;
     let mut demands = BTreeMap::new();
-    for one in &outcome.ineffective {
+    let requests = scenario
+        .all_statements()
+        .into_iter()
+        .filter(|one| one.command.value.is_request());
+    let kept: Vec<_> = requests
+        .filter(|_| refusals == Refusals::OfRequestsFail)
+        .map(|one| &one.command.span)
+        .collect();
+    for one in outcome
+        .ineffective
+        .iter()
+        .filter(|one| !kept.contains(&&one.problem.span))
+    {
         let is_expected = one.is_refusal() && refusals == Refusals::Expected;
         demands.insert(
             one.problem.span.start,

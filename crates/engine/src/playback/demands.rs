@@ -46,6 +46,10 @@ pub(super) struct Demands {
 }
 
 impl Demands {
+    pub(super) fn allows_anything(&self, span: &scenario::Span) -> bool {
+        self.by_position.get(&span.start) == Some(&Demand::Any)
+    }
+
     pub(super) fn begin(&mut self, statement: &Statement) {
         let position = statement.command.span.start;
         match statement.demand.value {

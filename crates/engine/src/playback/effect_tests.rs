@@ -111,10 +111,13 @@ fn a_declaration_must_be_read_before_it_is_replaced() {
 
 #[test]
 fn one_node_of_a_group_is_enough() {
-    assert_eq!(failing("pause 2; pause all; pause all; pause 2"), [3, 4]);
     assert_eq!(
-        failing("clock 2 gains 5ms; clock all steady; clock all steady"),
-        [3]
+        failing("pause 2; pause all; pause all; pause 2; run 1ms"),
+        [3, 4]
+    );
+    assert_eq!(
+        failing("clock 2 gains 5ms; run 1s; clock all steady; clock all steady"),
+        [4]
     );
 }
 
@@ -201,7 +204,13 @@ fn a_timeout_is_no_refusal() {
 #[test]
 fn commands_that_change_nothing_fail() {
     for (commands, lines) in [
-        ("pause 2; resume 2", &[2][..]),
+        ("pause 2; resume 2; run 1s", &[1][..]),
+        ("pause 2; crash 2; run 1s", &[1]),
+        ("clock 2 gains 0ms; disk 2 slow 0ms; run 1s", &[1, 2]),
+        ("clock 2 gains 5ms; clock 2 gains 5ms; run 1s", &[2]),
+        ("clock 2 gains 5ms; clock 2 steady; run 1s", &[1]),
+        ("meet-bug; run 1s", &[]),
+        ("pause 1; meet-bug; run 1s", &[2]),
         ("pause 2; run 1s; resume 2", &[]),
         ("crash 2; disk 2 full; run 1s", &[2]),
         ("disk 2 full; run 2s", &[]),
@@ -232,6 +241,8 @@ fn lines_that_check_less_than_they_seem_to_get_a_warning() {
         ),
         ("expect same-log 1; expect same-log 1 2", &[6]),
         ("never fenced 1", &[6]),
+        ("never exited followers", &[6]),
+        ("try at 1h expect down 1; try at 0s expect down 1", &[6, 7]),
         ("repeat 0; expect down 1; end", &[6]),
     ] {
         let text = format!("{QUIET}{}\n", commands.replace("; ", "\n"));

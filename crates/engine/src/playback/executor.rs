@@ -249,6 +249,7 @@ impl<'l, 's> Executor<'l, 's> {
         run.settle_all();
         stage.take_effects(run);
         for waiting in std::mem::take(&mut stage.waiting) {
+            stage.skip(&waiting.command, &waiting.span);
             stage
                 .failures
                 .extend(stage.demands.take(Effect::None, waiting.in_vain(run)));

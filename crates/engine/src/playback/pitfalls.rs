@@ -49,7 +49,18 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
             let first = nodes.0.first()?.value;
             let is_one = matches!(first, NodeSelector::Number(_))
                 && nodes.0.iter().all(|one| one.value == first);
-            is_one.then(|| format!("this compares node {nodes} only with itself"))
+            is_one.then(|| format!("this compares node {first} only with itself"))
+        }
+        Fact::Down(nodes) | Fact::Exited(nodes, _) => {
+            use NodeSelector::{Active, Follower, Followers, Leader};
+            let role = nodes
+                .0
+                .iter()
+                .find(|one| matches!(one.value, Active | Follower | Followers | Leader))?;
+            Some(format!(
+                "`{}` means only running nodes, so this is never true; name the nodes by id",
+                role.value
+            ))
         }
         Fact::Fenced(nodes) | Fact::Unfenced(nodes) => {
             let is_broker = |id| {

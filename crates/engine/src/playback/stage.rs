@@ -23,8 +23,8 @@ use scenario::{Condition, Problem, Span};
 #[derive(Clone, Debug)]
 pub(super) struct WaitingCommand {
     moment: Moment,
-    command: Command,
-    span: Span,
+    pub(super) command: Command,
+    pub(super) span: Span,
 }
 
 #[derive(Clone, Debug)]
@@ -179,6 +179,16 @@ impl Stage {
             let step = self.steps(run);
             keeper.see(run, self, step, occasion);
             self.keeper = Some(keeper);
+        }
+    }
+
+    /// `try` lets the moment of an assertion never come, but the run must say that nothing was checked.
+    pub(super) fn skip(&mut self, command: &Command, span: &Span) {
+        if matches!(command, Command::Judging(_)) && self.demands.allows_anything(span) {
+            self.warnings.push(Problem::new(
+                span.clone(),
+                "this assertion was never evaluated",
+            ));
         }
     }
 

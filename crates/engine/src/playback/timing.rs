@@ -41,6 +41,7 @@ impl Executor<'_, '_> {
                 if *at < now {
                     let why = format!("this time has passed: it is already {now}");
                     self.stage.warn(&mut self.run, span, why);
+                    self.stage.skip(command, span);
                 } else {
                     self.stage.wait(Moment::At(*at), command, span);
                 }

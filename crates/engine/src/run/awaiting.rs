@@ -145,6 +145,16 @@ impl Run {
         }
     }
 
+    /// Around each action: a pause or a drift needs time to pass before something ends it.
+    pub(super) fn settle_lasting(&mut self) {
+        let (world, now) = (&self.world, self.world.now());
+        self.effects.settle(|awaited| match *awaited {
+            Awaited::Pause(_, since) | Awaited::Drift(_, since) if now > since => Some(true),
+            Awaited::Pause(id, _) => (!world.machine(id)?.is_paused()).then_some(false),
+            _ => None,
+        });
+    }
+
     /// At the end of a run.
     pub(crate) fn settle_all(&mut self) {
         for id in self.world().machines().map(Machine::id).collect::<Vec<_>>() {
@@ -152,6 +162,7 @@ impl Run {
             self.settle_disk_state(id);
         }
         self.settle_network(true);
+        self.settle_lasting();
         self.effects.settle(|_| Some(false));
     }
 

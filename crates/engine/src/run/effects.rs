@@ -1,6 +1,6 @@
 //! Follows each command until it has had its effect, or cannot have it any more.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use determinism::Time;
 use records::NodeId;
@@ -54,6 +54,12 @@ pub(super) enum Awaited {
     Bug(String),
     DefaultRelease,
     Response(u32),
+    /// The response that shows the error of `meet-bug`.
+    Error(u32),
+    /// A pause, with the time at which it began.
+    Pause(NodeId, Time),
+    /// The same for the pace of a clock.
+    Drift(NodeId, Time),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,8 +110,6 @@ pub(crate) struct Effects {
     /// The groups with pending members that have had an effect.
     effective: BTreeSet<u32>,
     known: Vec<(Effect, Problem)>,
-    /// When each node was last paused.
-    pub(super) paused_at: BTreeMap<NodeId, Time>,
 }
 
 impl Effects {
@@ -183,11 +187,19 @@ impl Effects {
     }
 
     pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
-        let is_it = |one: &Pending| matches!(one.awaited, Awaited::Response(own) if own == number);
+        let is_it = |one: &Pending| matches!(one.awaited, Awaited::Response(own) | Awaited::Error(own) if own == number);
         let Some(at) = self.pending.iter().position(is_it) else {
             return;
         };
+        let is_injected = matches!(self.pending[at].awaited, Awaited::Error(_));
         let (effect, why) = match code {
+            _ if is_injected && code.name == "UNKNOWN_SERVER_ERROR" => {
+                (Effect::Granted, "the error was raised".to_owned())
+            }
+            _ if is_injected => (
+                Effect::None,
+                format!("the controller did not raise the error: {}", code.name),
+            ),
             ResponseCode::NONE => (Effect::Granted, "the request was granted".to_owned()),
             ResponseCode::DISCONNECTED => (
                 Effect::None,
@@ -234,7 +246,10 @@ impl Pending {
             Awaited::Property(_, key) => {
                 format!("no process that reads {key} has started with this value")
             }
-            Awaited::Response(_) => {
+            Awaited::Pause(..) | Awaited::Drift(..) => {
+                "no time has passed while this was in force".to_owned()
+            }
+            Awaited::Response(_) | Awaited::Error(_) => {
                 "the run ended before the response; `run until answered` waits for it".to_owned()
             }
         };

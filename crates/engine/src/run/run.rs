@@ -156,8 +156,9 @@ impl Run {
     ///
     /// Fails if the action is impossible in the current state, such as a change of the disk of a running process.
     pub fn perform(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
+        self.settle_lasting();
         self.effects.begin(span);
-        match action {
+        let done = match action {
             Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
                 self.process(process, span);
@@ -172,7 +173,9 @@ impl Run {
                 Ok(())
             }
             Action::Client(client) => self.client(client, span),
-        }
+        };
+        self.settle_lasting();
+        done
     }
 
     /// Changes the description of the world. Running processes keep the configuration of their start.

@@ -77,8 +77,13 @@ impl RunReport {
 
     /// The text for a new file, in the current version.
     pub(crate) fn written(&self) -> String {
-        written(&self.source.text, &self.options, &self.loaded)
-            .unwrap_or_else(|| versioned(&self.blessed()))
+        written(
+            &self.source.text,
+            &self.options,
+            &self.loaded,
+            Refusals::Allowed,
+        )
+        .unwrap_or_else(|| versioned(&self.blessed()))
     }
 
     /// The warnings of this run, and of all other schedules.
@@ -143,6 +148,7 @@ pub(crate) fn written(
     text: &str,
     options: &Options,
     loaded: &BTreeMap<String, Files>,
+    refusals: Refusals,
 ) -> Option<String> {
     let options = Options {
         detail: world::Detail::default(),
@@ -150,7 +156,7 @@ pub(crate) fn written(
         ..options.clone()
     };
     let mut load = |path: &str| loaded.get(path).cloned().ok_or_else(String::new);
-    converted(text, &options, Refusals::Allowed, &mut load).ok()
+    converted(text, &options, refusals, &mut load).ok()
 }
 
 /// The hash of one or several scenarios.

@@ -230,7 +230,7 @@ impl Run {
         let truth = self.are_there(nodes);
         found.say(|| {
             if truth == Truth::True {
-                "it is so"
+                "it is true for each node"
             } else {
                 "there is no such node"
             }

@@ -52,14 +52,18 @@ impl Run {
         let before = self.asked.keys().next_back().copied();
         self.last_request = None;
         self.send_requests(action, span)?;
-        // The error of `meet-bug` is its effect.
         let sent = self
             .asked
             .keys()
             .rev()
             .take_while(|number| Some(**number) > before);
-        for number in sent.filter(|_| *action != ClientAction::MeetBug) {
-            self.effects.expect(Awaited::Response(*number));
+        let awaited = if *action == ClientAction::MeetBug {
+            Awaited::Error
+        } else {
+            Awaited::Response
+        };
+        for number in sent {
+            self.effects.expect(awaited(*number));
         }
         if self.last_request.is_none() {
             self.effects

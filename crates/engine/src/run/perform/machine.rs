@@ -2,8 +2,10 @@
 
 use super::process::Printed;
 use crate::run::Run;
+use crate::run::effects::{Awaited, Effect};
+use records::NodeId;
 use scenario::Span;
-use scenario::action::{ClockChange, MachineAction};
+use scenario::action::{ClockChange, MachineAction, Nodes};
 
 impl Run {
     pub(in crate::run) fn machine(&mut self, action: &MachineAction, span: &Span) {
@@ -16,26 +18,24 @@ impl Run {
                     self.warn(span, what.to_owned());
                 }
                 let chosen = self.chosen(nodes, span);
-                if *change == ClockChange::Steady {
-                    let is_steady = |run: &Run, id| {
-                        run.world()
-                            .machine(id)
-                            .is_some_and(|one| one.wall_clock().keeps_pace())
-                    };
-                    self.note_idle(nodes, &chosen, is_steady, "has a steady clock already");
-                }
-                for id in chosen {
-                    let world = self.world_mut();
-                    match change {
-                        ClockChange::Forward(by) => world.move_clock(id, by.as_millis() as i64),
-                        ClockChange::Back(by) => world.move_clock(id, -(by.as_millis() as i64)),
-                        ClockChange::Gains(by) => world.set_clock_gain(id, by.as_micros() as i32),
-                        ClockChange::Loses(by) => {
-                            world.set_clock_gain(id, -(by.as_micros() as i32));
+                let gain = match change {
+                    ClockChange::Forward(by) | ClockChange::Back(by) => {
+                        let sign = if matches!(change, ClockChange::Back(_)) {
+                            -1
+                        } else {
+                            1
+                        };
+                        for id in chosen {
+                            self.world_mut()
+                                .move_clock(id, sign * by.as_millis() as i64);
                         }
-                        ClockChange::Steady => world.set_clock_gain(id, 0),
+                        return;
                     }
-                }
+                    ClockChange::Gains(by) => by.as_micros() as i32,
+                    ClockChange::Loses(by) => -(by.as_micros() as i32),
+                    ClockChange::Steady => 0,
+                };
+                self.set_pace(nodes, &chosen, gain);
             }
             MachineAction::Disk(nodes, state) => {
                 let is_so = |run: &Run, id| {
@@ -43,6 +43,11 @@ impl Run {
                         .machine(id)
                         .is_some_and(|one| one.disk().disk_state() == *state)
                 };
+                if *state == world::DiskState::Slow(determinism::Time::ZERO) {
+                    self.effects.note(Effect::None, || {
+                        "a delay of 0s slows nothing down".to_owned()
+                    });
+                }
                 for id in self.except(
                     nodes,
                     span,
@@ -56,6 +61,26 @@ impl Run {
                     }
                 }
             }
+        }
+    }
+
+    fn set_pace(&mut self, nodes: &Nodes, chosen: &[NodeId], gain: i32) {
+        let now = self.now();
+        let has_it = |run: &Run, id| {
+            let clock = run.world().machine(id).map(world::Machine::wall_clock);
+            clock.is_some_and(|clock| clock.gaining(gain, now) == clock)
+        };
+        self.note_idle(nodes, chosen, has_it, "has a clock with this pace already");
+        for &id in chosen {
+            if !has_it(self, id) {
+                self.effects.settle(|awaited| {
+                    matches!(awaited, Awaited::Drift(node, _) if *node == id).then_some(false)
+                });
+                if gain != 0 {
+                    self.expect_on(nodes, id, Awaited::Drift(id, now));
+                }
+            }
+            self.world_mut().set_clock_gain(id, gain);
         }
     }
 }

@@ -92,11 +92,6 @@ impl Run {
                     |run, id| !run.is_paused(id),
                     ("is not paused", Printed::InVersion1),
                 ) {
-                    if self.effects.paused_at.get(&id) == Some(&self.now()) {
-                        self.effects.note(Effect::None, || {
-                            format!("no time has passed since the pause of node {id}")
-                        });
-                    }
                     self.world_mut().resume(id);
                     self.look(id);
                 }
@@ -133,7 +128,7 @@ impl Run {
             if self.is_paused(id) {
                 self.remark(span, format!("node {id} is paused already"));
             } else {
-                self.effects.paused_at.insert(id, self.now());
+                self.expect_on(nodes, id, Awaited::Pause(id, self.now()));
             }
             self.world_mut().pause(id);
             if let Some(length) = length {
