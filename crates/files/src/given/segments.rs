@@ -28,11 +28,22 @@ struct Seen {
     side_end: i64,
     last_index: Option<i64>,
     misnamed: Vec<String>,
+    /// A start replaces segments with the `.swap` files that a compaction has left.
+    has_swap_file: bool,
 }
 
 impl SeenSegments {
     pub(super) fn add(&mut self, dir: &str, found: &Candidate) {
         let folder = path::parent(found.path);
+        if found.name().ends_with(".log.swap")
+            && !folder.is_empty()
+            && !world::is_metadata_log(folder)
+        {
+            self.0
+                .entry((dir.to_owned(), folder.to_owned()))
+                .or_default()
+                .has_swap_file = true;
+        }
         // A partition folder may have been renamed.
         if found.kind == EntryKind::Directory
             || folder.contains('/')
@@ -98,8 +109,11 @@ impl SeenSegments {
 }
 
 impl Seen {
-    /// `None` if the last segment cannot be read.
+    /// `None` if the last segment cannot be read, or if a start changes the segments.
     fn offsets(&self) -> Option<SegmentOffsets> {
+        if self.has_swap_file {
+            return None;
+        }
         let first = self.segments.keys().next().copied().unwrap_or(0);
         let last = self.segments.values().last().copied().unwrap_or(Some(End {
             offset: 0,

@@ -2,8 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use crate::topic_data::is_of_partition;
 use config::ServerConfig;
-use disk::tree::Budget;
+use disk::tree::{Budget, Want};
+use disk::{EntryKind, Via};
 use records::NodeId;
 use releases::Rules;
 use world::{LoadedNode, load};
@@ -28,6 +30,8 @@ pub struct Subject {
     /// The offsets in the segments of each partition folder, by its path, as far as they are given.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     pub found: Vec<StandingFile>,
+    /// Whether one of its directories holds a symbolic link.
+    pub has_links: bool,
     /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
     pub other_directories: Vec<String>,
     pub not_checked: Vec<NotChecked>,
@@ -48,11 +52,16 @@ impl Subject {
         clock_ms: i64,
     ) -> Self {
         let dirs = config.all_directories();
-        let mut seen = SeenSegments::default();
+        let (mut seen, mut has_links) = (SeenSegments::default(), false);
         let mut loaded = load(config, |_, want| {
             directories.read(budget, &mut |dir, found| {
                 seen.add(dir, found);
-                want(dir, found)
+                has_links |= found.via == Via::Link;
+                match found.kind {
+                    // A broker opens these files, so the reading must report that they are none.
+                    EntryKind::Special(_) if is_of_partition(found.path) => Want::File,
+                    _ => want(dir, found),
+                }
             })
         });
         let found = files(
@@ -80,6 +89,7 @@ impl Subject {
             loaded,
             segments,
             found,
+            has_links,
             other_directories: directories.paths().split_off(dirs.len()),
             not_checked: [source.transient(&dirs), source.not_checked.clone()].concat(),
             notes: source.notes.clone(),

@@ -118,6 +118,18 @@ fn fit(config: &NodeConfig, address: &Address) -> Fit {
     }
 }
 
+/// Whether no request to this address reaches the controller. A single voter's port may be forwarded, unless its broker has it.
+fn is_closed(own: &NodeConfig, address: &Address, voters: usize) -> bool {
+    let is_taken = own
+        .server()
+        .listeners
+        .iter()
+        .any(|one| one.port == i32::from(address.port));
+    own.server().has_role(ProcessRole::Controller)
+        && own.reached_at(address) == Reach::No
+        && (voters > 1 || is_taken)
+}
+
 fn other_owner<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Option<&'a Machine> {
     let is_own = quorum
         .world
@@ -155,11 +167,7 @@ pub(super) fn before_start<'a>(
             let is_wrong = fit_of(voter) == Fit::Wrong && (decides || facts.kraft_version == 0);
             // The others can elect a leader without this voter, until it wins an election itself.
             let is_closed = facts.kraft_version == 0
-                && voters.len() > 1
-                && config(voter.0).is_some_and(|own| {
-                    own.server().has_role(ProcessRole::Controller)
-                        && own.reached_at(&voter.1) == Reach::No
-                });
+                && config(voter.0).is_some_and(|own| is_closed(own, &voter.1, voters.len()));
             let is_wrong = is_wrong || is_closed;
             if is_wrong || other_owner(quorum, voter).is_some() {
                 faults.push(finding(quorum, facts, &voters, voter));

@@ -68,6 +68,7 @@ impl CrossCheck {
                 .filter_map(|facts| own_quorum(&quorum, facts)),
         );
         faults.extend(missing_roles(&quorum, inventory));
+        faults.extend(quorum.world.machines().filter_map(small_index));
         faults.extend(replicas_behind(plan, inventory));
         faults.extend(damaged_files(plan, inventory));
         let mut warnings = renamed_folders(inventory);
@@ -187,6 +188,24 @@ fn own_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
             .seen_at(Some(place.clone()))
             .ways(quorum.world.machine(id).map(resync)),
     )
+}
+
+/// Kafka accepts a size that is too small for one entry of a time index, and fails when it writes one.
+fn small_index(machine: &world::Machine) -> Option<Finding> {
+    const ENTRY_BYTES: u32 = 12;
+    let size: u32 = machine
+        .config()
+        .server()
+        .lines
+        .get("log.index.size.max.bytes")?
+        .trim()
+        .parse()
+        .ok()?;
+    let fact = format!(
+        "exits when it recovers a partition: raise log.index.size.max.bytes to at least {ENTRY_BYTES}"
+    );
+    (size < ENTRY_BYTES && machine.has_role(ProcessRole::Broker))
+        .then(|| Finding::of(Cause::Configuration, machine.id(), &fact))
 }
 
 fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {

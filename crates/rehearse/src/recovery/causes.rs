@@ -150,7 +150,7 @@ fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {
     }
     if !gone.is_empty() {
         let sentence = format!(
-            "the folders or segments of {} are missing or cut on every replica",
+            "records of {} are on no replica: folders or segments are missing or truncated",
             named(&gone)
         );
         findings.push(Finding::new(Cause::ReplicasGone, sentence));

@@ -54,13 +54,14 @@ fn without_volume(given: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pro
     let id = node.config.node_id();
     let input = given.nodes.get(&id)?;
     let has_data = !input.is_formatted_in_memory && node.disk.files_in("").next().is_some();
-    let dir = input.without_volume.first().filter(|_| has_data)?.clone();
+    let dir = input.without_volume.first()?.clone();
     let changes = |(config, release): (&NodeConfig, Release)| {
         release != node.release || config.server().lines != node.config.server().lines
     };
     let step = starts(plan, node).position(changes);
     let is_replaced = step.is_some();
-    Some(Problem {
+    // A new cluster has data by the time of its first step.
+    (has_data || is_replaced).then_some(Problem {
         step,
         ..ProblemKind::NoVolume {
             node: id,

@@ -13,7 +13,10 @@ use crate::{Inventory, Plan, catch_up};
 /// What is known of a node besides its configuration and its disk.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct NodeInput {
+    /// Whether its directories hold symbolic links, which a backup must follow.
+    pub has_links: bool,
     /// For the path of each partition folder, the offsets in its segments. Messages count as checked only with these.
     pub segments: BTreeMap<String, SegmentOffsets>,
     /// How its files were understood.

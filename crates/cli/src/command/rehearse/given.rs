@@ -77,6 +77,7 @@ fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
     }
     node.exit = subject.exit.as_ref().map(early_exit);
     node.cluster_id_variable = subject.cluster_id_variable();
+    node.has_links = subject.has_links;
     node.is_container = service.is_some();
     let found = subject
         .found

@@ -209,6 +209,10 @@ fn an_address_or_a_principal_that_one_connection_cannot_use_does_not_pass() {
     for (script, cause) in [
         (principal, "configuration"),
         (
+            "echo log.index.size.max.bytes=8 >> 1.properties",
+            "configuration",
+        ),
+        (
             "echo advertised.listeners=PLAINTEXT://127.0.0.1:29601 >> 1.properties",
             "configuration",
         ),
@@ -253,4 +257,17 @@ fn folders_that_the_metadata_does_not_assign_are_a_cause() {
         each(&document["findings"], "cause"),
         ["partitions-elsewhere"]
     );
+}
+
+#[test]
+fn links_and_swap_files_in_partition_folders_do_not_pass() {
+    let first = "data-1/logs-0/00000000000000000000";
+    let broken = healthy_after(&format!("ln -sf nowhere {first}.index"));
+    assert_eq!(broken.run(&format!("diagnose {ON}")).status.code(), Some(2));
+    let swapped = diagnosed(&format!("touch {first}.log.swap"));
+    assert_eq!(swapped["verdict"]["messages"]["state"], "unchecked");
+    let linked =
+        healthy_after("mv data-2/orders-0 far; ln -s ../far data-2/orders-0; rm far/*00.log");
+    linked.shell(&linked.text(&format!("diagnose {ON} --procedure 1")));
+    linked.shell("find . -path '*backup*' -name __cluster_metadata-0 | grep -q . && ! find . -path '*backup*' -type l | grep .");
 }

@@ -59,6 +59,12 @@ impl Script<'_> {
                 .into_iter()
                 .flat_map(|node| node.other_directories.clone()),
         );
+        let has_links = self
+            .inputs
+            .nodes
+            .get(&id)
+            .is_some_and(|node| node.has_links);
+        let links = if has_links { 'L' } else { 'H' };
         for (number, dir) in (1..).zip(&dirs) {
             let files = [META, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
             let files = files.iter().filter(|file| self.exists(id, file));
@@ -69,7 +75,7 @@ impl Script<'_> {
             if !files.is_empty() {
                 let into = format!("{backup}/dir-{number}");
                 commands.push(format!(
-                    "mkdir {into} && cp -pRH {} {into}/",
+                    "mkdir {into} && cp -pR{links} {} {into}/",
                     files.join(" ")
                 ));
             }
