@@ -15,9 +15,9 @@ behaviours! {
     }
     /// Whether `process.roles` can be missing, for a server that uses `ZooKeeper`.
     ZooKeeperServer {
-        /// It can be missing. The server then needs `zookeeper.connect`. A controller can take part in a migration.
+        /// Yes. The server then needs `zookeeper.connect`. A controller can take part in a migration.
         Known,
-        /// It cannot be missing.
+        /// No.
         Gone,
     }
     /// What happens if a role appears twice in `process.roles`.
@@ -50,16 +50,16 @@ behaviours! {
     }
     /// Whether the listener between brokers can be a controller listener, on a node without the broker role.
     InterBrokerListenerOfController {
-        /// It can be a controller listener.
+        /// Yes.
         Any,
-        /// It cannot be a controller listener.
+        /// No. The configuration is refused.
         NoControllerListener,
     }
     /// Whether a controller listener can be bound to `0.0.0.0` without being advertised.
     WildcardControllerListener {
-        /// It can.
+        /// Yes.
         Accepted,
-        /// The configuration is refused; this is a bug.
+        /// No. The configuration is refused; this is a bug.
         Refused,
     }
     /// How a node can find the controllers, and be found.
@@ -67,7 +67,8 @@ behaviours! {
         /// Only with `controller.quorum.voters`. A controller listener cannot be advertised, and a node without the
         /// broker role cannot have `advertised.listeners`.
         StaticVoters,
-        /// Also with `controller.quorum.bootstrap.servers` and advertised controller listeners (KIP-853).
+        /// With `controller.quorum.voters`, or with `controller.quorum.bootstrap.servers` and advertised controller listeners
+        /// (KIP-853).
         Advertised,
     }
     /// Whether tiered storage works with several log directories.
@@ -88,7 +89,7 @@ rules! {
         /// Can process.roles be missing?
         zookeeper_server: ZooKeeperServer = Known, since V4_0 Gone;
             "core/src/main/scala/kafka/server/KafkaConfig.scala";
-        /// What happens if a role appears twice?
+        /// What happens if a role appears twice in process.roles?
         duplicate_roles: DuplicateRoles = Refused, since V4_2 Merged;
             "core/src/main/scala/kafka/server/KafkaConfig.scala";
         /// How is controller.listener.names read?

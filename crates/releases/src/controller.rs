@@ -25,7 +25,7 @@ behaviours! {
     TransactionAfterLeadership {
         /// The committed part.
         AsCommitted,
-        /// Nothing, but it takes the transaction for open or closed as it had written it itself; this is a bug.
+        /// No records. Whether it treats the transaction as open depends on what it wrote, not on what is committed; this is a bug.
         AsWritten,
     }
     /// The metadata.version that applies before any record contains one.
@@ -39,9 +39,9 @@ behaviours! {
     }
     /// Whether an activation writes the state of the `ZooKeeper` migration.
     ZkStateRecord {
-        /// It writes the state in the bootstrap transaction, if there is one.
+        /// Yes, in the bootstrap transaction, if there is one.
         InTransaction,
-        /// Never.
+        /// No.
         Never,
     }
     /// Whether an activation checks and reports the `ZooKeeper` migration.
@@ -61,9 +61,9 @@ behaviours! {
     }
     /// The effect of replaying a feature record for `kraft.version`.
     KRaftVersionFeatureRecord {
-        /// It is stored like any other feature.
+        /// It stores the level, as for any other feature.
         Stored,
-        /// It is ignored. Only control records change kraft.version.
+        /// It ignores the record. Only control records change kraft.version.
         Skipped,
     }
     /// How the active controller organizes its periodic work.
@@ -104,7 +104,7 @@ rules! {
         /// How does an activation decide whether the log is empty?
         empty_log_test: EmptyLogTest = NoRecordInState, since V4_1 MetadataVersionUnknown;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
-        /// Do the records of an open transaction count for this decision?
+        /// Do the records of an open transaction count when an activation decides whether the log is empty?
         open_transaction_records: OpenTransactionRecords = NotCounted;
             "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
         /// What does a controller keep of an open transaction when it loses the leadership?
@@ -124,7 +124,7 @@ rules! {
         /// When does an activation write min.insync.replicas?
         elr_config_record: ElrConfigRecord = Never, since V4_0 WhenElrEnabled;
             "metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
-        /// What is the effect of a feature record for kraft.version?
+        /// What does a controller do with a feature record for kraft.version?
         kraft_version_feature_record: KRaftVersionFeatureRecord = Skipped;
             "metadata/src/main/java/org/apache/kafka/controller/FeatureControlManager.java";
         /// How is periodic work organized?

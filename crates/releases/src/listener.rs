@@ -12,7 +12,7 @@ behaviours! {
     }
     /// Maximum size of the committed batches in one `handleCommit`, if they are read from disk.
     CommittedReadLimit {
-        /// At most 8 MiB.
+        /// At most 8 MiB, if the batches are read from disk.
         EightMebibytes,
         /// There is no limit within a segment, up to the high watermark.
         WholeSegment,
@@ -28,15 +28,15 @@ behaviours! {
     SnapshotBatches {
         /// Those with metadata records.
         WithRecords,
-        /// Control batches too.
+        /// All batches, including control batches.
         All,
     }
     /// What a listener can rely on when it is told that its replica leads.
     LeaderPromise {
-        /// It has read the log, unless the replica has already resigned. Every restart of a leader shows this
+        /// The listener has read the log, unless the replica has already resigned. Every restart of a leader shows this exception
         /// (KAFKA-17333), so it is no violation of the contract in these releases.
         UnlessResigned,
-        /// It has read the log up to the start of the epoch.
+        /// The listener has read the log up to the start of the epoch.
         CaughtUp,
     }
 }

@@ -26,9 +26,9 @@ behaviours! {
     }
     /// Whether the loader knows that its image ends at the end of a batch.
     BatchAlignment {
-        /// It does not know this. A snapshot can be made from any published image.
+        /// No. A snapshot can be made from any published image.
         NotTracked,
-        /// It knows this. A snapshot can be made only from an image that ends at the end of a batch.
+        /// Yes. A snapshot can be made only from an image that ends at the end of a batch.
         Tracked,
     }
     /// When the counters that trigger a snapshot are reset.
@@ -80,7 +80,7 @@ rules! {
         /// When does the loader count a record as seen?
         record_seen: RecordSeen = AnyImageReset, since V4_0 ImageNotEmpty;
             "metadata/src/main/java/org/apache/kafka/image/loader/MetadataLoader.java";
-        /// Does an image know whether it ends at the end of a batch?
+        /// Does the loader know whether an image ends at the end of a batch?
         batch_alignment: BatchAlignment = NotTracked, since V4_0 Tracked;
             "metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java";
         /// When are the snapshot counters reset?

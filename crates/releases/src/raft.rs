@@ -7,7 +7,7 @@ behaviours! {
     PreVote {
         /// It immediately becomes a candidate.
         Absent,
-        /// It first becomes a prospective, and asks whether it would get the votes (KIP-996).
+        /// It becomes prospective, and asks for pre-votes (KIP-996).
         Asked,
     }
     /// How the only voter of a quorum becomes leader.
@@ -30,21 +30,21 @@ behaviours! {
     FetchSnapshotLimit {
         /// All of them.
         Unlimited,
-        /// As many as the rule `raft.fetch_limit` says.
+        /// At most as many as the rule `raft.fetch_limit` allows.
         Limited,
     }
     /// Whether a controller can add itself to the voters.
     AutoJoin {
-        /// It cannot.
+        /// No.
         Absent,
-        /// An observer controller adds itself if `controller.quorum.auto.join.enable` is set.
+        /// Yes, if it is an observer and `controller.quorum.auto.join.enable` is set.
         Configurable,
     }
     /// Whether a running quorum can change from kraft.version 0 to 1.
     KRaftVersionUpgrade {
-        /// It cannot.
+        /// No.
         Absent,
-        /// A feature update can change it when all voters are known to support the new version.
+        /// Yes, with a feature update, when all voters are known to support the new version.
         Online,
     }
     /// The offsets at which a snapshot can end.
@@ -81,17 +81,18 @@ behaviours! {
     }
     /// The versions of raft's own RPCs that a release supports.
     RaftApiVersions {
-        /// `VOTE` 1, `FETCH` 17, `ADD_RAFT_VOTER` 0: directory ids and endpoints (KIP-853).
+        /// Up to `VOTE` 1, `FETCH` 17 and `ADD_RAFT_VOTER` 0. They add directory ids and endpoints (KIP-853).
         Reconfiguration,
-        /// Also `VOTE` 2: pre-votes (KIP-996).
+        /// Up to `VOTE` 2, `FETCH` 17 and `ADD_RAFT_VOTER` 0. `VOTE` 2 adds pre-votes (KIP-996).
         PreVote,
-        /// Also `FETCH` 18: the high watermark that the follower knows (KIP-1166).
+        /// Up to `VOTE` 2, `FETCH` 18 and `ADD_RAFT_VOTER` 0. `FETCH` 18 adds the high watermark that the follower knows (KIP-1166).
         FetchHighWatermark,
-        /// Also `ADD_RAFT_VOTER` 1: a response before the change is committed.
+        /// Up to `VOTE` 2, `FETCH` 18 and `ADD_RAFT_VOTER` 1. `ADD_RAFT_VOTER` 1 allows a response before the change is committed.
         AutoJoin,
-        /// Also `ApiVersions` 5: the cluster and the node that the client expects (KIP-1242).
+        /// Up to `VOTE` 2, `FETCH` 18, `ADD_RAFT_VOTER` 1 and `ApiVersions` 5. `ApiVersions` 5 adds the cluster and the node that the
+        /// client expects (KIP-1242).
         CheckedIdentity,
-        /// `VOTE` 0, `FETCH` 16: no directory ids, no endpoints and no changes of the voters.
+        /// Up to `VOTE` 0 and `FETCH` 16. There are no directory ids, no endpoints and no changes of the voters.
         StaticVoters,
     }
     /// What a candidate does after it was rejected by a majority, or after its election timed out.
@@ -115,11 +116,11 @@ behaviours! {
     }
     /// Whether a leader resigns if no majority fetches from it.
     CheckQuorum {
-        /// It resigns, unless it is the only voter.
+        /// Yes, unless it is the only voter.
         Checked,
-        /// It resigns even if it is the only voter, although then no other voter can fetch; this is a bug.
+        /// Yes, even if it is the only voter, so that no other voter can fetch; this is a bug.
         CheckedByOneVoterToo,
-        /// It does not resign; this is a bug.
+        /// No; this is a bug.
         Unchecked,
     }
     /// Which records a leader can treat as committed.
@@ -138,9 +139,9 @@ behaviours! {
     }
     /// Whether a replica still remembers its vote in an epoch when it knows the leader of the epoch.
     VoteMemory {
-        /// It forgets the vote, and removes it from `quorum-state`.
+        /// No. It also removes the vote from `quorum-state`.
         ForgottenWithLeader,
-        /// It remembers the vote until the end of the epoch.
+        /// Yes, until the end of the epoch.
         KeptForEpoch,
     }
     /// The role of a process that finds its own vote in `quorum-state`.
@@ -167,9 +168,9 @@ behaviours! {
     }
     /// Whether a replica uses the address of the leader in a response to `UPDATE_RAFT_VOTER`.
     UpdateVoterLeaderAddress {
-        /// Only if the response does not contain one; this is a bug.
+        /// Never, because it looks for the address only if the response contains none; this is a bug.
         WhenAbsent,
-        /// If the response contains one.
+        /// Whenever the response contains an address.
         WhenPresent,
     }
     /// Where a replica continues to look for voters and kraft.version after its log was truncated.
@@ -184,7 +185,8 @@ behaviours! {
     VotersAfterCheckpoint {
         /// The last ones in the checkpoint.
         LastInCheckpoint,
-        /// The last ones up to its end offset. The record at this offset may be truncated later; this is a bug.
+        /// The last ones up to and including the checkpoint's end offset. The record at this offset is not in the checkpoint, and may
+        /// be truncated later; this is a bug.
         LastUpToEndOffset,
     }
     /// The effect of an unexpected error in a response to `FETCH_SNAPSHOT`.
@@ -198,14 +200,14 @@ behaviours! {
     ObserverFetchTimeout {
         /// It asks only the bootstrap servers.
         AsksBootstrapServers,
-        /// It continues as before: it asks the leader, or the bootstrap servers while the leader does not respond.
+        /// It continues to fetch from the leader, or from the bootstrap servers while the leader does not respond.
         NoChange,
     }
     /// Whether a follower that is a voter wakes up at the end of the period for voter updates.
     VoterUpdateWakeup {
-        /// It wakes up.
+        /// Yes.
         Counted,
-        /// It does not wake up. It notices the end of the period when something else wakes it.
+        /// No. It notices the end of the period when something else wakes it.
         NotCounted,
     }
     /// The iteration order of a Kafka set.
@@ -218,16 +220,16 @@ behaviours! {
     /// The fields from which the hash of a node is computed. This hash decides the order in which a resigned leader
     /// notifies the voters.
     NodeHash {
-        /// Its address and id.
+        /// From its address and id.
         AddressAndId,
-        /// Address, id, and whether the node is fenced.
+        /// From its address, its id, and whether it is fenced.
         WithFencing,
     }
     /// Which node a follower asks after the period for voter updates ended without an update.
     UpdateVoterIdle {
-        /// It asks the leader, even if another request is in flight or in backoff.
+        /// From the leader, even if another request is in flight or in backoff.
         FetchesFromLeader,
-        /// It asks the leader, or the bootstrap servers while the leader does not respond.
+        /// From the leader, or from the bootstrap servers while the leader does not respond.
         FetchesFromBestNode,
     }
     /// What a replica does with the control records for kraft.version and for voter sets (KIP-853).
@@ -240,17 +242,17 @@ behaviours! {
     }
     /// The order in which a replica sends a request to several voters.
     RequestOrder {
-        /// That of a hash table of their ids.
+        /// In the order of a hash table of the voters' ids.
         ById,
-        /// That of a hash table of their ids with their addresses.
+        /// In the order of a hash table of the voters' ids and addresses.
         ByNode,
-        /// That of a hash table of their keys. A resigned leader uses their ids with their addresses.
+        /// In the order of a hash table of the voters' keys. A resigned leader uses their ids and addresses.
         ByKey,
     }
     /// How a replica keeps track of its requests.
     RequestTracking {
-        /// For each voter by itself. An observer can fetch from several voters at once, and a poll that sends a
-        /// request does not wake up for its timeout.
+        /// Separately for each voter. An observer can fetch from several voters at once, and a poll that sends a request does not wake
+        /// up for its timeout.
         PerVoter,
         /// For all nodes together. An observer has at most one fetch in flight.
         Shared,
@@ -276,9 +278,9 @@ behaviours! {
     }
     /// When a leader appends its batches, and how many may wait.
     BatchDrain {
-        /// After the linger time or a control batch. Any number may wait. A poll that appends does not wait for a message.
+        /// After the linger time or a control batch. Any number of batches may wait. A poll that appends does not wait for a message.
         AfterLinger,
-        /// Also as soon as a batch is full. At most ten may wait.
+        /// After the linger time or a control batch, or as soon as a batch is full. At most ten batches may wait.
         WhenComplete,
     }
     /// What happens if a listener appends no records.
@@ -290,7 +292,7 @@ behaviours! {
     }
     /// What happens if no records are appended to a snapshot.
     EmptySnapshotAppend {
-        /// Nothing, because each record looks for room on its own.
+        /// Nothing. A batch begins only with a record.
         Ignored,
         /// A batch begins, and takes a buffer from the pool.
         TakesBuffer,
@@ -366,7 +368,7 @@ rules! {
             since V4_0 BacksOffAfterRejection,
             since V4_1 WaitsForTimeout;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// How long does a candidate wait after a lost election?
+        /// How long is the backoff of a candidate that backs off after a lost election?
         election_backoff: ElectionBackoff = Jittered;
             "raft/src/main/java/org/apache/kafka/raft/RaftUtil.java";
         /// Does a leader resign if no majority fetches from it?
@@ -381,19 +383,19 @@ rules! {
         /// Does a replica remember its vote when it knows the leader?
         vote_memory: VoteMemory = ForgottenWithLeader, since V4_0 KeptForEpoch;
             "raft/src/main/java/org/apache/kafka/raft/QuorumState.java";
-        /// Which role has a process that finds its own vote?
+        /// In which role does a replica start if `quorum-state` says that it voted for itself?
         own_vote_at_start: OwnVoteAtStart = VoterIsCandidate;
             "raft/src/main/java/org/apache/kafka/raft/QuorumState.java";
-        /// What does a replica do after its resignation?
+        /// What does a resigned replica do when its election timeout ends?
         after_resignation: AfterResignation = VoterBecomesCandidate, since V4_0 BecomesUnattached;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// When does a voter send its information to the leader?
+        /// When does a voter send its endpoints and its kraft.version range to the leader?
         update_voter: UpdateVoter = WhenOutOfDate, since V4_1 AlsoToEveryLeader;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Which node does a follower ask if there was no update to send?
+        /// From which node does a follower fetch if a voter update is due, but there is nothing to update?
         update_voter_idle: UpdateVoterIdle = FetchesFromLeader, since V4_1 FetchesFromBestNode;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does the period for voter updates wake a follower?
+        /// Does a follower wake up when the period for voter updates ends?
         voter_update_wakeup: VoterUpdateWakeup = NotCounted, since V3_9 Counted, since V4_2 NotCounted;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Where does a replica continue to look for voters after its log was truncated?
@@ -444,10 +446,10 @@ rules! {
         /// What happens if no records are appended to a snapshot?
         empty_snapshot_append: EmptySnapshotAppend = Ignored, since V3_9 TakesBuffer;
             "3.8:raft/src/main/java/org/apache/kafka/snapshot/RecordsSnapshotWriter.java";
-        /// How long does a follower wait if it is not named as a successor?
+        /// How long does a follower wait to stand for election if a resigned leader does not name it as a successor?
         unnamed_successor: UnnamedSuccessor = StandsAtOnce, since V3_9 WaitsLongest;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does a leader offer the zero checkpoint?
+        /// Does a leader offer the zero checkpoint to a replica with an empty log?
         zero_checkpoint_offer: ZeroCheckpointOffer = Offered, since V3_9 Withheld;
             "3.8:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// What happens if the connection of a `FETCH_SNAPSHOT` request fails?

@@ -94,27 +94,27 @@ behaviours! {
     ConfigurableNodes {
         /// Registered brokers, and the controllers in `controller.quorum.voters`.
         BrokersAndVoters,
-        /// Also registered controllers.
+        /// Registered brokers, registered controllers, and the controllers in `controller.quorum.voters`.
         RegisteredControllersToo,
     }
     /// A reassignment to a broker whose log directories are all cordoned.
     CordonedAssignment {
-        /// It is accepted.
+        /// Yes.
         Accepted,
-        /// It is refused (KAFKA-20832).
+        /// No. The reassignment is refused (KAFKA-20832).
         Refused,
     }
     /// Whether `cordoned.log.dirs` has a special meaning.
     CordonedLogDirs {
-        /// It has no special meaning.
+        /// No.
         Unknown,
-        /// It requires a certain metadata.version, and a controller can only remove directories from it.
+        /// Yes. It requires a certain metadata.version, and a controller can only remove directories from it.
         Checked,
     }
     /// How a controller handles the registration of a broker.
     BrokerRegistration {
-        /// Every registration gets a new epoch. Of the features that the broker names, the finalized ones are checked.
-        /// Its partitions never change.
+        /// Every registration gets a new epoch. Of the features that the broker names, the finalized ones are checked. The broker's
+        /// partitions do not change.
         NamedFinalizedFeatures,
         /// Every registration gets a new epoch. All features that the broker names are checked.
         NamedFeatures,
@@ -143,7 +143,7 @@ rules! {
         /// How does the controller find expired sessions?
         session_tracking: SessionTracking = UnfencedBrokers, since V4_0 HeartbeatTimes;
             "metadata/src/main/java/org/apache/kafka/controller/BrokerHeartbeatManager.java";
-        /// Which sessions begin with an activation?
+        /// Which brokers get a session when a controller becomes active?
         sessions_at_activation: SessionsAtActivation = UnfencedBrokers,
             since V4_0 AllBrokers,
             since V4_1 UnfencedBrokers;
@@ -163,10 +163,10 @@ rules! {
         /// What happens to eligible leader replicas when a replica is assigned to a log directory?
         eligible_leaders_at_assignment: EligibleLeadersAtAssignment = Cleared, since V4_3 Kept;
             "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
-        /// When does the last known leader become leader again?
+        /// When is the last known leader elected, if a partition has no in-sync and no eligible replicas?
         last_known_leader: LastKnownLeader = EvenIfFenced, since V4_1 WhenAlive;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
-        /// When is the last known leader stored?
+        /// When is the last known leader stored and removed?
         last_known_leader_note: LastKnownLeaderNote = WithInSyncReplicas, since V4_1 WithLeader;
             "metadata/src/main/java/org/apache/kafka/controller/PartitionChangeBuilder.java";
         /// When is a reassignment complete?

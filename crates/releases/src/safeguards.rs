@@ -39,7 +39,7 @@ rules! {
         /// Does a voter without a reachable leader ask the bootstrap servers for one?
         unattached_voter_fetches: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does a replica that knows its leader, but not the address, follow it when the leader responds?
+        /// Does a replica that knows its leader's id, but not its address, become a follower when the leader responds?
         responding_leader_is_followed: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a leader resign if its own removal is committed after the request has timed out?
@@ -120,7 +120,7 @@ rules! {
         /// Does a server refuse a log that starts after its latest snapshot?
         log_start_needs_snapshot: Safeguard = Present;
             "core/src/main/scala/kafka/raft/KafkaMetadataLog.scala; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java";
-        /// Does a standby controller end if it cannot apply a committed record?
+        /// Does the process of a standby controller end if it cannot apply a committed record?
         standby_ends_at_bad_record: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
         /// Do the bytes since the last snapshot still count after a controller renounced?
@@ -132,7 +132,7 @@ rules! {
         /// Does raft's time continue when the wall clock is set back?
         raft_time_is_monotonic: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
-        /// Does an observer look for another leader after its fetch timeout, instead of asking to join (possible since 4.2)?
+        /// After a fetch timeout, does an observer with auto-join (since 4.2) look for the leader before it asks to join again?
         joins_only_a_live_leader: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
         /// Does a replica sync the log that it finds at its start?
@@ -147,7 +147,7 @@ rules! {
         /// Does `kafka-storage format` obey `--feature`?
         features_are_written: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
-        /// Does `kafka-storage format` refuse a controller for which nobody names voters?
+        /// Does `kafka-storage format` refuse a controller with neither static voters nor an option for a dynamic quorum?
         quorum_flag_is_required: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
     }

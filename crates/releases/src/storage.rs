@@ -29,30 +29,29 @@ behaviours! {
     UnknownReleaseVersion {
         /// The tool fails with an exception that contains the value, and in 4.0 and 4.1 also the range.
         Unexpected,
-        /// The tool refuses it with a list of the supported versions. A version that is not stable also counts as
-        /// unknown.
+        /// The tool refuses the version, and lists the supported ones. A version that is not stable also counts as unknown.
         RefusedWithList,
     }
     /// The commands of the tool besides `format`, `info` and `random-uuid`.
     ToolCommands {
         /// There are no others.
         Basic,
-        /// There are also `version-mapping` and `feature-dependencies`.
+        /// `version-mapping` and `feature-dependencies`.
         WithFeatureTables,
     }
     /// Whether the tool prints the bootstrap records that it writes.
     BootstrapListing {
-        /// It prints nothing.
+        /// No.
         Silent,
-        /// It prints each feature record. For SCRAM credentials, it prints only that they are written.
+        /// Yes, each feature record. For SCRAM credentials, it prints only that they are written.
         Printed,
     }
     /// Whether a node with `controller.quorum.voters` can be formatted with `--standalone` or
     /// `--initial-controllers`.
     StaticVotersWithDynamicFlag {
-        /// The tool refuses this.
+        /// No. The tool refuses `--standalone` and `--initial-controllers` for such a node.
         Refused,
-        /// The tool accepts this. Nodes with the same cluster id can then form two quorums.
+        /// Yes. Nodes with the same cluster id can then form two quorums.
         Accepted,
     }
     /// When the formatter uses kraft.version 1.
@@ -76,9 +75,9 @@ behaviours! {
     }
     /// Whether the tool checks that the metadata.version supports a broker with several log directories.
     SeveralLogDirs {
-        /// It refuses them below 3.7-IV2.
+        /// Yes. It refuses several log directories below 3.7-IV2.
         Checked,
-        /// It does not check this.
+        /// No.
         Unchecked,
     }
     /// What the tool does if the `meta.properties` of one directory is unreadable.
@@ -126,7 +125,7 @@ rules! {
         /// Does the tool check the metadata.version of a broker with several log directories?
         several_log_dirs: SeveralLogDirs = Checked, since V3_9 Unchecked;
             "3.8:core/src/main/scala/kafka/tools/StorageTool.scala";
-        /// What does the tool do if one directory is unreadable?
+        /// What does the tool do if the `meta.properties` of one directory is unreadable?
         unreadable_directory: UnreadableDirectory = Refused, since V3_8 Skipped;
             "3.7:core/src/main/scala/kafka/tools/StorageTool.scala";
     }
