@@ -55,6 +55,10 @@ impl SeenSegments {
             .0
             .entry((dir.to_owned(), folder.to_owned()))
             .or_default();
+        // A broker cannot open a link to nothing either.
+        if matches!(found.kind, EntryKind::Special(_)) {
+            return seen.misnamed.push(found.name().to_owned());
+        }
         seen.has_side_files |= matches!(
             FileKind::of_name(found.name()),
             FileKind::Index | FileKind::Producers

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::topic_data::is_of_partition;
 use config::ServerConfig;
-use disk::tree::{Budget, Want};
-use disk::{EntryKind, Via};
+use disk::Via;
+use disk::tree::Budget;
 use records::NodeId;
 use releases::Rules;
 use world::{LoadedNode, load};
@@ -57,11 +56,7 @@ impl Subject {
             directories.read(budget, &mut |dir, found| {
                 seen.add(dir, found);
                 has_links |= found.via == Via::Link;
-                match found.kind {
-                    // A broker opens these files, so the reading must report that they are none.
-                    EntryKind::Special(_) if is_of_partition(found.path) => Want::File,
-                    _ => want(dir, found),
-                }
+                want(dir, found)
             })
         });
         let found = files(

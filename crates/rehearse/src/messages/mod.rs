@@ -4,6 +4,7 @@
 //! their leader's log), [`Messages`] (the result), `elections` (an order of broker starts that keeps the most).
 
 mod elections;
+mod first_image;
 mod log;
 mod partition;
 mod partitions;

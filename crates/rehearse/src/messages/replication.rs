@@ -12,7 +12,8 @@ use node::{BrokerState, Node};
 use records::NodeId;
 use records::metadata::PartitionRecord;
 
-use super::log::Log;
+use super::first_image::FirstImages;
+use super::log::{EMPTY, Log};
 use super::partition::{Folder, Origin, Partition};
 use super::partitions::{Partitions, Placement};
 use super::{MessageLoss, Messages};
@@ -28,6 +29,9 @@ pub(crate) struct Replication {
     /// The metadata and the brokers at the last look.
     seen: u64,
     reported: BTreeSet<MessageLoss>,
+    first_images: FirstImages,
+    /// The partitions of which a replica in the ISR was renamed. Whether it then leads depends on the order in which sessions expire.
+    at_risk: BTreeSet<usize>,
 }
 
 impl Replication {
@@ -84,6 +88,19 @@ impl Replication {
 
     /// Looks at the run after an event.
     pub(crate) fn observe(&mut self, run: &Run) {
+        for (broker, assigned) in self.first_images.observe(run) {
+            for (at, Partition { record, .. }) in self.given.all.iter().enumerate() {
+                let is_stray = record.replicas.contains(&broker.0)
+                    && !assigned.contains(&(record.topic_id, record.partition_id));
+                if is_stray && self.origin(at, broker) != Origin::Unknown {
+                    let has_records = !self.given.all[at].log(self.origin(at, broker)).is_empty();
+                    self.at_risk
+                        .extend((has_records && record.isr.contains(&broker.0)).then_some(at));
+                    self.fetched.insert((at, broker), Origin::Empty);
+                }
+            }
+            self.find_differing();
+        }
         if self.differing.is_empty() {
             return;
         }
@@ -174,6 +191,10 @@ impl Replication {
                 && at_start().all(|origin| origin == Origin::Empty)
             {
                 losses.push(loss(partition, Vec::new(), None, true));
+            }
+            if losses.is_empty() && self.at_risk.contains(&at) {
+                losses = self::losses(partition, &EMPTY);
+                losses.iter_mut().for_each(|loss| loss.certain = false);
             }
             messages.losses.extend(losses);
             // Kafka moves leaderships by itself, so a replica that keeps a hole will lead some day.

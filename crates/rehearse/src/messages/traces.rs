@@ -156,12 +156,21 @@ impl Directory<'_> {
         let mut held = held.or((folder == Folder::Gone).then(SegmentOffsets::default));
         for file in held.iter().flat_map(|held| &held.misnamed) {
             let path = path::join(&path::join(self.dir, name), file);
-            let damage = Corrupt::invalid(
-                &path,
-                0,
-                "a name that begins with an offset",
-                raft_log::quoted(file),
-            );
+            let damage = if raft_log::FileKind::is_misnamed(file) {
+                Corrupt::invalid(
+                    &path,
+                    0,
+                    "a name that begins with an offset",
+                    raft_log::quoted(file),
+                )
+            } else {
+                Corrupt::invalid(
+                    &path,
+                    0,
+                    "a regular file",
+                    "a link to nothing, or a special file".to_owned(),
+                )
+            };
             self.irregular
                 .damaged
                 .push((self.node.config.node_id(), path, damage));

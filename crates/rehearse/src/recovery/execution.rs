@@ -176,6 +176,12 @@ impl Execution<'_, '_> {
         };
         if matches!(condition, Condition::Leader | Condition::Unfenced) {
             self.journey.settle();
+            // An operator can be slow, and the controller then fences the brokers that are still down.
+            if condition == Condition::Leader && self.plan.seed % 2 == 1 {
+                let session = time_to_register(self.journey.run()).unwrap_or(Time::ZERO);
+                self.journey.run_until(session, |_| false);
+                self.journey.settle();
+            }
             return holds(self.journey.run());
         }
         let session = time_to_register(self.journey.run()).unwrap_or(Time::ZERO);

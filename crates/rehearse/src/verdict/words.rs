@@ -93,7 +93,7 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
     let lists = [
         ("lost messages", certain),
         (
-            "possibly lost, above the checkpointed high watermark",
+            "possibly lost (above the checkpointed high watermark, or renamed as stray)",
             possible,
         ),
     ];

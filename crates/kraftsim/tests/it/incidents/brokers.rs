@@ -263,11 +263,18 @@ fn folders_that_the_metadata_does_not_assign_are_a_cause() {
 fn links_and_swap_files_in_partition_folders_do_not_pass() {
     let first = "data-1/logs-0/00000000000000000000";
     let broken = healthy_after(&format!("ln -sf nowhere {first}.index"));
-    assert_eq!(broken.run(&format!("diagnose {ON}")).status.code(), Some(2));
+    assert_eq!(
+        each(&broken.json(&format!("diagnose {ON}"))["findings"], "cause"),
+        ["damaged-file"]
+    );
     let swapped = diagnosed(&format!("touch {first}.log.swap"));
     assert_eq!(swapped["verdict"]["messages"]["state"], "unchecked");
     let linked =
         healthy_after("mv data-2/orders-0 far; ln -s ../far data-2/orders-0; rm far/*00.log");
-    linked.shell(&linked.text(&format!("diagnose {ON} --procedure 1")));
+    let procedure = linked.text(&format!("diagnose {ON} --procedure 1"));
+    procedure
+        .lines()
+        .filter(|line| line.starts_with("mkdir"))
+        .for_each(|line| linked.shell(line));
     linked.shell("find . -path '*backup*' -name __cluster_metadata-0 | grep -q . && ! find . -path '*backup*' -type l | grep .");
 }

@@ -1,0 +1,47 @@
+//! Brokers that load their partitions with an outdated image.
+//!
+//! A broker renames every folder that its first image does not assign to it. If its process waits for a leader and then fetches a
+//! snapshot, Kafka can publish that snapshot before the records behind it arrive (`4.4:metadata/…/loader/MetadataLoader.java`,
+//! `stillNeedToCatchUp`). Real 4.4.0 brokers lose this race, so a rehearsal assumes that they do.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use engine::observer::checkpoint_content;
+use engine::run::Run;
+use node::BrokerState;
+use records::metadata::MetadataRecord;
+use records::{NodeId, Uuid};
+
+/// For each broker: the number of its present process, and whether that one is still at risk.
+#[derive(Clone, Debug, Default)]
+pub(super) struct FirstImages(BTreeMap<NodeId, (u32, bool)>);
+
+impl FirstImages {
+    /// The brokers that have just got such a snapshot, each with the topic ids and partitions that it assigns to them.
+    pub(super) fn observe(&mut self, run: &Run) -> Vec<(NodeId, BTreeSet<(Uuid, i32)>)> {
+        let each = run.world().machines().filter_map(|machine| {
+            let (id, node) = (machine.id(), machine.node()?);
+            let is_starting = node.broker()?.state() == BrokerState::Starting;
+            let (process, is_at_risk) = self.0.entry(id).or_default();
+            if std::mem::replace(process, machine.starts()) != machine.starts() {
+                *is_at_risk = run.active().is_none();
+            }
+            let snapshot = node
+                .replica()
+                .fetched_snapshot()
+                .filter(|_| *is_at_risk && is_starting)?;
+            *is_at_risk = false;
+            let assigned = checkpoint_content(machine, snapshot)
+                .1
+                .into_iter()
+                .filter_map(|one| match one.record {
+                    MetadataRecord::Partition(it) if it.replicas.contains(&id.0) => {
+                        Some((it.topic_id, it.partition_id))
+                    }
+                    _ => None,
+                });
+            Some((id, assigned.collect()))
+        });
+        each.collect()
+    }
+}
