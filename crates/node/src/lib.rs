@@ -68,6 +68,7 @@ mod ended;
 mod exception;
 mod exit_reason;
 mod inputs;
+mod legacy_file;
 mod metadata;
 mod node;
 mod parts;

@@ -22,6 +22,7 @@ pub(crate) struct Metadata {
     pub(crate) broker: Option<Box<Broker>>,
     pub(crate) snapshots: Snapshots,
     pub(crate) features: PublishedFeatures,
+    pub(crate) deletion: crate::legacy_file::Deletion,
 }
 
 /// The finalized features as the process tells them to others (`4.4:metadata/…/publisher/FeaturesPublisher.java`).

@@ -176,13 +176,17 @@ impl Node {
                 })
             }
             (Thread::Controller, _) => self.run_controller(now, watcher),
-            (Thread::Loader, Some(metadata)) => {
-                metadata.load(now, &mut self.replica).map_err(|fault| {
+            (Thread::Loader, Some(metadata)) => match metadata.load(now, &mut self.replica) {
+                Ok(()) => metadata
+                    .deletion
+                    .poll(&self.rules, &metadata.loader, self.config.server(), disk)
+                    .map_err(|_| Ended::CrashedAtDisk),
+                Err(fault) => {
                     let reason = fault.to_string();
                     let exit = Exit::new(&fault, exception::of_loader(&fault));
-                    self.fails(exit, Ended::Fault { thread, reason })
-                })
-            }
+                    Err(self.fails(exit, Ended::Fault { thread, reason }))
+                }
+            },
             (Thread::Registration, _) => self.run_registration(now, disk),
             (Thread::Snapshots, Some(metadata)) => {
                 metadata.write_snapshot(now, &mut self.replica, disk)

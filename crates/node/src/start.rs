@@ -16,11 +16,12 @@ use raft_log::log::{LogConfig, METADATA_LOG_DIR_NAME};
 use records::Uuid;
 use records::control::ControlRecord;
 use releases::Rules;
-use releases::bootstrap::LegacyControlRecords;
+use releases::bootstrap::{BothFiles, LegacyControlRecords};
 
 use crate::config::endpoint_of;
 use crate::directories::{self, DirectoryRefusal};
 use crate::exception;
+use crate::legacy_file::{Deletion, has_zero_records};
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
@@ -228,6 +229,7 @@ fn metadata(
         broker: None,
         snapshots: Snapshots::new(now, &config.server().metadata_log, rules),
         features: PublishedFeatures::default(),
+        deletion: Deletion::default(),
     }
 }
 
@@ -277,6 +279,12 @@ pub fn bootstrap_metadata(
             })
         }
     };
+    if legacy.is_some()
+        && rules.bootstrap.both_files == BothFiles::Refused
+        && has_zero_records(&server.metadata_log_dir, disk)?
+    {
+        return Err(StartRefusal::Bootstrap(BootstrapRefusal::BothFiles(path)).into());
+    }
     let configured = server.inter_broker_protocol_version.as_deref();
     Ok(BootstrapMetadata::at_start(rules, legacy, configured).map_err(StartRefusal::Bootstrap)?)
 }

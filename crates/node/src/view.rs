@@ -23,6 +23,14 @@ impl Node {
         self.config.node_id()
     }
 
+    /// Whether this process has deleted `bootstrap.checkpoint`, as only some rule sets do.
+    pub fn has_deleted_legacy_file(&self) -> bool {
+        self.listeners
+            .metadata
+            .as_ref()
+            .is_some_and(|one| one.deletion == crate::legacy_file::Deletion::Done)
+    }
+
     pub fn config(&self) -> &NodeConfig {
         &self.config
     }

@@ -104,6 +104,9 @@ pub enum BootstrapRefusal {
     /// The release does not know the configured version.
     #[error("`inter.broker.protocol.version` is {0}, which this release does not know")]
     UnknownConfigured(String),
+    /// The rules refuse state 4 of KIP-1170. The text is the path of the legacy file.
+    #[error("both the zero checkpoint and {0} hold bootstrap records")]
+    BothFiles(String),
 }
 
 impl BootstrapMetadata {

@@ -37,7 +37,7 @@ pub struct AdminRules {
 impl AdminRules {
     /// The rules of `release`, which can differ from those of other patch releases.
     pub fn of(release: Release) -> Self {
-        let line = release.rule_set().line();
+        let (release, line) = (release.base(), release.rule_set().line());
         AdminRules {
             highest_operation: in_force(line, 14, &[(Line::V4_1, 15)]),
             checks_principal: release >= Release::V3_9_1,

@@ -22,7 +22,7 @@ behaviours! {
     LegacyControlRecords {
         /// Leader change, snapshot header and snapshot footer. The server ends at its start if there is any other.
         WithoutVoters,
-        /// Also kraft.version and voters. A zero checkpoint with this file name can therefore be read.
+        /// Leader change, snapshot header and footer, kraft.version and voters. A zero checkpoint with this file name can therefore be read.
         AlsoVoters,
     }
     /// How the controller uses the metadata records of the zero checkpoint.
@@ -36,6 +36,26 @@ behaviours! {
         /// They are the bootstrap records. The legacy file is used only if the zero checkpoint has none. If both have
         /// some, the controller writes a warning.
         IsBootstrap,
+    }
+    /// What happens in state 4 of KIP-1170.
+    BothFiles {
+        /// The zero checkpoint wins, unless `bootstrap.zero_checkpoint` discards it, as in 4.3.
+        ZeroCheckpoint,
+        /// The legacy file wins.
+        LegacyFile,
+        /// Neither: the node refuses to start.
+        Refused,
+    }
+    /// Who deletes `bootstrap.checkpoint`.
+    LegacyFileDeletion {
+        /// Nobody does.
+        Nobody,
+        /// The storage tool does, when it formats the directory.
+        Formatter,
+        /// The node does, once it has loaded a committed metadata.version, and thus knows that the bootstrap is committed.
+        AfterCommit,
+        /// The node does, once it has loaded a snapshot other than the zero checkpoint: at a start, or from the leader.
+        AfterSnapshot,
     }
 }
 
@@ -57,5 +77,11 @@ rules! {
             since V4_4 ReplacesSource,
             since Kip1170 IsBootstrap;
             "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
+        /// Which file wins if both the zero checkpoint and the legacy file have bootstrap records?
+        both_files: BothFiles = ZeroCheckpoint;
+            "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
+        /// Who deletes the legacy file?
+        legacy_file_deletion: LegacyFileDeletion = Nobody, since Kip1170 Formatter;
+            "metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
     }
 }

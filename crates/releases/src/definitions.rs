@@ -154,7 +154,7 @@ impl Definitions {
     pub fn of(release: Release) -> &'static Definitions {
         static TABLES: [OnceLock<Definitions>; Release::ALL.len()] =
             [const { OnceLock::new() }; Release::ALL.len()];
-        TABLES[release as usize].get_or_init(|| Definitions::parse(release))
+        TABLES[release.index()].get_or_init(|| Definitions::parse(release.base()))
     }
 
     /// The definition of a key, with its position in the order in which Kafka checks the keys.
@@ -338,7 +338,7 @@ mod tests {
             let keys = definitions.iter().map(|row| row.key);
             definitions.relations(keys).len()
         });
-        let of = |release| relations[release as usize];
+        let of = |release: Release| relations[release.index()];
         assert_eq!((of(Release::V3_9_1), of(Release::V4_4_0)), (21, 50));
     }
 

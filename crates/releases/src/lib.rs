@@ -9,7 +9,7 @@
 //! Reading order: [`release`] (the releases that can be simulated), [`rule`] (the structure of a rule), the rules of
 //! each crate ([`config`], [`storage`], [`bootstrap`], [`raft`], [`listener`], [`controller`], [`replication`],
 //! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`quirk`], [`mod@mutant`] (injected
-//! bugs that Kafka never had), [`variation`] (rules that are changed on purpose).
+//! bugs that Kafka never had), [`variation`] (rules that are changed on purpose), [`RuleChange`] (rules that a user chooses).
 //! There are also some tables: [`definitions`] (keys of
 //! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`],
 //! [`SupportedConfigs`], [`classes`], [`client`], [`admin`].
@@ -27,13 +27,16 @@
 
 pub mod admin;
 pub mod bootstrap;
+mod change;
 pub mod classes;
 pub mod client;
 pub mod config;
+mod conflicts;
 pub mod controller;
 pub mod definitions;
 mod early_bugs;
 mod found_bugs;
+mod interned;
 pub mod keys;
 pub mod listener;
 pub mod loader;
@@ -53,6 +56,7 @@ pub mod variation;
 
 pub use admin::controller_api_versions;
 pub use bootstrap::BootstrapRules;
+pub use change::{RuleChange, RuleError};
 pub use client::ClientForms;
 pub use config::ConfigRules;
 pub use controller::ControllerRules;
@@ -63,7 +67,7 @@ pub use loader::LoaderRules;
 pub use mutant::{Mutant, Mutants};
 pub use quirk::{QUIRKS, Quirk, UnknownQuirk};
 pub use raft::RaftRules;
-pub use release::{Release, RuleSet, UnknownRelease, nearest};
+pub use release::{CustomRelease, Release, RuleSet, UnknownRelease, nearest};
 pub use replication::ReplicationRules;
 pub use rule::{Behaviour, Behaviours, RuleRow};
 pub use rules::Rules;

@@ -4,6 +4,7 @@ mod patches;
 
 use std::collections::BTreeMap;
 
+use crate::RuleChange;
 use crate::bootstrap::LegacyFileLevel;
 use crate::config::{UnadvertisedController, WildcardControllerListener};
 use crate::controller::{EmptyLogTest, KRaftVersionFeatureRecord};
@@ -233,7 +234,7 @@ const PUBLISHED_BUGS: &[Quirk] = &[
 
 /// There is no quirk with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("unknown quirk `{given}`: {}", self.hint().map_or_else(|| self.alternatives(), str::to_owned))]
+#[error("{}", self.text())]
 pub struct UnknownQuirk {
     /// The given name.
     pub given: String,
@@ -246,6 +247,23 @@ impl UnknownQuirk {
     pub fn hint(&self) -> Option<&'static str> {
         (!mutant::ENABLED && self.given.to_uppercase().starts_with("MUTANT-"))
             .then_some("this build has no mutants; build kraftsim with the feature `mutants`")
+    }
+
+    fn text(&self) -> String {
+        if self.given.contains('+')
+            && let Err(error) = self.given.parse::<Release>()
+        {
+            return error.to_string();
+        }
+        match self.given.parse::<RuleChange>() {
+            Err(error) if self.given.contains('=') => error.to_string(),
+            _ => format!(
+                "unknown quirk `{}`: {}",
+                self.given,
+                self.hint()
+                    .map_or_else(|| self.alternatives(), str::to_owned)
+            ),
+        }
     }
 
     fn alternatives(&self) -> String {
@@ -291,7 +309,9 @@ impl Quirk {
 
     /// Whether a release itself has the bug.
     pub fn is_in(&self, release: Release) -> bool {
-        self.affects.contains(&release)
+        let replaces =
+            |one: &RuleChange| one.is_of(self.field) && !one.is_in_force(&release.base().rules());
+        self.affects.contains(&release.base()) && !release.changes().iter().any(replaces)
     }
 }
 
@@ -309,16 +329,58 @@ impl Rules {
     /// The rules of the same release with its patches and these quirks. A quirk overrules a patch.
     fn with_quirks(&self, quirks: BTreeMap<&'static str, &'static Quirk>) -> Self {
         let mut rules = self.rebuilt(quirks);
-        for patch in PATCHES.iter().filter(|patch| patch.release == self.release) {
+        for patch in PATCHES
+            .iter()
+            .filter(|patch| patch.release == self.release.base())
+        {
             if rules.quirks().all(|quirk| quirk.field != patch.field) {
                 (patch.apply)(&mut rules);
             }
         }
+        rules.apply_changes();
         rules
     }
 
-    /// The same rules with an additional quirk or mutant. If it is already active, nothing changes.
+    /// Switches the change of a rule on, or off. The release keeps its name in the second case, so that runs can be compared.
+    fn switched(&self, change: RuleChange, is_on: bool) -> Self {
+        let mut rules = self.clone();
+        rules.suspended.retain(|one| *one != change);
+        if is_on {
+            rules.release = rules.release.with_rule(change);
+        } else if rules.release.changes().contains(&change) {
+            rules.suspended.push(change);
+        } else {
+            return rules;
+        }
+        let (mut quirks, holder) = (
+            self.quirks.clone(),
+            if is_on {
+                rules.release
+            } else {
+                rules.release.base()
+            },
+        );
+        quirks.retain(|_, bug| !is_on || !change.is_of(bug.field) || bug.is_in(holder));
+        let own = QUIRKS
+            .iter()
+            .filter(|bug| !is_on && change.is_of(bug.field) && bug.is_in(holder));
+        quirks.extend(own.map(|bug| (bug.id, bug)));
+        rules.with_quirks(quirks)
+    }
+
+    /// The same rules with an additional quirk, mutant or [`RuleChange`]. If it is already active, nothing changes.
+    /// The name of a custom release adds its changes, but only to the rules of its base.
     pub fn with(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
+        if let Ok(change) = quirk.parse() {
+            return Ok(self.switched(change, true));
+        }
+        if let Some(custom) = custom(quirk) {
+            let changes = custom
+                .changes()
+                .iter()
+                .filter(|_| custom.base() == self.release.base());
+            return Ok(changes.fold(self.clone(), |rules, change| rules.switched(*change, true)));
+        }
         if let Some(mutant) = Mutant::named(quirk) {
             let mut rules = self.clone();
             rules.mutants.plant(mutant);
@@ -330,8 +392,17 @@ impl Rules {
         Ok(self.with_quirks(quirks))
     }
 
-    /// The same rules without this quirk or mutant. If it is not active, nothing changes.
+    /// The same rules without this quirk, mutant or [`RuleChange`]. If it is not active, nothing changes.
     pub fn without(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
+        if let Ok(change) = quirk.parse() {
+            return Ok(self.switched(change, false));
+        }
+        if let Some(custom) = custom(quirk) {
+            return Ok(custom
+                .changes()
+                .iter()
+                .fold(self.clone(), |rules, change| rules.switched(*change, false)));
+        }
         if let Some(mutant) = Mutant::named(quirk) {
             let mut rules = self.clone();
             rules.mutants.remove(mutant);
@@ -342,13 +413,23 @@ impl Rules {
         Ok(self.with_quirks(quirks))
     }
 
-    /// The id of a quirk or mutant that [`Self::with`] accepts.
+    /// The id of a quirk, a mutant or a change that [`Self::with`] accepts.
     pub fn known_bug(given: &str) -> Result<&'static str, UnknownQuirk> {
+        if let Ok(change) = given.parse::<RuleChange>() {
+            return Ok(change.id());
+        }
+        if let Some(custom) = custom(given) {
+            return Ok(custom.name());
+        }
         match Mutant::named(given) {
             Some(mutant) => Ok(mutant.name()),
             None => Quirk::named(given).map(|quirk| quirk.id),
         }
     }
+}
+
+fn custom(name: &str) -> Option<Release> {
+    name.contains('+').then(|| name.parse().ok())?
 }
 
 impl Release {

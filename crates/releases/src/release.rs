@@ -5,8 +5,10 @@ use std::str::FromStr;
 
 use records::feature::Line;
 
+mod custom;
 mod unknown;
 
+pub use custom::CustomRelease;
 pub use unknown::{UnknownRelease, nearest};
 
 /// Rules that several patch releases share. Quirks and [patches](crate::quirk::PATCHES) describe the differences between them.
@@ -82,8 +84,8 @@ impl fmt::Display for RuleSet {
     }
 }
 
-/// A Kafka release, or the drafts of KIP-1170, whose behaviour can be simulated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+/// A Kafka release, the drafts of KIP-1170, or one of these with other rules.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Release {
     /// Kafka 3.7.2.
     V3_7_2,
@@ -123,6 +125,8 @@ pub enum Release {
     V4_4_0,
     /// KIP-1170 as first drafted; never released.
     Kip1170,
+    /// A rule set of the user: see [`Release::with_rules`].
+    Custom(&'static CustomRelease),
 }
 
 impl Release {
@@ -188,6 +192,33 @@ impl Release {
             Release::V4_3_2 => "4.3.2",
             Release::V4_4_0 => "4.4.0",
             Release::Kip1170 => "kip-1170",
+            Release::Custom(custom) => &custom.name,
+        }
+    }
+
+    /// The position of its base in [`Self::ALL`].
+    pub(crate) const fn index(self) -> usize {
+        match self {
+            Release::V3_7_2 => 0,
+            Release::V3_8_1 => 1,
+            Release::V3_9_0 => 2,
+            Release::V3_9_1 => 3,
+            Release::V3_9_2 => 4,
+            Release::V4_0_0 => 5,
+            Release::V4_0_1 => 6,
+            Release::V4_0_2 => 7,
+            Release::V4_1_0 => 8,
+            Release::V4_1_1 => 9,
+            Release::V4_1_2 => 10,
+            Release::V4_2_0 => 11,
+            Release::V4_2_1 => 12,
+            Release::V4_2_2 => 13,
+            Release::V4_3_0 => 14,
+            Release::V4_3_1 => 15,
+            Release::V4_3_2 => 16,
+            Release::V4_4_0 => 17,
+            Release::Kip1170 => 18,
+            Release::Custom(custom) => custom.base.index(),
         }
     }
 
@@ -198,14 +229,18 @@ impl Release {
                 "kip-1170: KIP-1170 as first drafted, over 4.4 in what the drafts leave open"
                     .to_owned()
             }
+            Release::Custom(custom) => format!(
+                "{self}: {} with other rules; no release of Kafka",
+                custom.base
+            ),
             _ => format!("Kafka {self}"),
         }
     }
 
-    /// This release, or the published release on which the drafts are based.
+    /// This release, or the published release on which the drafts or a custom one are based.
     #[must_use]
     pub fn published(self) -> Release {
-        match self {
+        match self.base() {
             Release::Kip1170 => Release::V4_4_0,
             published => published,
         }
@@ -223,6 +258,7 @@ impl Release {
             Release::V4_3_0 | Release::V4_3_1 | Release::V4_3_2 => RuleSet::V4_3,
             Release::V4_4_0 => RuleSet::V4_4,
             Release::Kip1170 => RuleSet::Kip1170,
+            Release::Custom(custom) => custom.base.rule_set(),
         }
     }
 }
@@ -230,7 +266,7 @@ impl Release {
 /// The releases from `first` to `last`, both included.
 pub(crate) const fn between(first: Release, last: Release) -> &'static [Release] {
     let all: &[Release] = &Release::ALL;
-    all.split_at(last as usize + 1).0.split_at(first as usize).1
+    all.split_at(last.index() + 1).0.split_at(first.index()).1
 }
 
 impl fmt::Display for Release {
@@ -246,7 +282,9 @@ impl FromStr for Release {
         let found = Release::ALL
             .into_iter()
             .find(|release| release.name() == text);
-        found.ok_or_else(|| UnknownRelease::new(text))
+        found
+            .or_else(|| custom::parse(text)?.ok())
+            .ok_or_else(|| UnknownRelease::new(text))
     }
 }
 
@@ -258,6 +296,7 @@ mod tests {
     fn every_name_reads_back() {
         for release in Release::ALL {
             assert_eq!(release.name().parse(), Ok(release));
+            assert_eq!(Release::ALL[release.index()], release);
         }
     }
 

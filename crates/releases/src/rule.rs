@@ -115,6 +115,15 @@ macro_rules! rules {
                 } )+
             }
 
+            /// Applies a change, if it is about a rule of this component.
+            pub(crate) fn apply(&mut self, change: $crate::RuleChange) {
+                use $crate::rule::Behaviours as _;
+                $( if (change.room, change.name) == ($room, stringify!($field)) {
+                    let mut all = (0..<$kind>::ALL.len() as u64).map(|choice| self.$field.other(choice));
+                    self.$field = all.find(|one| one.behaviour().name == change.behaviour).unwrap_or(self.$field);
+                } )+
+            }
+
             /// The rules of this component, for printing.
             pub fn rows(&self) -> Vec<$crate::RuleRow> {
                 use $crate::rule::Behaviours as _;

@@ -6,7 +6,8 @@ use records::feature::FeatureTable;
 
 use crate::{
     BootstrapRules, ConfigRules, ControllerRules, ListenerRules, LoaderRules, Mutant, Mutants,
-    RaftRules, Release, ReplicationRules, RuleRow, RuleSet, SafeguardRules, StorageRules,
+    RaftRules, Release, ReplicationRules, RuleChange, RuleRow, RuleSet, SafeguardRules,
+    StorageRules,
 };
 
 /// The behaviour of a release, grouped by component. A process reads these rules at its start, and they do not change
@@ -36,6 +37,8 @@ pub struct Rules {
     /// Steps and checks that Kafka once lacked.
     pub safeguards: SafeguardRules,
     pub(crate) quirks: BTreeMap<&'static str, &'static Quirk>,
+    /// The changes of a custom release that [`Self::without`] has switched off.
+    pub(crate) suspended: Vec<RuleChange>,
     /// Planted bugs, which no release has.
     pub mutants: Mutants,
     /// How long a leader may delay the response to a fetch, in ms. Every server has 500; only Kafka's tests choose another time
@@ -59,6 +62,7 @@ impl Rules {
             loader: LoaderRules::of(rule_set),
             safeguards: SafeguardRules::of(rule_set),
             quirks: BTreeMap::new(),
+            suspended: Vec::new(),
             mutants: Mutants::default(),
             max_fetch_wait_ms: 500,
         }
@@ -71,8 +75,33 @@ impl Rules {
         }
         rules.quirks = quirks;
         rules.mutants = self.mutants;
+        rules.suspended.clone_from(&self.suspended);
         rules.max_fetch_wait_ms = self.max_fetch_wait_ms;
         rules
+    }
+
+    /// Applies the changes of a custom release. An injected bug overrules them.
+    pub(crate) fn apply_changes(&mut self) {
+        let mut changes = self.release.changes().to_vec();
+        changes.retain(|one| {
+            !self.suspended.contains(one) && self.quirks().all(|bug| !one.is_of(bug.field))
+        });
+        if changes.is_empty() {
+            return;
+        }
+        let before = self.clone();
+        for change in changes {
+            self.config.apply(change);
+            self.storage.apply(change);
+            self.bootstrap.apply(change);
+            self.raft.apply(change);
+            self.listener.apply(change);
+            self.controller.apply(change);
+            self.replication.apply(change);
+            self.loader.apply(change);
+            self.safeguards.apply(change);
+        }
+        self.align_deletion(&before);
     }
 
     /// Whether this mutant is planted.

@@ -66,7 +66,7 @@ impl SupportedConfigs {
     pub fn of(release: Release) -> Self {
         static ALL: [std::sync::OnceLock<SupportedConfigs>; Release::ALL.len()] =
             [const { std::sync::OnceLock::new() }; Release::ALL.len()];
-        *ALL[release as usize].get_or_init(|| Self::derived_for(release))
+        *ALL[release.index()].get_or_init(|| Self::derived_for(release.base()))
     }
 
     fn derived_for(release: Release) -> Self {

@@ -80,8 +80,9 @@ impl TopicConfig {
     /// The configurations of topics in a release, sorted by name.
     pub fn of_release(release: Release) -> impl Iterator<Item = &'static TopicConfig> {
         let line = release.rule_set().line();
-        let known =
-            move |config: &&TopicConfig| config.is_in(line) || config.backports.contains(&release);
+        let known = move |config: &&TopicConfig| {
+            config.is_in(line) || config.backports.contains(&release.base())
+        };
         TOPIC_CONFIGS.iter().filter(known)
     }
 

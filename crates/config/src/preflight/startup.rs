@@ -14,7 +14,7 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     for (key, class) in classes::loaded(config) {
         // No plug-in is without a package.
         if !class.contains('.')
-            || releases_with(class).is_some_and(|releases| !releases.contains(&release))
+            || releases_with(class).is_some_and(|releases| !releases.contains(&release.base()))
         {
             let (key, class) = (key.to_owned(), class.to_owned());
             causes.push(Cause::MissingClass {

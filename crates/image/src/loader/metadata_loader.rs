@@ -61,6 +61,8 @@ pub struct Loader {
     publications: VecDeque<Publication>,
     faults: Vec<LoadingFault>,
     closed: bool,
+    /// The last snapshot that it has loaded.
+    snapshot: Option<records::OffsetAndEpoch>,
     cache: ReplayCache,
 }
 
@@ -82,6 +84,7 @@ impl Loader {
             publications: VecDeque::new(),
             faults: Vec::new(),
             closed: false,
+            snapshot: None,
             cache: ReplayCache::default(),
         }
     }
@@ -145,6 +148,11 @@ impl Loader {
     /// The next publication for the subscribers.
     pub fn poll_publication(&mut self) -> Option<Publication> {
         self.publications.pop_front()
+    }
+
+    /// Whether it has loaded a snapshot other than the zero checkpoint.
+    pub fn has_loaded_snapshot(&self) -> bool {
+        self.snapshot.is_some_and(|id| id.offset > 0)
     }
 
     /// Runs one event. An error ends the process.
@@ -332,6 +340,7 @@ impl Loader {
             alignment: Alignment::BatchAligned,
         };
         self.batches.reset_to(image.clone(), &provenance);
+        self.snapshot = Some(reader.snapshot_id);
         let seen = self.batches.has_seen_record();
         let publication = Publication {
             image,

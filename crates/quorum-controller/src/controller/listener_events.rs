@@ -6,7 +6,7 @@ use listener::{CommittedBatches, LeaderAndEpoch, RaftClient, SnapshotReader};
 use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::metadata::VersionedRecord;
-use releases::bootstrap::ZeroCheckpointUse;
+use releases::bootstrap::{BothFiles, ZeroCheckpointUse};
 use releases::{Safeguard, mutant};
 
 use super::Controller;
@@ -165,7 +165,9 @@ impl Controller {
         };
         let records = read_all(SnapshotRecords::of(reader, &self.rules.safeguards))
             .map_err(|text| failed(CheckpointError::Unreadable(text)))?;
-        if records.is_empty() || mutant!(self.rules, ZeroCheckpointIgnored) {
+        let legacy_wins = self.rules.bootstrap.both_files == BothFiles::LegacyFile
+            && matches!(self.bootstrap.source(), BootstrapSource::LegacyFile(_));
+        if records.is_empty() || legacy_wins || mutant!(self.rules, ZeroCheckpointIgnored) {
             return Ok(());
         }
         let found = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)

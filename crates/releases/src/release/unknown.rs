@@ -19,6 +19,9 @@ pub struct UnknownRelease {
 
 impl fmt::Display for UnknownRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(error) = self.of_rules() {
+            return error.fmt(f);
+        }
         match self.not_modelled() {
             Some(why) => write!(f, "{why}.")?,
             None => write!(
@@ -38,7 +41,11 @@ impl fmt::Display for UnknownRelease {
 impl UnknownRelease {
     pub(super) fn new(given: &str) -> Self {
         let name = nearest(
-            given.trim_start_matches(['v', 'V']),
+            given
+                .trim_start_matches(['v', 'V'])
+                .split('+')
+                .next()
+                .unwrap_or(given),
             Release::ALL.map(Release::name),
         );
         let nearest = Release::ALL
@@ -50,10 +57,15 @@ impl UnknownRelease {
         }
     }
 
+    /// What is wrong with the rules, if the name is that of a known release with other rules.
+    pub fn of_rules(&self) -> Option<crate::RuleError> {
+        super::custom::parse(&self.given)?.err()
+    }
+
     /// The explanation, if the name is another version and not a misspelling. It names no release of another line,
     /// and warns about those of the same line, because even patch releases differ in what they accept (KAFKA-18281).
     pub fn not_modelled(&self) -> Option<String> {
-        let given = &self.given;
+        let given = self.given.split('+').next()?;
         let version = given.trim_start_matches(['v', 'V']);
         let is_meant =
             |release: Release| release.name() == version || release.rule_set().name() == version;

@@ -1,0 +1,72 @@
+//! What only rule sets do about `bootstrap.checkpoint`: delete it, or refuse it beside a zero checkpoint with records.
+
+use config::ServerConfig;
+use disk::{Disk, DiskError, path};
+use image::Loader;
+use raft_log::batch::read_batches;
+use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
+use raft_log::file::read_if_exists;
+use raft_log::legacy;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use releases::Rules;
+use releases::bootstrap::LegacyFileDeletion;
+
+/// What a process has done about the file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Deletion {
+    #[default]
+    Waiting,
+    /// There was no file, or an error. The next process tries again.
+    Tried,
+    Done,
+}
+
+impl Deletion {
+    /// Runs after each event of the loader. Only a crash of the disk is an error.
+    pub(crate) fn poll(
+        &mut self,
+        rules: &Rules,
+        loader: &Loader,
+        server: &ServerConfig,
+        disk: &mut dyn Disk,
+    ) -> Result<(), DiskError> {
+        let is_due = match rules.bootstrap.legacy_file_deletion {
+            LegacyFileDeletion::Nobody | LegacyFileDeletion::Formatter => false,
+            LegacyFileDeletion::AfterCommit => loader.provenance().last_contained_offset >= 0,
+            LegacyFileDeletion::AfterSnapshot => loader.has_loaded_snapshot(),
+        };
+        if *self != Deletion::Waiting
+            || !is_due
+            || loader.image().features().metadata_version().is_none()
+        {
+            return Ok(());
+        }
+        *self = Deletion::Tried;
+        for dir in server.all_directories() {
+            let file = path::join(&dir, legacy::FILE_NAME);
+            let deleted = disk.size(&file).and_then(|size| {
+                if size.is_some() {
+                    disk.remove(&file)?;
+                    *self = Deletion::Done;
+                    disk.sync_dir(&dir)?;
+                }
+                Ok(())
+            });
+            if deleted == Err(DiskError::Crash) {
+                return deleted;
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(crate) fn has_zero_records(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, DiskError> {
+    let file = path::join(
+        &path::join(metadata_dir, METADATA_LOG_DIR_NAME),
+        &snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID),
+    );
+    let content = read_if_exists(disk, &file)?.unwrap_or_default();
+    Ok(read_batches(&file, &content, 0)
+        .map_while(Result::ok)
+        .any(|batch| !batch.is_control()))
+}

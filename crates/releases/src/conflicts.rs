@@ -1,0 +1,104 @@
+//! The combinations of rules that the model cannot run.
+
+use crate::bootstrap::LegacyFileDeletion;
+use crate::storage::BootstrapFile;
+use crate::{RuleChange, RuleError, Rules};
+
+/// Each of the first behaviours works only together with one of the second, for this reason.
+const NEEDS: &[(&str, &str, &str)] = &[
+    (
+        "config.quorum_addresses=StaticVoters",
+        "raft.voter_records=Unsupported",
+        "a dynamic quorum needs bootstrap servers",
+    ),
+    (
+        "storage.format_options=Basic|MetadataVersionFeature",
+        "raft.voter_records=Unsupported",
+        "this tool cannot format a dynamic quorum",
+    ),
+    (
+        "bootstrap.zero_checkpoint=CommittedState",
+        "listener.zero_checkpoint=LoadSnapshot",
+        "only handleLoadSnapshot replays the zero checkpoint",
+    ),
+    (
+        "bootstrap.zero_checkpoint=Discarded|ReplacesSource",
+        "listener.zero_checkpoint=LoadBootstrap",
+        "this behaviour is part of handleLoadBootstrap",
+    ),
+    (
+        "bootstrap.both_files=LegacyFile",
+        "bootstrap.zero_checkpoint=Discarded|ReplacesSource|IsBootstrap",
+        "no file is read once the zero checkpoint counts as committed",
+    ),
+    (
+        "bootstrap.legacy_file_deletion=Formatter",
+        "storage.bootstrap_file=ZeroCheckpointAndLegacyDeleted",
+        "the tool can delete the legacy file only if it writes the zero checkpoint instead",
+    ),
+    (
+        "storage.bootstrap_file=ZeroCheckpointAndLegacyDeleted",
+        "bootstrap.legacy_file_deletion=Formatter|AfterCommit|AfterSnapshot",
+        "this tool deletes the legacy file",
+    ),
+];
+
+fn changes(text: &str) -> impl Iterator<Item = RuleChange> {
+    let (rule, behaviours) = text.split_once('=').expect("the table has RULE=BEHAVIOUR");
+    behaviours
+        .split('|')
+        .map(move |behaviour| RuleChange::named(rule, behaviour).expect("the table names rules"))
+}
+
+impl Rules {
+    /// Checks that the changes of a [custom release](crate::Release::Custom) fit its other rules.
+    pub fn check(&self) -> Result<(), RuleError> {
+        let own = self.release.changes();
+        for (these, needed, reason) in NEEDS.iter().filter(|_| !own.is_empty()) {
+            let Some(this) = changes(these).find(|one| one.is_in_force(self)) else {
+                continue;
+            };
+            let is_involved = |one: &&RuleChange| {
+                changes(needed)
+                    .chain([this])
+                    .any(|other| other.is_of_same_rule(**one))
+            };
+            if let Some(change) = own.iter().find(is_involved)
+                && !changes(needed).any(|one| one.is_in_force(self))
+            {
+                let mut choices: Vec<String> = changes(needed).map(|one| one.to_string()).collect();
+                choices.push(format!("another behaviour of {}.{}", this.room, this.name));
+                return Err(RuleError::Conflict {
+                    change: *change,
+                    base: self.release.base(),
+                    reason,
+                    choices,
+                });
+            }
+        }
+        Ok(())
+    }
+
+    /// Two rules say whether the storage tool deletes the legacy file. If only one differs from `before`, the other follows it.
+    pub fn align_deletion(&mut self, before: &Rules) {
+        use BootstrapFile::{LegacyFile, ZeroCheckpoint, ZeroCheckpointAndLegacyDeleted};
+        use LegacyFileDeletion::{Formatter, Nobody};
+        let (file, deletion) = (
+            &mut self.storage.bootstrap_file,
+            &mut self.bootstrap.legacy_file_deletion,
+        );
+        let changed = (
+            *file != before.storage.bootstrap_file,
+            *deletion != before.bootstrap.legacy_file_deletion,
+        );
+        match (changed, *file, *deletion) {
+            ((false, true) | (true, true), ZeroCheckpoint, Formatter) => {
+                *file = ZeroCheckpointAndLegacyDeleted
+            }
+            ((false, true), ZeroCheckpointAndLegacyDeleted, Nobody) => *file = ZeroCheckpoint,
+            ((true, false), ZeroCheckpointAndLegacyDeleted, Nobody) => *deletion = Formatter,
+            ((true, false), LegacyFile | ZeroCheckpoint, Formatter) => *deletion = Nobody,
+            _ => {}
+        }
+    }
+}
