@@ -72,6 +72,7 @@ function words(run, [, node, kind, a, b]) {
     case "broker": return `broker ${a} ${b}`;
     case "renounce": return `${who} is no longer the active controller, which it was in epoch ${a}`;
     case "snapshot": return `${who} loads snapshot ${a}-${b} from the leader`;
+    case "legacy-file-deleted": return `${who} deletes bootstrap.checkpoint`;
     case "bootstrap": return `${who}'s bootstrap records are committed, up to offset ${a}`;
     case "cut": return b > a ? `${who} removes its log up to offset ${a}, and continues at offset ${b} after a snapshot` : `${who} truncates its log from offset ${a} to ${b}`;
     case "append": return `${who} appends ${offsets(batch)} of epoch ${batch[2]}: ${batch.slice(3).join("; ")}`;

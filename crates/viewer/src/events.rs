@@ -154,6 +154,7 @@ fn details(what: &JournalEvent, batches: &mut Batches) -> Value {
         JournalEvent::BootstrapCommitted(end) => json!(["bootstrap", end]),
         JournalEvent::Truncated { from, to } => json!(["cut", from, to]),
         JournalEvent::SnapshotLoaded(id) => json!(["snapshot", id.offset, id.epoch]),
+        JournalEvent::LegacyFileDeleted => json!(["legacy-file-deleted"]),
         JournalEvent::Appended(batch) => json!(["append", batches.place(batch)]),
         JournalEvent::HighWatermark(offset) => json!(["commit", offset]),
         JournalEvent::Callback(hearer, heard) => {

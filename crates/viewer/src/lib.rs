@@ -47,6 +47,7 @@ pub use embedded::Embedding;
 pub use grid::{Grid, GridCell, GridRow};
 pub use recording::Recording;
 pub use report::Report;
+pub use saved::with_options;
 pub use verdict::{Status, Verdict};
 
 /// The placeholders in [`PAGE`].

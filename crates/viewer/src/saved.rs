@@ -80,7 +80,7 @@ fn repeated(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, Scenari
 }
 
 /// The scenario with commands in place of `--kafka`, `--with`, `--without` and `--wire`.
-fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
+pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     let mut lines = scenario.lines.clone();
     override_lines(&mut lines, options);
     let id = |id: &String| Spanned::made(id.clone());

@@ -13,6 +13,7 @@ mod nodes;
 mod one_line;
 mod record;
 pub mod shell;
+mod version;
 mod without_numbers;
 
 pub use batch::{RecordLine, batch_lines};
@@ -23,4 +24,5 @@ pub use file::file;
 pub use nodes::nodes;
 pub(crate) use record::{config_of, config_value};
 pub use record::{control_record, feature_level, record};
+pub use version::version_name;
 pub use without_numbers::without_numbers;

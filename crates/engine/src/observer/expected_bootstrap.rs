@@ -14,7 +14,7 @@ use records::feature::{
 };
 use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord, ZkMigrationStateRecord};
 use releases::Rules;
-use releases::bootstrap::{DefaultSource, ZeroCheckpointUse};
+use releases::bootstrap::{BothFiles, DefaultSource, ZeroCheckpointUse};
 use releases::controller::{ElrConfigRecord, ZkStateRecord};
 
 use super::activation::{checkpoint_content, legacy_records, source};
@@ -33,6 +33,23 @@ pub(super) fn latest_checkpoint(machine: &Machine) -> Option<OffsetAndEpoch> {
         .filter(|one| one.state == SnapshotState::Frozen)
         .map(|one| one.id)
         .max()
+}
+
+/// The records of the newer bootstrap file of a disk. `None` if the node has run before.
+pub(super) fn formatted(machine: &Machine) -> Option<Vec<VersionedRecord>> {
+    let mut files = machine.disk().files_in(machine.partition_dir());
+    let has_log = files.any(|file| {
+        file.size() > 0 && raft_log::FileKind::of_name(file.name) == raft_log::FileKind::Segment
+    });
+    if has_log || latest_checkpoint(machine) > Some(BOOTSTRAP_SNAPSHOT_ID) {
+        return None;
+    }
+    let zero = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
+    Some(if zero.is_empty() {
+        legacy_records(machine)
+    } else {
+        zero
+    })
 }
 
 /// An activation for the invariants.
@@ -69,7 +86,8 @@ fn expected(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let has_legacy = machine.disk().look(&legacy_file).is_some();
     // A proposed rule may prefer the other file, but must not drop the only records that were formatted.
     let takes_zero = !zero.is_empty()
-        && (reads_zero(rules) || !has_legacy && reads_zero(&rules.release.rules()));
+        && !(has_legacy && rules.bootstrap.both_files == BothFiles::LegacyFile)
+        && (reads_zero(rules) || !has_legacy && reads_zero(&rules.release.base().rules()));
     let mut sources = Vec::new();
     if takes_zero {
         sources.push((SourceKind::ZeroCheckpoint, zero));

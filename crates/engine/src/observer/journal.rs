@@ -78,6 +78,8 @@ pub enum JournalEvent {
     Violation(String),
     /// The replica has replaced its log with a snapshot that it has fetched.
     SnapshotLoaded(records::OffsetAndEpoch),
+    /// The process has deleted `bootstrap.checkpoint`, as only some rule sets do.
+    LegacyFileDeleted,
 }
 
 /// The importance of an entry.
@@ -106,6 +108,7 @@ impl JournalEvent {
             JournalEvent::Broker(..) | JournalEvent::BrokerExited(..) => "broker",
             JournalEvent::Truncated { .. } => "truncation",
             JournalEvent::SnapshotLoaded(_) => "snapshot",
+            JournalEvent::LegacyFileDeleted => "legacy-file-deleted",
             JournalEvent::Appended(_) => "append",
             JournalEvent::HighWatermark(_) => "high-watermark",
             JournalEvent::Callback(..) => "callback",
@@ -127,6 +130,7 @@ impl JournalEvent {
             | JournalEvent::BootstrapCommitted(_)
             | JournalEvent::Truncated { .. }
             | JournalEvent::SnapshotLoaded(_)
+            | JournalEvent::LegacyFileDeleted
             | JournalEvent::Answered { .. }
             | JournalEvent::Broker(_, BrokerState::Running)
             | JournalEvent::BrokerExited(..)

@@ -38,6 +38,9 @@ impl Look<'_> {
     }
 
     fn note_exit(&mut self, what: JournalEvent) {
+        if self.machine.down().is_some_and(world::Down::by_itself) {
+            self.notes.bootstraps.exited(self.id);
+        }
         self.note_data(what, EventData::Exit(self.machine.exit_reason()));
         if let Some(entry) = self.notes.journal.last_mut() {
             entry.exception = self.machine.exit_exception();
@@ -55,6 +58,11 @@ impl Look<'_> {
                 ..Seen::default()
             };
             self.check(Observed::Started);
+            if self.machine.has_role(config::ProcessRole::Controller) {
+                self.notes
+                    .bootstraps
+                    .started(self.id, || expected_bootstrap::formatted(self.machine));
+            }
             if self.machine.node().is_some() {
                 let release = self.machine.rules().release;
                 self.note_data(
@@ -116,6 +124,12 @@ impl Look<'_> {
             fetched.filter(|_| std::mem::replace(&mut seen.fetched_snapshot, fetched) != fetched)
         {
             self.note(JournalEvent::SnapshotLoaded(id));
+        }
+        if disk_changed
+            && node.has_deleted_legacy_file()
+            && !std::mem::replace(&mut seen.deep.has_deleted_legacy_file, true)
+        {
+            self.note(JournalEvent::LegacyFileDeleted);
         }
         self.beliefs(seen, node, disk_changed);
         self.high_watermark(seen, node);
@@ -282,6 +296,9 @@ impl Look<'_> {
                 text,
             });
             seen.bootstrap_end = (done.bootstrap_records > 0).then_some(end_offset);
+            self.notes
+                .bootstraps
+                .activated((done.epoch, end_offset), source, &done.records);
             let observed = expected_bootstrap::observed(done, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
         }
@@ -302,6 +319,10 @@ impl Look<'_> {
         let Some(offset) = high_watermark else { return };
         self.note(JournalEvent::HighWatermark(offset));
         self.check(Observed::HighWatermark(offset));
+        let logs = self.notes.invariants.logs();
+        self.notes.bootstraps.committed(offset, |at| {
+            Some(logs.of(self.id)?.batch_at(at)?.batch.leader_epoch())
+        });
     }
 
     /// Reports when the bootstrap records of the last activation are committed.

@@ -9,6 +9,7 @@
 //! [`ActivationRow`] (an activation).
 
 mod activation;
+mod bootstraps;
 mod callback_orders;
 mod deep_look;
 mod event_data;
@@ -31,6 +32,7 @@ mod wording;
 mod wording_1;
 
 pub use activation::ActivationRow;
+pub use bootstraps::{BootstrapItem, BootstrapOutcome, Difference};
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};
 pub use journal::{JournalEntry, JournalEvent, Weight};
 pub use log_batches::LogBatches;

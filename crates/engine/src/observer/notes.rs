@@ -33,6 +33,7 @@ pub(super) struct Notes {
     /// Whether the journal also has the progress of logs and listeners.
     pub(super) keeps_progress: bool,
     pub(super) activations: Vec<ActivationRow>,
+    pub(super) bootstraps: super::bootstraps::Bootstraps,
     pub(super) leaders: Vec<NodeId>,
     pub(super) callback_orders: CallbackOrders,
     /// The directory ids of the disks, as the last process of each node knew them.

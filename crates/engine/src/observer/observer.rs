@@ -57,19 +57,20 @@ impl Observer {
         self.notes.report(now, node, property, breach);
     }
 
-    /// Adds all that decides which violations are found from now on. The journal has no part in that.
+    /// Adds all that decides which violations and which outcome are found from now on. The journal has no part in that.
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         let Notes {
             invariants,
             directories,
             causes,
+            bootstraps,
             journal: _,
             keeps_progress: _,
             activations: _,
             leaders: _,
             callback_orders: _,
         } = &self.notes;
-        into.add(&(invariants, directories, causes));
+        into.add(&(invariants, directories, causes, bootstraps));
         // All else is forgotten when the next process starts. The counts of disk operations and the listing only save work.
         for (id, seen) in self.seen.iter().filter(|(_, seen)| seen.up) {
             into.add(&(
@@ -106,6 +107,15 @@ impl Observer {
 
     pub fn activations(&self) -> &[ActivationRow] {
         &self.notes.activations
+    }
+
+    /// The committed bootstrap records against the formatted ones, and the nodes that have exited so far.
+    pub fn bootstrap_outcome(&self) -> &super::BootstrapOutcome {
+        self.notes.bootstraps.outcome()
+    }
+
+    pub(crate) fn bootstraps_mut(&mut self) -> &mut super::bootstraps::Bootstraps {
+        &mut self.notes.bootstraps
     }
 
     /// The invariants with their violations.

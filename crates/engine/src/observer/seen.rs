@@ -47,6 +47,7 @@ pub(super) struct Seen {
 /// The results of the last detailed observation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SeenDeep {
+    pub(super) has_deleted_legacy_file: bool,
     /// The latest checkpoint that is durable.
     pub(super) durable_checkpoint: Option<OffsetAndEpoch>,
     /// Whether the log and `quorum-state` were durable.

@@ -115,6 +115,9 @@ impl fmt::Display for Current<'_> {
                     "node {node} loads snapshot {offset}-{epoch} from the leader"
                 )
             }
+            JournalEvent::LegacyFileDeleted => {
+                write!(f, "node {node} deletes bootstrap.checkpoint")
+            }
             JournalEvent::Saw(event) => traced(f, node, event),
             JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
         }

@@ -297,6 +297,7 @@ impl<'l, 's> Executor<'l, 's> {
         let mut warnings = stage.warnings;
         warnings.extend(unreached_format(scenario, options));
         warnings.extend(unchecked(scenario, &run));
+        warnings.extend(super::pitfalls::not_as_formatted(scenario, &run));
         let recorded = stage.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();
         let observer = run.observer();
@@ -312,6 +313,8 @@ impl<'l, 's> Executor<'l, 's> {
             expected_violations: stage.expected_violations,
             activations: observer.activations().to_vec(),
             hash: run.hash(),
+            hash_with_files: run.hash_with_files(),
+            bootstrap: observer.bootstrap_outcome().clone(),
             events: run.world().events(),
             simulated: run.now(),
             left: left(&run),

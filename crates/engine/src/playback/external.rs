@@ -107,6 +107,7 @@ impl ExternalRun {
             disk: SimDisk::new(),
         });
         let (activations, simulated) = (self.run.observer().activations().to_vec(), self.run.now());
+        let bootstrap = self.run.observer().bootstrap_outcome().clone();
         let (mut journal, (mut changes, _)) = (self.run.into_journal(), self.recorder.finish());
         let is_violation = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Violation(_));
         let dropped: Vec<usize> = (0..journal.len())
@@ -129,6 +130,8 @@ impl ExternalRun {
             activations,
             journal,
             hash,
+            hash_with_files: hash,
+            bootstrap,
             events,
             simulated,
             left: left.collect(),

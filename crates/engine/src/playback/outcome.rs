@@ -40,6 +40,10 @@ pub struct ScenarioOutcome {
     pub journal: Vec<JournalEntry>,
     /// The hash of the run. It covers the world and the printed output.
     pub hash: u64,
+    /// The same with the names and sizes of the files that are left.
+    pub hash_with_files: u64,
+    /// The committed bootstrap records against the formatted ones, and the nodes that exited.
+    pub bootstrap: crate::observer::BootstrapOutcome,
     pub events: u64,
     pub simulated: Time,
     /// The remaining data of every node, voters first.

@@ -1,7 +1,7 @@
 //! Warns of lines that pass although they check less than they seem to.
 
 use config::ProcessRole;
-use scenario::action::{NodeSelector, Nodes};
+use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
 use scenario::condition::{Fact, Sense};
 use scenario::verbs::judging::Judging;
 use scenario::verbs::time::Timing;
@@ -121,4 +121,31 @@ fn for_each_node(fact: &Fact) -> Option<(&Nodes, OfNodes<'_>)> {
         Fact::Unfenced(nodes) => (nodes, Box::new(Fact::Unfenced)),
         _ => return None,
     })
+}
+
+/// A rule set can intend to lose what was formatted, and then violates no invariant.
+pub(super) fn not_as_formatted(scenario: &Scenario, run: &Run) -> Option<Problem> {
+    let mut activations = run.observer().activations().iter();
+    let is_proposed = activations.any(|one| !one.release.changes().is_empty())
+        || run
+            .world()
+            .machines()
+            .any(|one| !one.rules().release.changes().is_empty());
+    let parts = run.observer().bootstrap_outcome().compared();
+    let is_format = |command: &Command| {
+        matches!(
+            command,
+            Command::Action(Action::Disk(DiskAction::Format(_)))
+        )
+    };
+    let last = scenario
+        .all_statements()
+        .into_iter()
+        .rfind(|one| is_format(&one.command.value));
+    let what = format!(
+        "under this rule set, the committed records are not the formatted ones; {}",
+        parts.join("; ")
+    );
+    (is_proposed && !parts.is_empty())
+        .then(|| Problem::new(last.map_or(0..0, |one| one.command.span.clone()), what))
 }

@@ -47,5 +47,6 @@ pub(crate) use setting::Echo;
 pub use setting::{Delays, Setting};
 pub use stopping::until_stopped;
 
-pub use facts::{Truth, version_name};
+pub use crate::describe::version_name;
+pub use facts::Truth;
 pub(crate) use select::is_active;

@@ -162,7 +162,8 @@ impl Run {
             Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
                 self.process(process, span);
-                Ok(())
+                let mut started = self.world.machines().filter(|one| one.starts() > 0);
+                started.try_for_each(|one| self.setting.check_rules(one.rules().release, span))
             }
             Action::Network(network) => {
                 self.network(network, span);
@@ -373,6 +374,21 @@ impl Run {
             digest.write_bytes(violation.id.as_bytes());
             digest.write_u64(violation.at.as_micros());
             digest.write_bytes(violation.what.as_bytes());
+        }
+        digest.value()
+    }
+
+    /// Like [`Self::hash`], but it also covers which files are left.
+    pub fn hash_with_files(&self) -> u64 {
+        let mut digest = Digest::new();
+        digest.write_u64(self.hash());
+        for file in self
+            .world
+            .machines()
+            .flat_map(|machine| machine.disk().files_in(""))
+        {
+            digest.write_bytes(file.name.as_bytes());
+            digest.write_u64(file.size());
         }
         digest.value()
     }

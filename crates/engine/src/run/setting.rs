@@ -251,15 +251,34 @@ impl Setting {
         let Ok(mut rules) = BUILT.with(|recent| recent.get_or(&self.rules_key(release), build));
         rules.vary(&self.variation);
         for change in &self.changes {
+            let before = rules.clone();
             change(&mut rules);
+            rules.align_deletion(&before);
         }
         rules
+    }
+
+    /// Checks that the rules which `with` changes fit a release.
+    pub(crate) fn check_rules(&self, release: Release, span: &Span) -> Result<(), Problem> {
+        let mut added = self
+            .quirks
+            .iter()
+            .map(|(_, id)| id)
+            .chain(&self.forced_quirks.with);
+        let is_suspended = self.forced_quirks.without.iter().any(|id| id.contains('='));
+        if is_suspended || !added.any(|id| id.contains('=')) {
+            return Ok(());
+        }
+        let hint = "`with` and --rule change every release; --with RELEASE+RULE=BEHAVIOUR changes only that one";
+        self.rules(release)
+            .check()
+            .map_err(|error| Problem::new(span.clone(), error.to_string()).suggesting(hint))
     }
 
     /// Identifies the rules of a release with the quirks, before any variation or change.
     fn rules_key(&self, release: Release) -> Vec<u8> {
         let mut key = Vec::with_capacity(512);
-        key.push(release as u8);
+        push_text(&mut key, release.name());
         let declared = self.quirks.iter().map(|(plant, quirk)| (*plant, quirk));
         let with = self
             .forced_quirks

@@ -5,7 +5,8 @@ use node::Node;
 use scenario::condition::{Count, On};
 
 use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
-use super::{Found, Truth, all_nodes, number, version_name};
+use super::{Found, Truth, all_nodes, number};
+use crate::describe::version_name;
 use crate::observer::ActivationRow;
 use crate::run::Run;
 

@@ -9,7 +9,6 @@ mod truth;
 
 use node::{Node, RegistrationState};
 use records::NodeId;
-use records::feature::{FeatureTable, Line, MetadataVersion};
 
 pub use self::truth::Truth;
 use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
@@ -367,14 +366,4 @@ fn registered(machine: &Machine, active: Option<&Node>, found: &mut Found<'_>) -
     }
     found.say(|| "metadata.version has no registrations".to_owned());
     (node.controller().is_none() || node.image().cluster().controller(node.id()).is_some()).into()
-}
-
-/// The name of a metadata.version, such as `4.4-IV2`, from the newest line that knows the level.
-pub fn version_name(version: MetadataVersion) -> String {
-    let known = |line: &Line| FeatureTable::of(*line).metadata_version(version);
-    let info = Line::ALL.iter().rev().find_map(known);
-    info.map_or_else(
-        || format!("level {}", version.0),
-        |info| info.name.to_owned(),
-    )
 }

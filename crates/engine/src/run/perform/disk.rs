@@ -150,6 +150,7 @@ impl Run {
         if let Some(own) = self.world_mut().disk_mut(id) {
             *own = disk;
         }
+        self.observer_mut().bootstraps_mut().forget(id);
         self.changed(id);
         Ok(())
     }
@@ -251,6 +252,8 @@ impl Run {
             self.warn(span, format!("{} does not exist", file.value));
             return Ok(());
         }
+        // The last process may have crashed at a disk operation.
+        disk.recover();
         let gone = if is_empty {
             disk::Disk::remove(disk, &path)
         } else {

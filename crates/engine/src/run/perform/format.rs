@@ -28,6 +28,7 @@ impl Run {
 
     pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
         let release = self.setting().tool_release(format.release);
+        self.setting().check_rules(release, span)?;
         let mut has_tried = false;
         for id in self.chosen(&format.nodes, span) {
             self.must_be_down(id, span)?;

@@ -94,7 +94,13 @@ impl Run {
             return;
         };
         let (voters, zero) = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID);
-        let records = [legacy_records(machine), zero].concat();
+        let legacy = legacy_records(machine);
+        let is_legacy =
+            rules.storage.bootstrap_file == releases::storage::BootstrapFile::LegacyFile;
+        self.observer_mut()
+            .bootstraps_mut()
+            .formatted(id, if is_legacy { &legacy } else { &zero });
+        let records = [legacy, zero].concat();
         let disk = FormattedDisk {
             given_voters: &given_voters,
             voters: voters.as_ref(),

@@ -1,0 +1,232 @@
+//! Compares the committed bootstrap records with what the user has formatted, whatever the rules intend.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+
+use invariants::SourceKind;
+use records::NodeId;
+use records::feature::{METADATA_VERSION, MetadataVersion};
+use records::metadata::{MetadataRecord, VersionedRecord};
+
+use crate::describe::nodes;
+
+/// A feature level or a credential that `kafka-storage format` stores.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum BootstrapItem {
+    Feature(String, i16),
+    ScramUser(String),
+}
+
+/// One way in which the committed records are not the formatted ones.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Difference {
+    Lost(BootstrapItem),
+    /// The formatted level of a feature, and the committed one.
+    Replaced(BootstrapItem, BootstrapItem),
+    /// No node's last format has it.
+    Added(BootstrapItem),
+}
+
+/// What became of the bootstrap in a run, and which nodes exited. Runs that end alike have equal values.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct BootstrapOutcome {
+    /// The source of the last bootstrap records that were committed. `None` if this run has committed none.
+    pub source: Option<SourceKind>,
+    /// Against the last format of every controller at the time of that activation.
+    pub differences: Vec<Difference>,
+    /// The nodes that exited by themselves, or refused to start.
+    pub exited: Vec<NodeId>,
+}
+
+fn items(records: &[VersionedRecord]) -> BTreeSet<BootstrapItem> {
+    let each = records.iter().filter_map(|one| match &one.record {
+        MetadataRecord::FeatureLevel(it) if it.feature_level > 0 => {
+            Some(BootstrapItem::Feature(it.name.clone(), it.feature_level))
+        }
+        MetadataRecord::UserScramCredential(it) => Some(BootstrapItem::ScramUser(it.name.clone())),
+        _ => None,
+    });
+    each.collect()
+}
+
+fn differences(
+    formatted: &BTreeSet<BootstrapItem>,
+    written: &BTreeSet<BootstrapItem>,
+) -> Vec<Difference> {
+    let same_feature = |all: &BTreeSet<BootstrapItem>, item: &BootstrapItem| {
+        let is_same = |other: &&BootstrapItem| matches!((item, other), (BootstrapItem::Feature(a, _), BootstrapItem::Feature(b, _)) if a == b);
+        all.iter().find(is_same).cloned()
+    };
+    let missing = formatted
+        .difference(written)
+        .map(|item| match same_feature(written, item) {
+            Some(other) => Difference::Replaced(item.clone(), other),
+            None => Difference::Lost(item.clone()),
+        });
+    let added = written
+        .difference(formatted)
+        .filter(|item| !formatted.is_empty() && same_feature(formatted, item).is_none());
+    let mut all: Vec<_> = missing
+        .chain(added.cloned().map(Difference::Added))
+        .collect();
+    all.sort();
+    all
+}
+
+/// Bootstrap records that an activation has written.
+#[derive(Clone, Debug)]
+struct Written {
+    epoch: i32,
+    last_offset: i64,
+    source: SourceKind,
+    differences: Vec<Difference>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Bootstraps {
+    /// What each controller was last formatted with.
+    formatted: BTreeMap<NodeId, Arc<BTreeSet<BootstrapItem>>>,
+    /// Whether a node came with a log from before the run.
+    has_history: bool,
+    uncommitted: Vec<Written>,
+    outcome: BootstrapOutcome,
+}
+
+impl Bootstraps {
+    pub(crate) fn formatted(&mut self, node: NodeId, records: &[VersionedRecord]) {
+        self.formatted.insert(node, Arc::new(items(records)));
+    }
+
+    /// The node has got a disk whose format this run has not seen.
+    pub(crate) fn forget(&mut self, node: NodeId) {
+        self.formatted.remove(&node);
+    }
+
+    /// For a disk whose format is unknown, `files` gives the records of its newer bootstrap file, or `None` if it has a log.
+    pub(super) fn started(
+        &mut self,
+        node: NodeId,
+        files: impl FnOnce() -> Option<Vec<VersionedRecord>>,
+    ) {
+        if !self.formatted.contains_key(&node) {
+            let records = files();
+            self.has_history |= records.is_none();
+            self.formatted(node, &records.unwrap_or_default());
+        }
+    }
+
+    pub(super) fn exited(&mut self, node: NodeId) {
+        if let Err(at) = self.outcome.exited.binary_search(&node) {
+            self.outcome.exited.insert(at, node);
+        }
+    }
+
+    pub(super) fn activated(
+        &mut self,
+        (epoch, end_offset): (i32, i64),
+        source: SourceKind,
+        records: &[VersionedRecord],
+    ) {
+        let is_first =
+            self.outcome.source.is_none() && self.uncommitted.is_empty() && !self.has_history;
+        if source == SourceKind::None && !is_first {
+            return;
+        }
+        let formatted = self
+            .formatted
+            .values()
+            .flat_map(|one| one.iter().cloned())
+            .collect();
+        let differences = differences(&formatted, &items(records));
+        if source == SourceKind::None {
+            // The controller takes the records for committed, and no log will ever have them.
+            self.outcome.differences = differences;
+        } else {
+            self.uncommitted.push(Written {
+                epoch,
+                last_offset: end_offset - 1,
+                source,
+                differences,
+            });
+        }
+    }
+
+    /// A node's high watermark has moved. `epoch_at` looks into its log.
+    pub(super) fn committed(&mut self, high_watermark: i64, epoch_at: impl Fn(i64) -> Option<i32>) {
+        let is_committed = |one: &Written| {
+            one.last_offset < high_watermark && epoch_at(one.last_offset) == Some(one.epoch)
+        };
+        if let Some(at) = self.uncommitted.iter().rposition(is_committed) {
+            let written = self.uncommitted.swap_remove(at);
+            (self.outcome.source, self.outcome.differences) =
+                (Some(written.source), written.differences);
+            self.uncommitted.clear();
+        }
+    }
+
+    pub(super) fn outcome(&self) -> &BootstrapOutcome {
+        &self.outcome
+    }
+}
+
+impl fmt::Display for BootstrapItem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            BootstrapItem::Feature(name, level) if name == METADATA_VERSION => {
+                write!(
+                    f,
+                    "{name} {}",
+                    crate::describe::version_name(MetadataVersion(*level))
+                )
+            }
+            BootstrapItem::Feature(name, level) => write!(f, "{name} {level}"),
+            BootstrapItem::ScramUser(name) => write!(f, "SCRAM user {name}"),
+        }
+    }
+}
+
+impl BootstrapOutcome {
+    /// The differences in words: one part each for the lost, the replaced and the added records, if there are any.
+    pub fn compared(&self) -> Vec<String> {
+        let mut parts = [
+            ("lost", Vec::new()),
+            ("replaced", Vec::new()),
+            ("not formatted, but committed", Vec::new()),
+        ];
+        for difference in &self.differences {
+            match difference {
+                Difference::Lost(item) => parts[0].1.push(item.to_string()),
+                Difference::Replaced(old, new) => parts[1].1.push(format!("{old} by {new}")),
+                Difference::Added(item) => parts[2].1.push(item.to_string()),
+            }
+        }
+        let parts = parts.into_iter().filter(|(_, items)| !items.is_empty());
+        parts
+            .map(|(word, items)| format!("{word}: {}", items.join(", ")))
+            .collect()
+    }
+}
+
+impl fmt::Display for BootstrapOutcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.source {
+            Some(source) if self.differences.is_empty() => {
+                write!(f, "source {}, as formatted", source.name())?
+            }
+            Some(source) => write!(f, "source {}", source.name())?,
+            None => f.write_str("no bootstrap records are committed")?,
+        }
+        self.compared()
+            .iter()
+            .try_for_each(|part| write!(f, "; {part}"))?;
+        match self.exited.as_slice() {
+            [] => f.write_str("; no node exits"),
+            [one] => write!(f, "; node {one} exits"),
+            several => write!(f, "; {} exit", nodes(several)),
+        }
+    }
+}
