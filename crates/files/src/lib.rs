@@ -19,6 +19,7 @@ pub mod parsed;
 pub mod problems;
 pub mod recorded;
 mod replace;
+pub mod rule_files;
 pub mod scenarios;
 mod segment_end;
 mod server_log;

@@ -49,6 +49,7 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
             continue;
         }
         let text = text(&path).map_err(|error| cannot_read(&path).found(error))?;
+        let text = crate::rule_files::inlined(text, &path)?;
         sources.push(ScenarioText {
             name: path.display().to_string(),
             path,

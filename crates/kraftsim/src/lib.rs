@@ -36,13 +36,16 @@ pub use scenario::{play, verify};
 pub use upgrade::Path;
 
 pub use records::NodeId;
-pub use releases::{Release, Rules};
+pub use releases::{Release, RuleChange, RuleError, Rules};
 pub use simulator::invariants::{
     Breach, Invariant, Invariants, Observation, Observed, OwnInvariant, Symptom, Violation,
     logs::Logs,
 };
-pub use simulator::observer::{EventData, ResponseCode};
+pub use simulator::observer::{
+    BootstrapItem, BootstrapOutcome, Difference, EventData, ResponseCode,
+};
 pub use simulator::run::action::QuorumKind;
+pub use simulator::scenario::rule_set;
 pub use simulator::scenario::run::ScenarioOutcome;
 pub use simulator::scenario::{Problem, Scenario};
 #[doc(hidden)]

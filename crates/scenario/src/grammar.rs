@@ -454,6 +454,19 @@ pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
         }
         Err(unknown) => unknown,
     };
+    if let Some(error) = unknown.of_rules() {
+        return refuse(input, Problem::new(span.clone(), error.to_string()));
+    }
+    if crate::rule_file::is_rule_file(word) {
+        let problem = Problem::new(
+            span.clone(),
+            "only a scenario file can name a rule-set file",
+        );
+        return refuse(
+            input,
+            problem.suggesting("write its rules here, as in 4.4.0+both_files=LegacyFile"),
+        );
+    }
     let names: Vec<String> = Release::ALL.iter().map(ToString::to_string).collect();
     let problem = Problem::new(span.clone(), format!("there is no release `{word}`"));
     let near = nearest(word, names.iter().map(String::as_str));

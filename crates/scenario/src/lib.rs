@@ -34,6 +34,7 @@ mod nearest;
 mod nodes;
 pub mod parse;
 mod problem;
+pub mod rule_file;
 pub mod secrets;
 mod span;
 mod token;

@@ -87,9 +87,9 @@ pub mod observer {
     #[doc(hidden)]
     pub use engine::observer::JournalEvent as Happening;
     pub use engine::observer::{
-        ActivationDecision, ActivationRow, Callback, CommandKind, EventData, JournalEntry,
-        JournalEvent, LogBatches, Observer, ResponseCode, Weight, batches, checkpoint_content,
-        legacy_records, log_reader, source,
+        ActivationDecision, ActivationRow, BootstrapItem, BootstrapOutcome, Callback, CommandKind,
+        Difference, EventData, JournalEntry, JournalEvent, LogBatches, Observer, ResponseCode,
+        Weight, batches, checkpoint_content, legacy_records, log_reader, source,
     };
     #[doc(hidden)]
     pub use node::{Callback as Heard, Listener as Hearer};
@@ -144,6 +144,7 @@ pub mod rehearse {
 
 /// The scenario language, and its execution.
 pub mod scenario {
+    pub use ::scenario::rule_file::rule_set;
     pub use ::scenario::{
         Action, Command, Condition, Demand, Place, Problem, Scenario, ScenarioLine, Span, Spanned,
         Statement, VERSION, action, check, command, condition, document, duration, feature_level,

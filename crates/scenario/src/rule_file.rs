@@ -1,0 +1,175 @@
+//! Rule-set files: a base release and the rules that differ, in TOML.
+
+use releases::{Release, RuleChange};
+use toml::de::{DeTable, DeValue};
+
+use crate::token::{TokenKind, tokenize};
+use crate::{Problem, Span, Spanned};
+
+const VERSION: &str = "1";
+const KEYS: &str = "a rule set has `version = 1`, `base = \"4.4.0\"`, and `[rules]` with lines such as `both_files = \"LegacyFile\"`";
+
+/// Whether a word names a rule-set file, and not a release.
+pub fn is_rule_file(word: &str) -> bool {
+    word.rsplit_once('.')
+        .is_some_and(|(_, suffix)| suffix.eq_ignore_ascii_case("toml"))
+}
+
+/// Reads the text of a rule-set file.
+///
+/// # Errors
+///
+/// If a key, a rule or a behaviour is unknown, or if the model cannot run the combination.
+pub fn rule_set(text: &str) -> Result<Release, Problem> {
+    let table = DeTable::parse(text).map_err(|error| {
+        Problem::new(error.span().unwrap_or(0..0), error.message()).suggesting(KEYS)
+    })?;
+    let table = table.get_ref();
+    let needed = |key: &str| {
+        table
+            .get(key)
+            .ok_or_else(|| Problem::new(0..0, format!("`{key}` is missing")).suggesting(KEYS))
+    };
+    let version = needed("version")?;
+    if !matches!(version.get_ref(), DeValue::Integer(number) if number.as_str() == VERSION) {
+        let problem = Problem::new(
+            version.span(),
+            format!("this kraftsim reads rule sets of version {VERSION}"),
+        );
+        return Err(
+            problem.suggesting("write `version = 1`, or use a newer kraftsim for a newer file")
+        );
+    }
+    if let Some(key) = table
+        .keys()
+        .find(|key| !["version", "base", "rules"].contains(&&**key.get_ref()))
+    {
+        return Err(
+            Problem::new(key.span(), format!("there is no key `{}`", key.get_ref()))
+                .suggesting(KEYS),
+        );
+    }
+    let (base, rules) = (needed("base")?, needed("rules")?);
+    let name = base.get_ref().as_str().ok_or_else(|| {
+        Problem::new(base.span(), "expected a release in quotes").suggesting(KEYS)
+    })?;
+    let release: Release = name
+        .trim()
+        .parse()
+        .map_err(|error| Problem::new(base.span(), format!("{error}")))?;
+    let mut changes = Vec::new();
+    read_changes("", rules, &mut changes)?;
+    if changes.is_empty() {
+        return Err(Problem::new(rules.span(), "this rule set changes no rule").suggesting(KEYS));
+    }
+    release
+        .with_rules(&changes)
+        .map_err(|error| Problem::new(rules.span(), error.to_string()))
+}
+
+/// TOML reads `bootstrap.both_files` as a key of the table `bootstrap`.
+fn read_changes(
+    name: &str,
+    value: &toml::Spanned<DeValue<'_>>,
+    changes: &mut Vec<RuleChange>,
+) -> Result<(), Problem> {
+    let wrong = |what: String| Problem::new(value.span(), what);
+    match value.get_ref() {
+        DeValue::Table(table) => table.iter().try_for_each(|(key, value)| {
+            let dot = if name.is_empty() { "" } else { "." };
+            read_changes(&format!("{name}{dot}{}", key.get_ref()), value, changes)
+        }),
+        DeValue::String(behaviour) if !name.is_empty() => {
+            changes.push(
+                RuleChange::named(name, behaviour).map_err(|error| wrong(error.to_string()))?,
+            );
+            Ok(())
+        }
+        _ => Err(wrong("expected a behaviour in quotes".to_owned()).suggesting(KEYS)),
+    }
+}
+
+/// The words of a scenario that stand where a release does, after `on`, `to`, `with` or `release`.
+pub fn release_words(text: &str) -> Vec<Spanned<String>> {
+    let (mut words, mut start) = (Vec::new(), 0);
+    for line in text.split_inclusive('\n') {
+        let tokens = tokenize(line.trim_end_matches(['\n', '\r']), start)
+            .map_or(Vec::new(), |line| line.tokens);
+        start += line.len();
+        let is_word = |kind: &TokenKind, among: &[&str]| matches!(kind, TokenKind::Word(word) if among.contains(&word.as_str()));
+        let is_text =
+            |kind: &TokenKind| *kind == TokenKind::Bar || is_word(kind, &["title", "shows", "set"]);
+        if tokens.first().is_none_or(|first| is_text(&first.kind)) {
+            continue;
+        }
+        for pair in tokens
+            .windows(2)
+            .filter(|pair| is_word(&pair[0].kind, &["on", "to", "with", "release"]))
+        {
+            if let TokenKind::Word(word) | TokenKind::Text(word) = &pair[1].kind {
+                let span: Span = pair[1].span.clone();
+                words.push(Spanned {
+                    value: word.clone(),
+                    span,
+                });
+            }
+        }
+    }
+    words
+}
+
+/// The changed rules that a scenario names, in its releases and after `with`.
+pub fn rule_changes(text: &str) -> Vec<RuleChange> {
+    let each =
+        release_words(text)
+            .into_iter()
+            .flat_map(|word| match word.value.parse::<Release>() {
+                Ok(release) => release.changes().to_vec(),
+                Err(_) if word.value.contains('=') => word.value.parse().into_iter().collect(),
+                Err(_) => Vec::new(),
+            });
+    each.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HEAD: &str = "version = 1\nbase = \"4.4.0\"\n";
+
+    #[test]
+    fn all_spellings_give_the_same_release() {
+        let expected = "4.4.0+both_files=LegacyFile".parse().ok();
+        for rules in [
+            "[rules]\nboth_files = \"LegacyFile\"",
+            "[rules]\nbootstrap.both-files = 'legacy-file' # why",
+            "[rules]\n\"bootstrap.both_files\" = \"LegacyFile\"\r\n",
+            "[rules.bootstrap]\nboth_files = \"LegacyFile\"",
+        ] {
+            assert_eq!(
+                rule_set(&format!("{HEAD}{rules}")).ok(),
+                expected,
+                "{rules}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_mistake_is_located() {
+        for (text, line) in [
+            (format!("{HEAD}both_files = \"LegacyFile\""), 3),
+            (format!("{HEAD}[rules]"), 3),
+            (format!("{HEAD}[rules]\nboth_files = LegacyFile"), 4),
+            (format!("{HEAD}[rules]\nboth_files = true"), 4),
+            (format!("{HEAD}[rules]\n\nboth_files = \"Newer\""), 5),
+            (HEAD.replace('1', "2"), 1),
+            (HEAD.replace("4.4.0", "4.9") + "[rules]", 2),
+        ] {
+            assert_eq!(
+                rule_set(&text).unwrap_err().place(&text).line,
+                line,
+                "{text}"
+            );
+        }
+    }
+}
