@@ -51,8 +51,10 @@ pub enum SeedKind {
         recipe: Recipe,
     },
     UpgradePath,
-    /// The seeds take turns among the profiles with faults.
+    /// The seeds take turns among the profiles with faults, except `directories`. Stored seeds depend on this mix.
     All,
+    /// The same with `directories`.
+    Full,
 }
 
 impl SeedKind {
@@ -63,6 +65,7 @@ impl SeedKind {
             SeedKind::Recipe { name, .. } => name,
             SeedKind::UpgradePath => "upgrade",
             SeedKind::All => "all",
+            SeedKind::Full => "full",
         }
     }
 
@@ -79,9 +82,12 @@ impl SeedKind {
 
     /// The names of all profiles that come with the program.
     pub fn names() -> impl Iterator<Item = &'static str> {
-        let simulators = Profile::ALL.into_iter().map(Profile::name);
+        let simulators = Profile::all().map(Profile::name);
         let files = FILES.iter().map(|(name, _)| *name);
-        simulators.chain(["upgrade"]).chain(files).chain(["all"])
+        simulators
+            .chain(["upgrade"])
+            .chain(files)
+            .chain(["all", "full"])
     }
 
     /// The profile with this name, or the one in this `.toml` file.
@@ -91,6 +97,9 @@ impl SeedKind {
         }
         if name == "all" {
             return Ok(SeedKind::All);
+        }
+        if name == "full" {
+            return Ok(SeedKind::Full);
         }
         if let Ok(profile) = name.parse() {
             return Ok(SeedKind::Faults(profile));
@@ -137,6 +146,13 @@ impl SeedKind {
             )
         };
         MIX.map(named).into()
+    }
+
+    /// The profiles of [`SeedKind::Full`].
+    pub fn full_mix() -> Vec<(SeedKind, usize)> {
+        let mut mix = Self::mix();
+        mix.push((SeedKind::Faults(Profile::Directories), 24));
+        mix
     }
 }
 

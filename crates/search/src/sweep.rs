@@ -78,6 +78,7 @@ pub struct SweepRun {
 pub struct Sweep<'a> {
     scenario: &'a Scenario,
     given: &'a Given,
+    options: Options,
     /// The faults are planned before this line, which starts the first process.
     line: usize,
     pub points: Vec<SweepPoint>,
@@ -92,6 +93,19 @@ impl<'a> Sweep<'a> {
     ///
     /// If the scenario cannot run, or starts no process at its top level.
     pub fn of(scenario: &'a Scenario, given: &'a Given) -> Result<Self, Problem> {
+        Self::with_options(scenario, given, &Options::default())
+    }
+
+    /// The same for runs with these options.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::of`].
+    pub fn with_options(
+        scenario: &'a Scenario,
+        given: &'a Given,
+        options: &Options,
+    ) -> Result<Self, Problem> {
         let starts = |line: &ScenarioLine| {
             let ScenarioLine::Statement(statement) = line else {
                 return false;
@@ -110,14 +124,15 @@ impl<'a> Sweep<'a> {
             disk: true,
             progress: false,
         };
-        let options = Options {
+        let traced = Options {
             detail,
-            ..Options::default()
+            ..options.clone()
         };
-        let outcome = run(scenario, &options, &mut files_of(given))?;
+        let outcome = run(scenario, &traced, &mut files_of(given))?;
         Ok(Sweep {
             scenario,
             given,
+            options: options.clone(),
             line,
             points: points(&outcome.journal),
             without: ending(&outcome),
@@ -127,6 +142,19 @@ impl<'a> Sweep<'a> {
     /// The files that the scenario loads.
     pub fn given(&self) -> &Given {
         self.given
+    }
+
+    /// The options of every run.
+    pub fn options(&self) -> &Options {
+        &self.options
+    }
+
+    /// Where in the text of the scenario the commands of a fault belong.
+    pub fn position(&self) -> usize {
+        match &self.scenario.lines[self.line] {
+            ScenarioLine::Statement(statement) => statement.command.span.start,
+            _ => 0,
+        }
     }
 
     /// The scenario with a fault at this point.
@@ -140,18 +168,29 @@ impl<'a> Sweep<'a> {
 
     /// Runs the scenario with a fault at this point.
     pub fn run(&self, point: &SweepPoint) -> SweepRun {
+        self.run_under(point, &self.options).0
+    }
+
+    /// The same with other options, and with the whole outcome unless a command is impossible.
+    pub fn run_under(
+        &self,
+        point: &SweepPoint,
+        options: &Options,
+    ) -> (SweepRun, Option<ScenarioOutcome>) {
         let scenario = self.with(point).with_demands_on_requests();
-        match run(&scenario, &Options::default(), &mut files_of(self.given)) {
-            Ok(outcome) if ends_before_restart(point, &outcome) => SweepRun {
+        let outcome = run(&scenario, options, &mut files_of(self.given));
+        let ended = match &outcome {
+            Ok(outcome) if ends_before_restart(point, outcome) => SweepRun {
                 ending: SweepEnding::BeforeRestart,
                 text: "the scenario ended before the restart".to_owned(),
             },
-            Ok(outcome) => ending(&outcome),
+            Ok(outcome) => ending(outcome),
             Err(problem) => SweepRun {
                 ending: SweepEnding::Stuck(without_numbers(&problem.message)),
                 text: format!("cannot go on: {}", problem.message),
             },
-        }
+        };
+        (ended, outcome.ok())
     }
 }
 

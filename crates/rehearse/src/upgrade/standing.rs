@@ -86,7 +86,7 @@ impl Standing {
         let rules = release.rules();
         let (tool, formatted) = self.formatted;
         let for_itself = tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile;
-        if for_itself && release < tool {
+        if for_itself && release.base() < tool.base() {
             return Err(Beyond::OlderThanTool);
         }
         if formatted > rules.features.latest_production

@@ -143,7 +143,7 @@ fn can_read(release: Release, leader: &Node, run: &Run) -> bool {
         None => run
             .world()
             .machines()
-            .any(|machine| machine.rules().release <= release),
+            .any(|machine| machine.rules().release.base() <= release.base()),
     };
     knows_version
         && features

@@ -2,7 +2,8 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use engine::playback::{Options, finished_with_warnings};
-use scenario::{Problem, Scenario};
+use scenario::verbs::judging::Judging;
+use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
 
 use super::bounds::{Bounds, Budget};
 use super::deviation::look_ahead;
@@ -38,6 +39,8 @@ pub struct Exhaustion {
     pub keeps_ends: bool,
     /// The commands of the scenario that have no effect on the path without deviations.
     pub warnings: Vec<Problem>,
+    /// The `expect` lines at the end of the scenario. They are checked at the end of every path.
+    pub expectations: Vec<Spanned<Condition>>,
     bounds: Bounds,
     /// Every [`KEPT`]th state of the path without deviations.
     trunk: Vec<State>,
@@ -48,6 +51,42 @@ pub struct Exhaustion {
 impl Exhaustion {
     /// Runs the scenario, and starts the nodes that it has not started.
     pub fn of(
+        scenario: &Scenario,
+        options: &Options,
+        given: &Given,
+        bounds: Bounds,
+    ) -> Result<Self, NoStart> {
+        let (before, expectations) = without_last_expectations(scenario);
+        let mut search = Self::after(&before, options, given, bounds)?;
+        search.expectations = expectations;
+        if !scenario.demands_effects() && !search.expectations.is_empty() {
+            search.drop_preconditions();
+        }
+        Ok(search)
+    }
+
+    /// In version 1, an expectation that is true before the search and false after the path without faults describes the start.
+    fn drop_preconditions(&mut self) {
+        let plain = self.search(0, self.tasks - 1, &|| false).outcomes;
+        let unmet = plain.keys().flat_map(|end| end.unmet.iter().copied());
+        let start = &self.trunk[0].cluster.run;
+        let true_at_start = self
+            .expectations
+            .iter()
+            .take_while(|one| start.holds(&one.value))
+            .count();
+        let Some(last) = unmet.filter(|at| *at < true_at_start).max() else {
+            return;
+        };
+        let why = "this is checked only before the search; in version 2, it is checked at the end of every path";
+        self.warnings.extend(
+            self.expectations
+                .drain(..=last)
+                .map(|one| Problem::new(one.span, why)),
+        );
+    }
+
+    fn after(
         scenario: &Scenario,
         options: &Options,
         given: &Given,
@@ -95,12 +134,13 @@ impl Exhaustion {
             reductions: Reductions::On,
             keeps_ends: false,
             warnings,
+            expectations: Vec::new(),
             bounds,
             trunk: Vec::new(),
             tasks: 0,
             window_end,
         };
-        let walk = search.walk(&|| false);
+        let walk = search.walk(&[], &|| false);
         if bounds.window == Time::ZERO && walk.has_settled(&state) {
             return Err(NoStart::Settled);
         }
@@ -120,7 +160,11 @@ impl Exhaustion {
         Err(NoStart::TooLong)
     }
 
-    fn walk<'a>(&self, must_stop: &'a dyn Fn() -> bool) -> Walk<'a> {
+    fn walk<'a>(
+        &self,
+        expectations: &'a [Spanned<Condition>],
+        must_stop: &'a dyn Fn() -> bool,
+    ) -> Walk<'a> {
         let Exhaustion {
             reductions,
             keeps_ends,
@@ -132,6 +176,7 @@ impl Exhaustion {
             keeps_ends,
             window_end,
             settled: super::walk::settled(),
+            expectations,
             must_stop,
             visited: BTreeSet::new(),
             searched: Searched::default(),
@@ -145,7 +190,7 @@ impl Exhaustion {
     /// Searches the paths with exactly `depth` deviations whose first one is in the state of this task. Depths in rising order
     /// find a counterexample with the fewest.
     pub fn search(&self, depth: u32, task: usize, must_stop: &dyn Fn() -> bool) -> Searched {
-        let mut walk = self.walk(must_stop);
+        let mut walk = self.walk(&self.expectations, must_stop);
         if depth == 0 && task + 1 < self.tasks {
             return Searched {
                 states: 1,
@@ -170,4 +215,26 @@ impl Exhaustion {
 fn step(state: &mut State) {
     let acting = look_ahead(&state.cluster, &[], state.budget).acting;
     Walk::step(state, acting);
+}
+
+/// Splits the `expect` lines off the end of a scenario.
+fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Condition>>) {
+    let (mut lines, mut expectations) = (scenario.lines.clone(), Vec::new());
+    while let Some(line) = lines.last() {
+        if let ScenarioLine::Statement(statement) = line {
+            let Command::Judging(Judging::Expect(condition, None)) = &statement.command.value
+            else {
+                break;
+            };
+            expectations.insert(
+                0,
+                Spanned {
+                    value: condition.clone(),
+                    span: statement.command.span.clone(),
+                },
+            );
+        }
+        lines.pop();
+    }
+    (Scenario { lines }, expectations)
 }

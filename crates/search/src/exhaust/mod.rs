@@ -15,4 +15,4 @@ mod walk;
 
 pub use bounds::Bounds;
 pub use exhaustion::{Exhaustion, NoStart};
-pub use walk::{Counterexample, Reductions, Searched};
+pub use walk::{Counterexample, PathEnd, Reductions, Searched};

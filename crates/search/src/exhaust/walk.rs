@@ -1,14 +1,15 @@
 //! The depth-first search of one task.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Fingerprint, Time};
+use engine::observer::BootstrapOutcome;
 use invariants::Violation;
 use records::NodeId;
 use scenario::action::{ClientAction, Nodes};
 use scenario::condition::{Count, Fact};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition};
+use scenario::{Command, Condition, Spanned};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
@@ -40,6 +41,17 @@ pub struct Counterexample {
     pub hash: u64,
 }
 
+/// What paths that end alike have in common.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct PathEnd {
+    pub outcome: BootstrapOutcome,
+    /// The [expectations](super::Exhaustion::expectations) that are not true at the end, by index.
+    pub unmet: Vec<usize>,
+    /// The first invariant that the path violates.
+    pub violated: Option<&'static str>,
+}
+
 /// The result of a part of a search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
@@ -56,6 +68,10 @@ pub struct Searched {
     pub is_incomplete: bool,
     /// The fingerprints of the states in which paths ended, if they were asked for.
     pub ends: BTreeSet<u128>,
+    /// For each end: the number of its paths, and the commands of the first.
+    pub outcomes: BTreeMap<PathEnd, (u64, Vec<Command>)>,
+    /// The sum of the hashes of all paths.
+    pub hash: u64,
 }
 
 impl Searched {
@@ -66,6 +82,10 @@ impl Searched {
         self.pruned += other.pruned;
         self.is_incomplete |= other.is_incomplete;
         self.ends.extend(other.ends);
+        self.hash = self.hash.wrapping_add(other.hash);
+        for (end, (count, commands)) in other.outcomes {
+            self.outcomes.entry(end).or_insert((0, commands)).0 += count;
+        }
         let both = self
             .counterexample
             .take()
@@ -94,6 +114,7 @@ pub(super) struct Walk<'a> {
     pub(super) keeps_ends: bool,
     pub(super) window_end: Time,
     pub(super) settled: Condition,
+    pub(super) expectations: &'a [Spanned<Condition>],
     pub(super) must_stop: &'a dyn Fn() -> bool,
     pub(super) visited: BTreeSet<u128>,
     pub(super) searched: Searched,
@@ -222,6 +243,24 @@ impl Walk<'_> {
         deadline
     }
 
+    fn count(&mut self, cluster: &Cluster) {
+        let violated = cluster.violations().first().map(|one| one.id);
+        let is_unmet =
+            |at: &usize| violated.is_none() && !cluster.run.holds(&self.expectations[*at].value);
+        let end = PathEnd {
+            outcome: cluster.run.observer().bootstrap_outcome().clone(),
+            unmet: (0..self.expectations.len()).filter(is_unmet).collect(),
+            violated,
+        };
+        let first = || (0, cluster.clone().into_script().0);
+        self.searched.outcomes.entry(end).or_insert_with(first).0 += 1;
+        self.searched.hash = self
+            .searched
+            .hash
+            .wrapping_add(cluster.run.hash_with_files());
+        self.searched.paths += 1;
+    }
+
     /// Judges the end of a path.
     pub(super) fn finish(&mut self, state: State) {
         let mut deadline = self.deadline(&state);
@@ -266,7 +305,9 @@ impl Walk<'_> {
         } else if let Some(grown) = written.filter(|grown| !cluster.run.holds(grown)) {
             cluster.expect(grown, "LIVE-1");
         }
-        self.searched.paths += u64::from(budget.total == 0);
+        if budget.total == 0 {
+            self.count(&cluster);
+        }
         if self.keeps_ends {
             self.searched.ends.insert(fingerprint(&cluster).value());
         }

@@ -10,7 +10,7 @@ use super::reached::{self, Reached};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
-use super::{admin, brokers, membership, metadata, setup, storage, voters};
+use super::{admin, brokers, directories, membership, metadata, setup, storage, voters};
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
 };
@@ -132,7 +132,9 @@ impl Exploration {
     /// Runs one seed. The same seed always gives the same outcome.
     pub fn seed(&self, seed: u64) -> SeedOutcome {
         match &self.kind {
-            SeedKind::Profile(Profile::Bootstrap) => self.bootstrap(seed),
+            SeedKind::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
+                self.first_start(seed, *profile)
+            }
             SeedKind::Profile(Profile::Quorum) => self.quorum(seed),
             SeedKind::Profile(Profile::Membership) => self.membership(seed),
             SeedKind::Profile(profile @ (Profile::Brokers | Profile::Combined)) => brokers::seed(
@@ -202,14 +204,20 @@ impl Exploration {
     }
 
     /// Starts spread over time, faults from the first moment on, then none.
-    fn bootstrap(&self, seed: u64) -> SeedOutcome {
-        let shape = self.shape(seed, FIRST_STARTS);
+    fn first_start(&self, seed: u64, profile: Profile) -> SeedOutcome {
+        let mut shape = self.shape(seed, FIRST_STARTS);
+        if profile == Profile::Directories && Rng::from_seed(seed).fork("checkpoints").chance(1, 3)
+        {
+            shape = shape.with_small_checkpoints();
+        }
         let shape = shape.with_drawn_pieces(&self.rules);
         let mut cluster = shape.cluster(Supervision::OfAll);
+        let states = (profile == Profile::Directories)
+            .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
         let mut starts = cluster.run.world().stream("pauses between starts");
         cluster.start_all(|| Time::from_millis(starts.below(START_SPREAD_MS)));
         let faults = faults(&cluster, Strikes::AtStages);
-        let drawn = format!("{shape}; {faults}");
+        let drawn = format!("{shape}{}; {faults}", states.unwrap_or_default());
         let mut draw = cluster.run.world().stream("length of the faults");
         let length = Time::from_millis(draw.range(2_000, 20_000));
         suffer(&mut cluster, faults, length);

@@ -110,7 +110,7 @@ fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
 /// A rollback can race with the upgrade of a feature.
 fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
     let release = cluster.machine(id).rules().release;
-    let is_older = |machine: &world::Machine| release < machine.rules().release;
+    let is_older = |machine: &world::Machine| release.base() < machine.rules().release.base();
     let committed = cluster.run.observer().invariants().logs().committed();
     let mut records = committed
         .iter()
@@ -189,7 +189,14 @@ fn calm_leader(cluster: &mut Cluster) -> Option<NodeId> {
 pub(super) fn commit_is_prompt(cluster: &mut Cluster) -> Option<Time> {
     // Older releases have no high watermark in their fetches, even if a run changes their rules.
     let is_old = |machine: &world::Machine| {
-        machine.rules().release.rules().raft.high_watermark_news == HighWatermarkNews::WithNextData
+        machine
+            .rules()
+            .release
+            .base()
+            .rules()
+            .raft
+            .high_watermark_news
+            == HighWatermarkNews::WithNextData
     };
     if cluster.run.world().machines().any(is_old) {
         return Some(Time::ZERO);

@@ -24,6 +24,7 @@
 
 mod admin;
 mod brokers;
+mod directories;
 mod disk_damage;
 mod exploration;
 mod liveness;
@@ -51,7 +52,7 @@ pub use exploration::{Exploration, ImpossibleSelection};
 pub use liveness::LIVENESS_BOUND;
 pub use outcome::SeedOutcome;
 pub use profile::{Profile, UnknownProfile};
-pub use reached::Reached;
+pub use reached::{NOT_AS_FORMATTED, Reached};
 pub use recipe::{Recipe, RecipeError};
 pub use selection::Selection;
 pub use situation::{Situation, UnknownSituation};

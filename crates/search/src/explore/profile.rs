@@ -24,9 +24,12 @@ pub enum Profile {
     Metadata,
     /// Changes of the voters, each with a fault at the same moment.
     Voters,
+    /// Like `Bootstrap`, with directories in all states of KIP-1170, also different ones, and with different options of the tool.
+    Directories,
 }
 
 impl Profile {
+    /// The first ten of [`Profile::all`]. The length is a part of the type, so it cannot grow.
     pub const ALL: [Profile; 10] = [
         Profile::Bootstrap,
         Profile::Quorum,
@@ -39,6 +42,11 @@ impl Profile {
         Profile::Metadata,
         Profile::Voters,
     ];
+
+    /// Every profile.
+    pub fn all() -> impl Iterator<Item = Profile> {
+        Self::ALL.into_iter().chain([Profile::Directories])
+    }
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
@@ -53,6 +61,7 @@ impl Profile {
             Profile::Storage => "storage",
             Profile::Metadata => "metadata",
             Profile::Voters => "voters",
+            Profile::Directories => "directories",
         }
     }
 }
@@ -66,7 +75,7 @@ impl fmt::Display for Profile {
 /// No such profile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata and voters"
+    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata, voters and directories"
 )]
 pub struct UnknownProfile(String);
 
@@ -74,7 +83,7 @@ impl FromStr for Profile {
     type Err = UnknownProfile;
 
     fn from_str(text: &str) -> Result<Self, UnknownProfile> {
-        let found = Profile::ALL.into_iter().find(|one| one.name() == text);
+        let found = Profile::all().find(|one| one.name() == text);
         found.ok_or_else(|| UnknownProfile(text.to_owned()))
     }
 }

@@ -31,6 +31,8 @@ impl From<RuleInForce> for Reached {
     }
 }
 
+/// The kind for a run under a rule set of the user whose committed bootstrap records are not the formatted ones.
+pub const NOT_AS_FORMATTED: &str = "bootstrap records not as formatted";
 const ROLE: &str = "role";
 const LOST: &str = "lost message";
 
@@ -126,6 +128,10 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
                 all.insert(reached("activation", without_numbers(how)));
                 continue;
             }
+            JournalEvent::LegacyFileDeleted => {
+                all.insert(reached("legacy file", "deleted by the node"));
+                continue;
+            }
             JournalEvent::Refused(why) => {
                 all.insert(reached("refused start", without_numbers(why)));
                 continue;
@@ -154,6 +160,17 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
         all.extend(
             faults.map(|(kind, at)| reached("disk fault", format!("{}: {kind}", at.name()))),
         );
+    }
+    let bootstrap = run.observer().bootstrap_outcome();
+    let is_custom = run
+        .world()
+        .machines()
+        .any(|one| !one.rules().release.changes().is_empty());
+    if is_custom && !bootstrap.differences.is_empty() {
+        let source = bootstrap
+            .source
+            .map_or("none", invariants::SourceKind::name);
+        all.insert(reached(NOT_AS_FORMATTED, format!("source {source}")));
     }
     let lost = run.world().network().lost_kinds().iter();
     all.extend(lost.map(|kind| reached(LOST, *kind)));

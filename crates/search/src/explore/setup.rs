@@ -30,7 +30,7 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &Quirks) -> SeedOutco
             on_every_address(shape, quirks, &mut rng),
             "listeners on every address, formatted by 3.8.1",
         ),
-        2 if has_a_past && oldest > Release::V3_9_2 => {
+        2 if has_a_past && oldest.base() > Release::V3_9_2 => {
             (upgraded(shape, quirks), "created at 3.3-IV0 by 3.9.2")
         }
         3 => (far_apart(shape, &mut rng), "short timeouts and slow links"),

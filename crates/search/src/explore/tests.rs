@@ -53,7 +53,7 @@ fn a_planted_bug_is_found_and_its_mended_seed_holds() {
 
 #[test]
 fn a_sample_of_each_profile_holds() {
-    for profile in Profile::ALL {
+    for profile in Profile::all() {
         for release in [Release::V3_9_2, Release::V4_4_0] {
             let known = releases::QUIRKS
                 .iter()
@@ -70,7 +70,7 @@ fn a_sample_of_each_profile_holds() {
 
 #[test]
 fn a_seed_is_a_run() {
-    for profile in Profile::ALL {
+    for profile in Profile::all() {
         let exploration = of(profile, &[Release::V4_3_1, Release::V4_4_0], planted());
         let one = exploration.seed(7);
         assert_eq!(one, exploration.seed(7));

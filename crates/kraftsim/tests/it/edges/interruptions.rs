@@ -43,7 +43,7 @@ fn is_stopped_everywhere(name: &str, hash: impl Fn() -> u64) {
 
 #[test]
 fn a_seed_of_every_profile_can_be_stopped() {
-    for profile in Profile::ALL {
+    for profile in Profile::all() {
         let exploration = Exploration::new(profile, &[Release::V4_4_0], Quirks::default()).unwrap();
         is_stopped_everywhere(profile.name(), || exploration.seed(1).hash);
     }

@@ -1,0 +1,158 @@
+//! Profile `directories`: the first start of nodes whose directories are in any state of KIP-1170, and differ from each other.
+
+use determinism::{Rng, Time};
+use records::NodeId;
+use releases::Release;
+use releases::storage::BootstrapFile;
+use scenario::action::{DiskAction, Format, FormatVoters, Formatted, QuorumKind};
+use scenario::{Command, parse_command};
+
+use crate::cluster::{Cluster, ClusterShape};
+
+const ZERO: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
+const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
+
+/// What one directory gets.
+#[derive(Clone)]
+struct Directory {
+    state: u64,
+    /// The options of the format that wrote the legacy file, and of the one that wrote the zero checkpoint.
+    formats: [Format; 2],
+}
+
+/// Formats every node again, and returns the states in words.
+pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) -> String {
+    let mut rng = Rng::from_seed(seed).fork("directories");
+    let (states_differ, options_differ) = (rng.chance(1, 2), rng.chance(1, 2));
+    let first = drawn(shape, &mut rng);
+    let each = shape.releases().map(|(id, _)| {
+        let own = drawn(shape, &mut rng);
+        let directory = Directory {
+            state: if states_differ {
+                own.state
+            } else {
+                first.state
+            },
+            formats: if options_differ {
+                own.formats
+            } else {
+                first.formats.clone()
+            },
+        };
+        bring_into(cluster, id, &directory);
+        directory.state.to_string()
+    });
+    let states = each.collect::<Vec<_>>().join(" ");
+    cluster.run_for(Time::ZERO);
+    let options = if options_differ {
+        "different"
+    } else {
+        "the same"
+    };
+    format!("directories in states {states}, formatted with {options} options")
+}
+
+fn drawn(shape: &ClusterShape, rng: &mut Rng) -> Directory {
+    let is_dynamic = shape.quorum() == QuorumKind::Dynamic;
+    let newest = shape.releases().map(|(_, release)| release).max();
+    let new_tool = newest
+        .filter(|one| {
+            one.base() >= Release::V4_4_0
+                && one.rules().storage.bootstrap_file != BootstrapFile::LegacyFile
+        })
+        .unwrap_or(Release::V4_4_0);
+    let is_supported = |name: &&str| {
+        shape.releases().all(|(_, release)| {
+            release
+                .rules()
+                .features
+                .metadata_version_named(name)
+                .is_some()
+        })
+    };
+    // A dynamic quorum needs 3.9-IV0.
+    let versions: Vec<&str> = VERSIONS
+        .into_iter()
+        .skip(is_dynamic.into())
+        .filter(is_supported)
+        .collect();
+    let formats = [Release::V4_3_1, new_tool].map(|tool| Format {
+        metadata_version: rng.pick(&versions).map(|name| (*name).to_owned()),
+        scram: ["alice", "bob"]
+            .into_iter()
+            .filter(|_| rng.chance(1, 3))
+            .map(str::to_owned)
+            .collect(),
+        formatted: Some(Formatted::Again),
+        ..Format::plain(
+            [],
+            Some(tool),
+            is_dynamic.then_some(FormatVoters::InitialControllers),
+        )
+    });
+    // Without a zero checkpoint, no node of a dynamic quorum knows the voters.
+    let state = rng.range(if is_dynamic { 2 } else { 0 }, 4);
+    Directory { state, formats }
+}
+
+fn bring_into(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &Directory) {
+    let format = |cluster: &mut Cluster, at: usize| {
+        let nodes = scenario::action::Nodes::one(id);
+        cluster.act(DiskAction::Format(Format {
+            nodes,
+            ..formats[at].clone()
+        }));
+    };
+    let edit = |cluster: &mut Cluster, text: String| match parse_command(&text) {
+        Ok(Command::Action(action)) => cluster.act(action),
+        _ => unreachable!("`{text}` is an action"),
+    };
+    let legacy = format!("{id}:bootstrap.checkpoint");
+    let has_legacy = matches!(state, 1 | 2 | 4);
+    if has_legacy {
+        format(cluster, 0);
+        edit(cluster, format!("copy {legacy} as legacy-{id}"));
+    }
+    format(cluster, 1);
+    match state {
+        0 | 1 => edit(cluster, format!("remove {id}:{ZERO}")),
+        2 => edit(cluster, format!("truncate {id}:{ZERO} to control batches")),
+        _ => {}
+    }
+    if has_legacy {
+        edit(cluster, format!("put legacy-{id} at {legacy}"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use engine::observer::{checkpoint_content, legacy_records};
+    use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
+
+    use super::*;
+    use crate::cluster::Supervision;
+
+    #[test]
+    fn the_disks_are_in_all_five_states_and_in_different_ones() {
+        let (mut states, mut mixed) = (BTreeSet::new(), 0);
+        for seed in 0..20 {
+            let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
+            let mut cluster = shape.cluster(Supervision::OfAll);
+            prepare(&mut cluster, &shape, seed);
+            let state = |machine: &world::Machine| {
+                let has_zero = machine.disk().has_entry(&format!("/data/{ZERO}"));
+                let has_records = !checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID)
+                    .1
+                    .is_empty();
+                (!legacy_records(machine).is_empty(), has_zero, has_records)
+            };
+            let own: BTreeSet<_> = cluster.run.world().machines().map(state).collect();
+            mixed += usize::from(own.len() > 1);
+            states.extend(own);
+        }
+        assert_eq!(states.len(), 5);
+        assert!((3..17).contains(&mixed), "{mixed}");
+    }
+}
