@@ -5,8 +5,9 @@ use std::ffi::OsStr;
 use clap::Args;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use engine::playback::Options;
 use engine::run::Quirks;
-use releases::{QUIRKS, Release, Rules};
+use releases::{QUIRKS, Release, RuleChange, RuleError, Rules};
 
 use terminal::{CommandError, Diagnosis};
 
@@ -24,20 +25,22 @@ pub struct ReleaseArgs {
 impl ReleaseArgs {
     /// The rules of the release with the requested quirks.
     pub fn rules(&self) -> Result<Rules, CommandError> {
-        let rules = self.quirks.quirks()?.rules(self.kafka);
-        Ok(rules.map_err(|error| Diagnosis::new(error.to_string()))?)
+        Ok(self.quirks.rules_of(self.kafka)?)
     }
 }
 
-/// The options that add or remove known bugs.
+/// The options that add or remove known bugs, and change rules.
 #[derive(Clone, Debug, Default, Args)]
 pub struct QuirkArgs {
-    /// Inject a known bug into every release that does not have it (kraftsim explain lists them)
+    /// Inject a known bug into every release that does not have it (kraftsim explain lists them); or, with a rule-set file, use its rules wherever its base release runs
     #[arg(long = "with", value_name = "QUIRK", value_parser = QuirkParser, hide_possible_values = true)]
     pub planted: Vec<&'static str>,
     /// Fix a known bug in every release that has it
     #[arg(long = "without", value_name = "QUIRK", value_parser = QuirkParser, hide_possible_values = true)]
     pub mended: Vec<&'static str>,
+    /// Give a rule another behaviour, in the release of --kafka, or else in every release (kraftsim explain activation lists some)
+    #[arg(id = "rule", long = "rule", value_name = "RULE=BEHAVIOUR")]
+    pub rules: Vec<RuleChange>,
 }
 
 impl QuirkArgs {
@@ -49,14 +52,85 @@ impl QuirkArgs {
             return Err(Diagnosis::new(what).advice("keep one of them"));
         }
         let named = |quirks: &[&'static str]| quirks.iter().map(|one| (*one).to_owned()).collect();
+        if let Err(twice @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
+            return Err(Diagnosis::new(twice.to_string()));
+        }
         Ok(Quirks {
-            with: named(&self.planted),
+            with: named(&self.added()),
             without: named(&self.mended),
+        })
+    }
+
+    /// The ids of the injected bugs and of the changed rules.
+    pub(crate) fn added(&self) -> Vec<&'static str> {
+        self.planted
+            .iter()
+            .copied()
+            .chain(self.rules.iter().map(|one| one.id()))
+            .collect()
+    }
+
+    /// The rules of a release with all these options.
+    pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
+        let rules = self
+            .quirks()?
+            .rules(release)
+            .map_err(|error| Diagnosis::new(error.to_string()))?;
+        rules
+            .check()
+            .map_err(|error| Diagnosis::new(error.to_string()))?;
+        Ok(rules)
+    }
+
+    /// The release with the changes of `--rule`.
+    pub(crate) fn changed(&self, release: Release) -> Result<Release, Diagnosis> {
+        release
+            .with_rules(&self.rules)
+            .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))
+    }
+
+    /// The options of a scenario. With `--kafka`, `--rule` leaves the releases of the formatters as they are.
+    pub(crate) fn options(&self, kafka: Option<Release>) -> Result<Options, Diagnosis> {
+        let release = kafka.map(|release| self.changed(release)).transpose()?;
+        let rules = if release.is_some() {
+            Vec::new()
+        } else {
+            self.rules.clone()
+        };
+        let quirks = QuirkArgs {
+            rules,
+            ..self.clone()
+        }
+        .quirks()?;
+        Ok(Options {
+            release,
+            quirks,
+            ..Options::default()
         })
     }
 }
 
-/// Reads the name of a release. Shells can complete it, and an error suggests the most similar name.
+/// The options that add and remove these bugs and rules.
+pub(crate) fn options_of(with: &[impl AsRef<str>], without: &[impl AsRef<str>]) -> Vec<String> {
+    let with = with.iter().map(AsRef::as_ref).map(|id| {
+        format!(
+            "--{} {id}",
+            if id.parse::<RuleChange>().is_ok() {
+                "rule"
+            } else {
+                "with"
+            }
+        )
+    });
+    with.chain(
+        without
+            .iter()
+            .map(|id| format!("--without {}", id.as_ref())),
+    )
+    .collect()
+}
+
+/// Reads the name of a release, or a rule-set file. Shells can complete it, and an error suggests the most similar name.
 pub fn release_parser() -> impl TypedValueParser<Value = Release> {
     ReleaseParser
 }
@@ -74,7 +148,7 @@ impl TypedValueParser for ReleaseParser {
         value: &OsStr,
     ) -> Result<Release, clap::Error> {
         StringValueParser::new()
-            .try_map(|name| name.parse::<Release>())
+            .try_map(|name| files::rule_files::release(&name))
             .parse_ref(command, arg, value)
     }
 
@@ -102,11 +176,16 @@ impl TypedValueParser for QuirkParser {
         value: &OsStr,
     ) -> Result<Self::Value, clap::Error> {
         let given = value.to_string_lossy();
+        if scenario::rule_file::is_rule_file(&given) {
+            let release = files::rule_files::release(&given).map(Release::name);
+            return release
+                .map_err(|why| clap::Error::raw(ErrorKind::InvalidValue, format!("{why}\n")));
+        }
         let unknown = match Rules::known_bug(&given) {
             Ok(id) => return Ok(id),
             Err(unknown) => unknown,
         };
-        if unknown.hint().is_some() {
+        if unknown.hint().is_some() || given.contains('=') {
             return Err(clap::Error::raw(
                 ErrorKind::InvalidValue,
                 format!("{unknown}\n"),

@@ -16,20 +16,23 @@ use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use releases::Release;
-use search::exhaust::{Bounds, Counterexample, Exhaustion, NoStart, Reductions, Searched};
+use search::exhaust::{Bounds, Counterexample, Exhaustion, NoStart, Reductions};
 use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
 
 use self::page::{Limit, Outcome};
 use super::bench::process::peak_bytes;
+use super::outcomes;
 use super::run::report::RunReport;
 use crate::output_args::OutputArgs;
 use crate::release_args::{QuirkArgs, release_parser};
+use scenario::Place;
 
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
 numbers of faults, those with the fewest first. A path ends when a controller is active and every node has caught up, which must \
-happen within 60 s after its last fault, and again after one more record. All invariants are checked. docs/exhaustive-search.md explains the bounds.\n\n\
-Exit status: 0 no violation within the bounds; 1 a violation; 2 bad usage, or the scenario gives no start; 130 incomplete, because \
+happen within 60 s after its last fault, and again after one more record. All invariants are checked, and at the end of every path the `expect` lines that end the scenario. \
+The distinct outcomes are listed. docs/exhaustive-search.md explains the bounds.\n\n\
+Exit status: 0 no violation within the bounds; 1 a violation, or an expectation fails; 2 bad usage, or the scenario gives no start; 130 incomplete, because \
 of --for, --max-memory or Ctrl-C.";
 
 /// Arguments of `kraftsim exhaust`.
@@ -70,7 +73,7 @@ pub struct ExhaustArgs {
     /// Also follow the paths that lead to the same states as others. This checks the reductions
     #[arg(long)]
     pub no_reductions: bool,
-    /// Run every process on this release
+    /// Run every process on this release or rule-set file
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
     /// The known bugs.
@@ -110,22 +113,6 @@ impl ExhaustArgs {
             (self.restart_after, self.window.unwrap_or(Time::ZERO));
         bounds
     }
-
-    /// The options with which `kraftsim run` repeats a counterexample.
-    fn run_options(&self) -> String {
-        let release = self.kafka.map(|release| format!(" --kafka {release}"));
-        let with = self
-            .quirks
-            .planted
-            .iter()
-            .map(|bug| format!(" --with {bug}"));
-        let without = self
-            .quirks
-            .mended
-            .iter()
-            .map(|bug| format!(" --without {bug}"));
-        release.into_iter().chain(with).chain(without).collect()
-    }
 }
 
 /// Runs the command.
@@ -138,37 +125,61 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Jobs::new(args.jobs)?,
         Instant::now(),
     );
-    let options = Options {
-        release: args.kafka,
-        quirks: args.quirks.quirks()?,
-        ..Options::default()
+    let options = args.quirks.options(args.kafka)?;
+    let (scenario, given) = match with_files(&source) {
+        Ok(read) => read,
+        Err(problem) => return refused(console, &problem),
     };
-    let start = with_files(&source).map(|(scenario, given)| {
-        until_interrupted(|| Exhaustion::of(&scenario, &options, &given, args.bounds()))
-    });
-    let mut search = match start {
-        Ok(None) => return Ok(Exit::Interrupted),
-        Ok(Some(Ok(search))) => search,
-        Ok(Some(Err(NoStart::Scenario(problem)))) => {
+    let begin = |options: &Options| {
+        until_interrupted(|| Exhaustion::of(&scenario, options, &given, args.bounds()))
+    };
+    let mut search = match begin(&options) {
+        None => return Ok(Exit::Interrupted),
+        Some(Ok(search)) => search,
+        Some(Err(NoStart::Scenario(problem))) => {
             return refused(console, &LocatedProblem::new(&source, problem));
         }
-        Ok(Some(Err(other))) => {
+        Some(Err(other)) => {
             let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
             return Err(Diagnosis::new(other.to_string())
                 .at(source.name.clone())
                 .advice(advice)
                 .into());
         }
-        Err(problem) => return refused(console, &problem),
     };
     super::run::page::warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
         search.reductions = Reductions::Off;
     }
-    let outcome = deepened(args, &search, &jobs, began);
+    let mut outcome = deepened(args, &search, &jobs, began, args.bounds().depth());
+    let line = search
+        .expectations
+        .first()
+        .map(|one| Place::of(&source.text, one.span.start).line);
+    outcome.rows = page::rows(&outcome.searched, &search.expectations, |commands| {
+        outcomes::with_inserted((&source, &scenario), &options, line, commands)
+    });
+    outcome.not_consulted =
+        outcomes::not_consulted(outcomes::changed_by(&source.text, &options), |id| {
+            let Some(Ok(mut base)) =
+                begin(&outcomes::without(&options, id)).filter(|_| outcome.limit.is_none())
+            else {
+                return true;
+            };
+            base.reductions = search.reductions;
+            // Most rules that matter do so without any fault.
+            let hash = |search, depth| {
+                deepened(args, search, &jobs, Instant::now(), depth)
+                    .searched
+                    .hash
+            };
+            hash(&base, 0) != hash(&search, 0)
+                || hash(&base, args.bounds().depth()) != outcome.searched.hash
+        });
+    outcomes::warn_not_consulted(console, &outcome.not_consulted, "every path is")?;
     let found = outcome.searched.counterexample.as_ref();
     let report = found
-        .map(|found| replayed(&source, found, &options, &args.run_options()))
+        .map(|found| replayed(&source, found, &options, line))
         .transpose()?;
     let written = args
         .write
@@ -189,7 +200,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         format!(
             "kraftsim run {}{}",
             engine::describe::shell::path(file),
-            args.run_options()
+            outcomes::flags(&options)
         )
     });
     page::print(
@@ -201,7 +212,10 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         again.as_deref(),
     )?;
     written.transpose()?;
-    Ok(Exit::failed_if(found.is_some().into()).max(Exit::interrupted_if(outcome.limit.is_some())))
+    Ok(
+        Exit::failed_if(u64::from(found.is_some()) + outcome.unmet())
+            .max(Exit::interrupted_if(outcome.limit.is_some())),
+    )
 }
 
 fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, CommandError> {
@@ -210,7 +224,13 @@ fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, Comm
 }
 
 /// Searches the paths without faults, then those with one, and so on.
-fn deepened(args: &ExhaustArgs, search: &Exhaustion, jobs: &Jobs, began: Instant) -> Outcome {
+fn deepened(
+    args: &ExhaustArgs,
+    search: &Exhaustion,
+    jobs: &Jobs,
+    began: Instant,
+    max_depth: u32,
+) -> Outcome {
     let limit = OnceLock::new();
     let must_stop = || {
         let reached = if jobs.interrupted() {
@@ -223,12 +243,8 @@ fn deepened(args: &ExhaustArgs, search: &Exhaustion, jobs: &Jobs, began: Instant
             .or(limit.get())
             .is_some()
     };
-    let mut outcome = Outcome {
-        searched: Searched::default(),
-        complete_depth: None,
-        limit: None,
-    };
-    for depth in 0..=args.bounds().depth() {
+    let mut outcome = Outcome::default();
+    for depth in 0..=max_depth {
         let progress = progress_bar(
             search.tasks() as u64,
             &format!("paths with {depth} faults {{bar:30}} {{pos}}/{{len}} {{elapsed}}"),
@@ -269,12 +285,19 @@ fn replayed(
     source: &ScenarioText,
     found: &Counterexample,
     options: &Options,
-    flags: &str,
+    line: Option<usize>,
 ) -> Result<RunReport, Diagnosis> {
     let commands: Vec<String> = found.commands.iter().map(ToString::to_string).collect();
+    // The expectations are for the end of a path, which this one does not reach.
+    let before: Vec<&str> = source
+        .text
+        .lines()
+        .take(line.map_or(usize::MAX, |line| line - 1))
+        .collect();
     let text = format!(
-        "{}\n\n# Found by `kraftsim exhaust`. To repeat it: kraftsim run FILE{flags}\n{}\n",
-        source.text.trim_end(),
+        "{}\n\n# Found by `kraftsim exhaust`. To repeat it: kraftsim run FILE{}\n{}\n",
+        before.join("\n").trim_end(),
+        outcomes::flags(options),
         commands.join("\n")
     );
     let report = super::run::report(

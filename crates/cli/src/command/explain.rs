@@ -1,5 +1,6 @@
 //! Explains releases, rules, quirks, invariants and Kafka's errors.
 
+mod compare;
 mod errors;
 mod page;
 
@@ -15,11 +16,14 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 /// Arguments of `kraftsim explain`.
 #[derive(Clone, Debug, Args)]
 pub struct ExplainArgs {
-    /// A release (4.0.2), a rule (`controller.empty_log_test`, or `empty_log_test`), a quirk (KAFKA-20839), an invariant
+    /// A release (4.0.2) or a rule-set file, `activation`, `KIP-1170`, a rule (`controller.empty_log_test`, or `empty_log_test`), a quirk (KAFKA-20839), an invariant
     /// (LOG-1), or `invariants` for all of them; an error code, an exception or a line of Kafka's log, a cause of diagnose, or
     /// `errors` for all of them; everything there is by default
     #[arg(value_name = "RELEASE|RULE|QUIRK|INVARIANT|ERROR")]
     pub subject: Option<String>,
+    /// A second release or rule-set file: only the rules in which both differ are listed
+    #[arg(value_name = "RELEASE", value_parser = crate::release_args::release_parser(), hide_possible_values = true)]
+    pub other: Option<Release>,
     /// Print all of it as one Markdown page: docs/generated/releases.md
     #[arg(long, conflicts_with_all = ["subject", "json"])]
     pub page: bool,
@@ -33,6 +37,9 @@ enum Subject {
     Everything,
     Release(Release),
     Rule(Vec<RuleRow>),
+    Activation(Vec<RuleRow>),
+    /// With its introduction, if it has one.
+    Comparison(Option<&'static str>, compare::Comparison),
     Quirk(&'static Quirk),
     Mutant(Mutant),
     Invariants(Vec<ExplainedInvariant>),
@@ -48,7 +55,13 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
         write!(console.out, "{}", page::page())?;
         return Ok(Exit::Held);
     }
-    let subject = find(args.subject.as_deref())?;
+    let subject = match (args.subject.as_deref(), args.other) {
+        (Some(first), Some(other)) => {
+            let first = files::rule_files::release(first).map_err(Diagnosis::new)?;
+            Subject::Comparison(None, compare::Comparison::of(&[first, other]))
+        }
+        (subject, _) => find(subject)?,
+    };
     match args.output.form() {
         OutputForm::Json => files::json::print(console, &document(&subject))?,
         OutputForm::Text => tell(&subject, console)?,
@@ -62,10 +75,31 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     };
     match name.parse::<Release>() {
         Ok(release) => return Ok(Subject::Release(release)),
-        Err(unknown) if unknown.not_modelled().is_some() => {
-            return Err(Diagnosis::new(unknown.to_string()));
+        Err(unknown)
+            if unknown.not_modelled().is_some()
+                || unknown.of_rules().is_some()
+                || scenario::rule_file::is_rule_file(name) =>
+        {
+            return files::rule_files::release(name)
+                .map(Subject::Release)
+                .map_err(Diagnosis::new);
         }
         Err(_) => {}
+    }
+    if name.eq_ignore_ascii_case("activation") {
+        return Ok(Subject::Activation(
+            any_rules()
+                .rows()
+                .into_iter()
+                .filter(compare::decides_activation)
+                .collect(),
+        ));
+    }
+    if name.eq_ignore_ascii_case("KIP-1170") {
+        return Ok(Subject::Comparison(
+            Some(compare::KIP_1170),
+            compare::Comparison::of_kip_1170(),
+        ));
     }
     if let Ok(quirk) = Quirk::named(name) {
         return Ok(Subject::Quirk(quirk));
@@ -83,7 +117,7 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     let rules: Vec<RuleRow> = any_rules()
         .rows()
         .into_iter()
-        .filter(|row| row.name == name || full_name(row) == name)
+        .filter(|row| row.name == name || row.full_name() == name)
         .collect();
     if !rules.is_empty() {
         return Ok(Subject::Rule(rules));
@@ -91,7 +125,7 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     if let Some(errors) = errors::find(name) {
         return Ok(Subject::Errors(errors));
     }
-    let mut names: Vec<String> = any_rules().rows().iter().map(full_name).collect();
+    let mut names: Vec<String> = any_rules().rows().iter().map(RuleRow::full_name).collect();
     names.extend(any_rules().rows().iter().map(|row| row.name.to_owned()));
     names.extend(Release::ALL.map(|release| release.name().to_owned()));
     names.extend(QUIRKS.iter().map(|quirk| quirk.id.to_owned()));
@@ -100,7 +134,7 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
             .iter()
             .map(|(id, ..)| (*id).to_owned()),
     );
-    names.push("invariants".to_owned());
+    names.extend(["invariants", "activation", "KIP-1170"].map(str::to_owned));
     names.extend(errors::names().map(str::to_owned));
     let nearest = releases::nearest(name, names.iter().map(String::as_str));
     Err(
@@ -116,15 +150,21 @@ fn any_rules() -> Rules {
     Release::V4_4_0.rules()
 }
 
-fn full_name(row: &RuleRow) -> String {
-    format!("{}.{}", row.room, row.name)
-}
-
 fn tell(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
     match subject {
         Subject::Everything => tell_everything(console),
         Subject::Release(release) => tell_release(*release, console),
         Subject::Rule(rows) => rows.iter().try_for_each(|row| tell_rule(row, console)),
+        Subject::Activation(rows) => {
+            writeln!(console.out, "{}\n", compare::ACTIVATION)?;
+            rows.iter().try_for_each(|row| tell_rule(row, console))
+        }
+        Subject::Comparison(introduction, comparison) => {
+            introduction
+                .iter()
+                .try_for_each(|text| writeln!(console.out, "{text}\n"))?;
+            Ok(comparison.print(console)?)
+        }
         Subject::Quirk(quirk) => tell_quirk(quirk, console),
         Subject::Mutant(mutant) => {
             let (name, summary) = (console.paint(Tone::Strong, mutant.name()), mutant.summary());
@@ -164,7 +204,7 @@ fn tell_everything(console: &mut Console) -> Result<(), CommandError> {
     )?;
     writeln!(console.out, "{}", console.paint(Tone::Strong, "rules"))?;
     for row in any_rules().rows() {
-        writeln!(console.out, "  {:<44} {}", full_name(&row), row.question)?;
+        writeln!(console.out, "  {:<44} {}", row.full_name(), row.question)?;
     }
     writeln!(console.out, "{}", console.paint(Tone::Strong, "quirks"))?;
     for quirk in QUIRKS {
@@ -214,7 +254,11 @@ fn tell_release(release: Release, console: &mut Console) -> Result<(), CommandEr
             writeln!(console.out, "\n{}", console.paint(Tone::Strong, room))?;
         }
         writeln!(console.out, "  {}", row.question)?;
-        writeln!(console.out, "    {}", row.behaviour.sentence)?;
+        writeln!(
+            console.out,
+            "    {} ({}={})",
+            row.behaviour.sentence, row.name, row.behaviour.name
+        )?;
     }
     let quirks: Vec<&Quirk> = rules.quirks().collect();
     if !quirks.is_empty() {
@@ -234,7 +278,7 @@ fn tell_rule(row: &RuleRow, console: &mut Console) -> Result<(), CommandError> {
     writeln!(
         console.out,
         "{}: {}",
-        console.paint(Tone::Strong, &full_name(row)),
+        console.paint(Tone::Strong, &row.full_name()),
         row.question
     )?;
     for behaviour in row.behaviours {
@@ -251,7 +295,7 @@ fn tell_rule(row: &RuleRow, console: &mut Console) -> Result<(), CommandError> {
         writeln!(console.out, "  {} ({followers})", behaviour.name)?;
         writeln!(console.out, "    {}", behaviour.sentence)?;
     }
-    for quirk in QUIRKS.iter().filter(|quirk| quirk.field == full_name(row)) {
+    for quirk in QUIRKS.iter().filter(|quirk| quirk.field == row.full_name()) {
         writeln!(
             console.out,
             "  {} ({}) {}",
@@ -292,7 +336,7 @@ fn affected(quirk: &Quirk) -> String {
 
 fn in_force(rule: &RuleRow, release: Release) -> &'static releases::Behaviour {
     let rows = release.rules().rows();
-    let row = rows.iter().find(|row| full_name(row) == full_name(rule));
+    let row = rows.iter().find(|row| row.full_name() == rule.full_name());
     row.expect("every rule exists in every release").behaviour
 }
 
@@ -300,7 +344,7 @@ fn document(subject: &Subject) -> Value {
     match subject {
         Subject::Everything => json!({
             "releases": Release::ALL.map(Release::name),
-            "rules": any_rules().rows().iter().map(full_name).collect::<Vec<_>>(),
+            "rules": any_rules().rows().iter().map(RuleRow::full_name).collect::<Vec<_>>(),
             "quirks": QUIRKS.iter().map(|quirk| quirk.id).collect::<Vec<_>>(),
             "invariants": Invariants::catalogue().iter().map(|(id, ..)| id).collect::<Vec<_>>(),
             "errors": errors::names().collect::<Vec<_>>(),
@@ -316,7 +360,7 @@ fn document(subject: &Subject) -> Value {
             let rules = release.rules();
             let rows = rules.rows();
             let rows = rows.iter().map(|row| {
-                json!({ "rule": full_name(row), "question": row.question, "behaviour": row.behaviour.name,
+                json!({ "rule": row.full_name(), "question": row.question, "behaviour": row.behaviour.name,
                     "sentence": row.behaviour.sentence, "source": row.source })
             });
             json!({
@@ -325,7 +369,8 @@ fn document(subject: &Subject) -> Value {
                 "quirks": rules.quirks().map(|quirk| quirk.id).collect::<Vec<_>>(),
             })
         }
-        Subject::Rule(rows) => {
+        Subject::Comparison(_, comparison) => comparison.document(),
+        Subject::Rule(rows) | Subject::Activation(rows) => {
             json!({ "rules": rows.iter().map(rule_document).collect::<Vec<_>>() })
         }
         Subject::Mutant(mutant) => json!({ "mutant": mutant.name(), "summary": mutant.summary() }),
@@ -349,7 +394,7 @@ fn rule_document(row: &RuleRow) -> Value {
             "releases": releases.map(Release::name).collect::<Vec<_>>() })
     });
     json!({
-        "rule": full_name(row),
+        "rule": row.full_name(),
         "question": row.question,
         "behaviours": behaviours.collect::<Vec<_>>(),
         "source": row.source,

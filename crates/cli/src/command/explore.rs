@@ -11,6 +11,7 @@ mod page;
 mod profile_parser;
 mod releases_of;
 mod report;
+mod rule_sets;
 mod shard;
 mod table;
 mod upgrade;
@@ -89,7 +90,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
 /// Runs the command.
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check(args)?;
-    let args = &args.with_default_release();
+    let args = &args.with_default_release()?;
     let mut runner = Runner::new(args.jobs, args.length)?;
     runner.on_slow_seed = page::slow_seed;
     if args.writes_failures() {

@@ -59,9 +59,7 @@ fn serve(
             .advice(error.advice())
     };
     let quirks = args.quirks.quirks()?;
-    let rules = quirks
-        .rules(release)
-        .map_err(|error| Diagnosis::new(error.to_string()))?;
+    let rules = args.quirks.rules_of(release)?;
     let config = read_config(&rules, path)?.map_err(|error| {
         at(Diagnosis::new(error.to_string())).advice("correct the property; Kafka refuses it, too")
     })?;

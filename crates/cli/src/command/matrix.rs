@@ -13,12 +13,21 @@ use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 
 use self::cells::Matrix;
+use super::outcomes;
 use crate::output_args::{OutputArgs, OutputForm};
-use terminal::{CommandError, Console, Exit};
+use crate::release_args::release_parser;
+use releases::{Release, RuleChange};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]
 pub struct MatrixArgs {
+    /// Compare only these releases and rule-set files, in words
+    #[arg(long, visible_alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_parser())]
+    pub kafka: Vec<Release>,
+    /// Compare each release of --kafka, or else the newest one, with itself under this rule
+    #[arg(long = "rule", value_name = "RULE=BEHAVIOUR")]
+    pub rules: Vec<RuleChange>,
     /// Print comma separated values instead of text
     #[arg(long, conflicts_with = "json")]
     pub csv: bool,
@@ -36,14 +45,79 @@ pub struct MatrixArgs {
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let (jobs, typed) = (Jobs::uninterrupted(args.jobs)?, &console.typed);
-    let matrix = jobs.install(Matrix::compute);
+    let chosen = args.chosen()?;
+    let releases = if chosen.is_empty() {
+        &Release::ALL[..]
+    } else {
+        &chosen
+    };
+    let matrix = jobs
+        .install(|| Matrix::compute(releases))
+        .map_err(Diagnosis::new)?;
     if let Some(path) = &args.report {
-        jobs.install(|| report::save(path, &matrix, typed))?;
+        jobs.install(|| report::save(path, &matrix, &chosen, typed))?;
     }
+    outcomes::warn_not_consulted(console, &not_consulted(&matrix), "every cell is")?;
     match args.output.form() {
         _ if args.csv => table::csv(&matrix, console.out)?,
         OutputForm::Json => files::json::print(console, &document::document(&matrix))?,
-        OutputForm::Text => table::print(console, &matrix)?,
+        OutputForm::Text => table::print(
+            console,
+            &matrix,
+            if chosen.is_empty() {
+                table::Form::Codes
+            } else {
+                table::Form::Words
+            },
+        )?,
     }
     Ok(Exit::Held)
+}
+
+impl MatrixArgs {
+    /// Each release once. None if the options choose none.
+    fn chosen(&self) -> Result<Vec<Release>, Diagnosis> {
+        let newest = [Release::Kip1170.published()];
+        let named = if self.kafka.is_empty() && !self.rules.is_empty() {
+            &newest[..]
+        } else {
+            &self.kafka
+        };
+        let mut chosen = Vec::new();
+        for release in named {
+            let changed = release
+                .with_rules(&self.rules)
+                .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))?;
+            for one in [*release, changed] {
+                chosen.extend((!chosen.contains(&one)).then_some(one));
+            }
+        }
+        Ok(chosen)
+    }
+}
+
+fn not_consulted(matrix: &Matrix) -> Vec<String> {
+    let changes = matrix
+        .releases
+        .iter()
+        .flat_map(|release| release.changes())
+        .copied();
+    outcomes::not_consulted(changes.collect(), |id| {
+        let mut users = matrix
+            .releases
+            .iter()
+            .filter(|release| release.changes().iter().any(|one| one.id() == id));
+        users.any(|release| {
+            let others: Vec<RuleChange> = release
+                .changes()
+                .iter()
+                .copied()
+                .filter(|one| one.id() != id)
+                .collect();
+            let base = release.base().with_rules(&others).ok();
+            let without = base.and_then(|base| Some((base, Matrix::compute(&[base]).ok()?)));
+            without
+                .is_none_or(|(base, other)| other.outcomes_of(base) != matrix.outcomes_of(*release))
+        })
+    })
 }

@@ -106,7 +106,11 @@ fn migrate(
         1 => versioned(&run.blessed()),
         _ => to_current(&run, &mut done)?,
     };
-    replace_file(&run.source.path, &text).map_err(|error| {
+    replace_file(
+        &run.source.path,
+        &files::rule_files::with_file_names(&text, &run.source.path),
+    )
+    .map_err(|error| {
         Diagnosis::new(format!("the scenario cannot be written: {error}"))
             .at(&run.source.name)
             .advice("migrate needs the right to write to this file and to its folder")

@@ -28,6 +28,7 @@ use self::given::Given;
 use self::steps::TypedStep;
 use self::summary::{COUNTS_NOTE, Summary};
 use self::timings::{Runner, Runs};
+use super::outcomes;
 use files::given::{Subject, no_such_node};
 use files::json;
 use files::json::Secrets;
@@ -52,6 +53,14 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let Some(runs) = runs else {
         return no_result(console);
     };
+    let releases = given::rules_named(&args.copies, &args.path.steps)?
+        .into_iter()
+        .map(|rules| rules.release);
+    let not_consulted = runs.not_consulted(
+        &given.inputs,
+        outcomes::changed_rules(releases, &given.inputs.plans()[0].quirks),
+    );
+    outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
     let verdicts = given
         .inputs
         .plans()
@@ -79,6 +88,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
         let secrets = Secrets::shown_if(args.show_secrets);
         let mut document =
             document::document(&given.subjects, given.inputs.plans(), &runs, secrets);
+        document["rules_not_consulted"] = not_consulted.into();
         document["verdict"] = serde_json::json!(verdicts[0].report());
         json::print(console, &document)?;
     } else {

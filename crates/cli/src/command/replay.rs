@@ -199,6 +199,7 @@ impl Replayed {
     /// Takes the same way as a recording: through the document that `run --trace --json` prints.
     fn of(report: RunReport) -> Self {
         let document = Document {
+            not_consulted: &[],
             transcript: false,
             reports: &[report],
             unreadable: 0,

@@ -1,6 +1,7 @@
 //! Runs scenario files and prints a table of verdicts.
 
 pub(crate) mod document;
+pub(crate) mod inserted;
 pub(crate) mod keep;
 pub(crate) mod page;
 pub(crate) mod report;
@@ -21,6 +22,7 @@ use search::{cause_of_violation, known_causes};
 use world::{Detail, Wire};
 
 use self::report::{RunReport, RunStatus};
+use super::outcomes;
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
@@ -43,7 +45,7 @@ pub struct RunArgs {
     #[arg(value_name = "FILE|DIR", required = true)]
     pub paths: Vec<PathBuf>,
     /// Write what the commands print into the scenarios as their expected output
-    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended"])]
+    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended", "rule", "insert"])]
     pub bless: bool,
     /// Print each scenario with the output of its commands
     #[arg(long)]
@@ -60,7 +62,10 @@ pub struct RunArgs {
     /// Run under this one of the schedules of --seeds; the output is not compared then
     #[arg(long, value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,
-    /// Let every process run this release, whatever the scenarios say; their output is not compared then. In version 2, it also
+    /// Add commands, separated by semicolons, before this line or at the end; the output is not compared then
+    #[arg(long, value_name = "[LINE:]COMMANDS")]
+    pub insert: Option<String>,
+    /// Let every process run this release or rule-set file, whatever the scenarios say; their output is not compared then. In version 2, it also
     /// formats where a scenario names no release
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
@@ -122,13 +127,17 @@ pub(crate) fn run_sources(
     let secrets = json::Secrets::shown_if(args.show_secrets);
     let mut reports = Vec::new();
     let mut unreadable = 0;
-    for source in sources {
+    for mut source in sources {
+        args.insert
+            .iter()
+            .try_for_each(|commands| inserted::insert(&mut source, commands))?;
         let load = loader::Loader::beside(&source.path);
         match report_under(source, &options, load, args.schedule, secrets) {
-            Ok(report) => reports.push(RunReport {
-                denies_warnings: args.deny_warnings,
-                ..report
-            }),
+            Ok(mut report) => {
+                report.denies_warnings = args.deny_warnings;
+                report.outcome.mismatches.retain(|_| args.insert.is_none());
+                reports.push(report);
+            }
             Err(said) => {
                 unreadable += 1;
                 write!(console.err, "{}", said.rendered(console.style))?;
@@ -139,6 +148,8 @@ pub(crate) fn run_sources(
         Some(seeds) => schedules::check(&mut reports, seeds, args.jobs)?,
         None => false,
     };
+    let not_consulted = schedules::not_consulted(&reports, args.seeds.filter(|_| !is_interrupted));
+    outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
     if args.bless {
         bless(&mut reports, console)?;
     }
@@ -151,15 +162,19 @@ pub(crate) fn run_sources(
     {
         Access::OwnerOnly.warn(dir, console);
     }
-    let exit = Exit::failed_if(RunStatus::Failed.count(&reports) as u64)
-        .max(Exit::interrupted_if(is_interrupted))
-        .max(Exit::bad_input_if(unreadable as u64));
+    let exit = Exit::failed_if(
+        RunStatus::Failed.count(&reports) as u64
+            + u64::from(args.deny_warnings && !not_consulted.is_empty()),
+    )
+    .max(Exit::interrupted_if(is_interrupted))
+    .max(Exit::bad_input_if(unreadable as u64));
     let saved = save_page(args, &options, &reports, exit, console);
     match args.output.form() {
         OutputForm::Json => {
             let document = document::Document {
                 reports: &reports,
                 unreadable,
+                not_consulted: &not_consulted,
                 trace: args.trace.is_on(),
                 transcript: args.transcript,
             };
@@ -182,9 +197,12 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
         Some(_) => viewer::options(),
         None => Options::default(),
     };
+    let Options {
+        release, quirks, ..
+    } = args.quirks.options(args.kafka)?;
     Ok(Options {
-        release: args.kafka,
-        quirks: args.quirks.quirks()?,
+        release,
+        quirks,
         wire: args.wire,
         detail: args.trace.detail().and(for_output.detail),
         ..for_output
@@ -212,6 +230,7 @@ fn save_page(
     }
     let is_changed = options.release.is_some()
         || args.schedule.is_some()
+        || args.insert.is_some()
         || options.wire.is_some()
         || options.quirks != engine::run::Quirks::default();
     let typed = is_changed.then(|| console.typed.clone());
@@ -328,7 +347,11 @@ fn bless(reports: &mut [RunReport], console: &mut Console) -> Result<(), Command
         if report.outcome.mismatches.is_empty() && is_written {
             continue;
         }
-        replace_file(&report.source.path, &blessed).map_err(|error| {
+        replace_file(
+            &report.source.path,
+            &files::rule_files::with_file_names(&blessed, &report.source.path),
+        )
+        .map_err(|error| {
             Diagnosis::new(format!("the scenario cannot be written: {error}"))
                 .at(&report.source.name)
                 .advice("--bless needs the right to write to this file and to its folder")

@@ -5,14 +5,16 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use engine::describe::{counted, visible};
-use engine::playback::Refusals;
+use engine::playback::{Options, Refusals};
 use scenario::action::Declaration;
 use search::{Sweep, SweepEnding, SweepPoint, SweepRun};
 use serde_json::{Value, json};
 
+use super::outcomes::{self, Row, Tally};
 use super::run::report::RunReport;
 use super::run::{self, viewed};
 use crate::output_args::{OutputArgs, OutputForm};
+use crate::release_args::{QuirkArgs, release_parser};
 use campaign::jobs::{Jobs, MAX_JOBS};
 use files::json::Secrets;
 use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
@@ -52,6 +54,12 @@ pub struct SweepArgs {
     /// Only this kind of fault
     #[arg(long, value_name = "KIND")]
     pub only: Option<SweepKind>,
+    /// Run every process on this release or rule-set file
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    pub kafka: Option<releases::Release>,
+    /// The known bugs.
+    #[command(flatten)]
+    pub quirks: QuirkArgs,
     /// Write the first scenario of each ending that failed into this new folder
     #[arg(long, value_name = "DIR")]
     pub write: Option<PathBuf>,
@@ -95,12 +103,12 @@ pub(crate) fn run_with(
         check_new_file(file, "--report")?;
     }
     let source = scenarios::one(&args.scenario)?;
-    let jobs = Jobs::new(args.jobs)?;
+    let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
     let (scenario, given) = match with_files(&source) {
         Ok(read) => read,
         Err(said) => return refused(console, &said),
     };
-    let sweep = match until_interrupted(|| Sweep::of(&scenario, &given)) {
+    let sweep = match until_interrupted(|| Sweep::with_options(&scenario, &given, &options)) {
         Some(Ok(sweep)) => sweep,
         None => return Ok(Exit::Interrupted),
         Some(Err(problem)) => return refused(console, &LocatedProblem::new(&source, problem)),
@@ -111,7 +119,12 @@ pub(crate) fn run_with(
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
-    let runs = run_each(&sweep, &points, &jobs);
+    let (runs, tally) = run_each(&sweep, &points, &jobs);
+    let (outcomes, not_consulted) = (
+        outcome_rows(&source, &scenario, &sweep, &tally),
+        not_consulted(&source, &sweep, &points, &jobs),
+    );
+    outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
     let rows = by_ending(&points, runs);
     let is_interrupted = rows.iter().map(|(_, row)| row.count).sum::<usize>() < points.len();
     let endings = rows.iter().map(|(ending, _)| ending);
@@ -148,26 +161,86 @@ pub(crate) fn run_with(
         OutputForm::Json => {
             let mut document = document(&source, &sweep, &rows);
             document["interrupted"] = is_interrupted.into();
+            document["outcomes"] = outcomes::document(&outcomes);
+            document["rules_not_consulted"] = not_consulted.into();
             document["passed"] = (exit == Exit::Held).into();
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => print(console, &source, &sweep, &rows, points.len())?,
+        OutputForm::Text => {
+            print(console, &source, &sweep, &rows, points.len())?;
+            outcomes::print(console, "outcomes", &outcomes)?;
+        }
     }
     written.and(saved)?;
     Ok(exit)
 }
 
 /// The run with a fault at each point, in their order; nothing for those that Ctrl-C ended.
-fn run_each(sweep: &Sweep<'_>, points: &[&SweepPoint], jobs: &Jobs) -> Vec<Option<SweepRun>> {
+fn run_each<'p>(
+    sweep: &Sweep<'_>,
+    points: &[&'p SweepPoint],
+    jobs: &Jobs,
+) -> (Vec<Option<SweepRun>>, Tally<&'p SweepPoint>) {
     let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
     let progress = progress_bar(points.len() as u64, template);
-    let mut runs = Vec::with_capacity(points.len());
+    let (mut runs, mut tally) = (Vec::with_capacity(points.len()), Tally::default());
     for portion in points.chunks(RUNS_A_JOB * jobs.count()) {
-        runs.extend(jobs.each(portion.to_vec(), |point| sweep.run(point)));
+        let results = jobs.each(portion.to_vec(), |point| {
+            let (run, outcome) = sweep.run_under(point, sweep.options());
+            (run, outcome.map(|outcome| outcome.bootstrap))
+        });
+        for (point, result) in portion.iter().zip(results) {
+            let (run, outcome) = result.unzip();
+            outcome
+                .flatten()
+                .into_iter()
+                .for_each(|outcome| tally.add(outcome, *point));
+            runs.push(run);
+        }
         progress.inc(portion.len() as u64);
     }
     progress.finish_and_clear();
-    runs
+    (runs, tally)
+}
+
+fn outcome_rows(
+    source: &ScenarioText,
+    scenario: &scenario::Scenario,
+    sweep: &Sweep<'_>,
+    tally: &Tally<&SweepPoint>,
+) -> Vec<Row> {
+    let line = scenario::Place::of(&source.text, sweep.position()).line;
+    tally.rows(|point| {
+        outcomes::with_inserted(
+            (source, scenario),
+            sweep.options(),
+            Some(line),
+            &point.commands(),
+        )
+    })
+}
+
+fn not_consulted(
+    source: &ScenarioText,
+    sweep: &Sweep<'_>,
+    points: &[&SweepPoint],
+    jobs: &Jobs,
+) -> Vec<String> {
+    outcomes::not_consulted(outcomes::changed_by(&source.text, sweep.options()), |id| {
+        let both = [
+            sweep.options().clone(),
+            outcomes::without(sweep.options(), id),
+        ];
+        points.iter().any(|point| {
+            let [own, base] = both.each_ref().map(|options| {
+                sweep
+                    .run_under(point, options)
+                    .1
+                    .map(|one| one.hash_with_files)
+            });
+            own != base || jobs.interrupted()
+        })
+    })
 }
 
 /// The rows of the table: the runs that held, the failures with the rarest last, and the runs without a result.
@@ -292,7 +365,12 @@ fn reports(
             row.first, row.count
         );
         let (path, name) = (source.path.clone(), source.name.clone());
-        let report = run::report(ScenarioText { path, name, text }, &viewer::options());
+        let options = Options {
+            release: sweep.options().release,
+            quirks: sweep.options().quirks.clone(),
+            ..viewer::options()
+        };
+        let report = run::report(ScenarioText { path, name, text }, &options);
         report.map_err(|problem| {
             Diagnosis::new("a run with a fault cannot be repeated")
                 .found(problem.rendered(terminal::Style::Plain))
@@ -323,10 +401,11 @@ fn write(
         for (at, (_, row)) in failed.enumerate() {
             let name = format!("{}.scenario", at + 1);
             let (scenario, ending) = (sweep.with(row.first), visible(&row.text));
+            let scenario = viewer::with_options(&scenario, sweep.options());
             let text = format!("# {}.\n# {ending}.\n{scenario}", row.first);
             let written = super::run::report::written(
                 &text,
-                &engine::playback::Options::default(),
+                &Options::default(),
                 sweep.given(),
                 if scenario.demands_effects() {
                     Refusals::OfRequestsFail

@@ -11,4 +11,5 @@ mod incidents;
 mod inputs;
 mod live_nodes;
 mod own_paths;
+mod rule_sets;
 mod terminal_and_signals;

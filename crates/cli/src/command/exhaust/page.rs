@@ -6,8 +6,10 @@ use serde_json::{Value, json};
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
+use crate::command::outcomes::{self, Row};
 use crate::command::run::report::RunReport;
 use crate::output_args::OutputForm;
+use scenario::{Command, Condition, Spanned};
 
 /// What ended a search before all its paths had run.
 #[derive(Clone, Copy, Debug)]
@@ -23,11 +25,48 @@ impl Limit {
     }
 }
 
+#[derive(Default)]
 pub(super) struct Outcome {
+    pub(super) rows: Vec<Row>,
+    pub(super) not_consulted: Vec<String>,
     pub(super) searched: Searched,
     /// All paths with at most so many faults have run and held.
     pub(super) complete_depth: Option<u32>,
     pub(super) limit: Option<Limit>,
+}
+
+impl Outcome {
+    /// The number of paths at whose end an expectation is not true.
+    pub(super) fn unmet(&self) -> u64 {
+        let failed = self
+            .searched
+            .outcomes
+            .iter()
+            .filter(|(end, _)| !end.unmet.is_empty());
+        failed.map(|(_, (count, _))| count).sum()
+    }
+}
+
+pub(super) fn rows(
+    searched: &Searched,
+    expectations: &[Spanned<Condition>],
+    again: impl Fn(&[Command]) -> String,
+) -> Vec<Row> {
+    let rows = searched.outcomes.iter().map(|(end, (count, commands))| {
+        let unmet = end
+            .unmet
+            .iter()
+            .map(|at| format!("fails `expect {}`", expectations[*at].value));
+        Row {
+            outcome: end.outcome.clone(),
+            count: *count,
+            failures: unmet
+                .chain(end.violated.map(|id| format!("violates {id}")))
+                .collect(),
+            again: again(commands),
+        }
+    });
+    outcomes::most_frequent_first(rows.collect())
 }
 
 fn known_bugs(report: Option<&RunReport>) -> &[&str] {
@@ -69,13 +108,12 @@ fn document(
         counterexample,
         ..
     } = &outcome.searched;
-    let lines = |commands: &[scenario::Command]| {
-        commands.iter().map(ToString::to_string).collect::<Vec<_>>()
-    };
+    let lines = |commands: &[Command]| commands.iter().map(ToString::to_string).collect::<Vec<_>>();
     json!({
         "file": name,
         "result": match (counterexample, outcome.limit) {
             (Some(_), _) => "violation",
+            (None, _) if outcome.unmet() > 0 => "expectation-failed",
             (None, Some(_)) => "incomplete",
             (None, None) => "no-violation",
         },
@@ -91,6 +129,8 @@ fn document(
         "states": states,
         "paths": paths,
         "pruned": pruned,
+        "outcomes": outcomes::document(&outcome.rows),
+        "rules_not_consulted": outcome.not_consulted,
         "limit": outcome.limit.map(Limit::name),
         "complete_up_to_faults": outcome.complete_depth,
         "counterexample": counterexample.as_ref().map(|found| json!({
@@ -162,7 +202,7 @@ pub(super) fn print(
         ][limit as usize];
         let done = outcome.complete_depth.map(|depth| {
             format!(
-                "; only the paths with at most {} have all held",
+                "; only the paths with at most {} violate no invariant",
                 counted(depth.into(), "fault")
             )
         });
@@ -172,12 +212,23 @@ pub(super) fn print(
             console.paint(Tone::Bad, "incomplete"),
             done.unwrap_or_default()
         )?;
-    } else {
+    } else if outcome.unmet() == 0 {
         writeln!(
             console.out,
             "{}, {size}",
             console.paint(Tone::Good, "no violation within these bounds")
         )?;
     }
-    Ok(())
+    if outcome.unmet() > 0 {
+        let failed = format!(
+            "an expectation fails at the end of {}",
+            counted(outcome.unmet(), "path")
+        );
+        writeln!(
+            console.out,
+            "{}, of {size}",
+            console.paint(Tone::Bad, &failed)
+        )?;
+    }
+    Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
 }

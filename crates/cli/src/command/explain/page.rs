@@ -5,8 +5,6 @@ use std::fmt::{self, Write as _};
 use releases::quirk::PATCHES;
 use releases::{QUIRKS, Release, RuleRow, RuleSet, Rules};
 
-use super::full_name;
-
 const HEAD: &str = "\
 # Differences between releases
 
@@ -88,7 +86,7 @@ fn write_overview(page: &mut String, columns: &[Vec<RuleRow>]) -> fmt::Result {
         "---|".repeat(names.len())
     )?;
     for at in 0..columns[0].len() {
-        write!(page, "| {} |", full_name(&columns[0][at]))?;
+        write!(page, "| {} |", columns[0][at].full_name())?;
         let mut before = "";
         for rows in columns {
             let name = rows[at].behaviour.name;
@@ -104,7 +102,7 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
     writeln!(
         page,
         "\n### {}\n\n{} Source: `{}`.\n",
-        full_name(row),
+        row.full_name(),
         row.question,
         row.source
     )?;
@@ -119,7 +117,7 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             .filter(|(_, name)| **name == behaviour.name)
             .map(|(rule_set, _)| rule_set.name())
             .collect();
-        let quirks = QUIRKS.iter().filter(|quirk| quirk.field == full_name(row));
+        let quirks = QUIRKS.iter().filter(|quirk| quirk.field == row.full_name());
         let planted: Vec<&str> = quirks
             .filter(|quirk| sets(quirk.id, row) == behaviour.name)
             .map(|quirk| quirk.id)
@@ -131,16 +129,19 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             behaviour.name, behaviour.sentence
         )?;
     }
-    for quirk in QUIRKS.iter().filter(|quirk| quirk.field == full_name(row)) {
+    for quirk in QUIRKS.iter().filter(|quirk| quirk.field == row.full_name()) {
         if !quirk.affects.is_empty() {
             let releases: Vec<&str> = quirk.affects.iter().map(|one| one.name()).collect();
             let (id, releases) = (quirk.id, releases.join(", "));
             writeln!(page, "\nReleases with {id}: {releases}.")?;
         }
     }
-    for patch in PATCHES.iter().filter(|patch| patch.field == full_name(row)) {
+    for patch in PATCHES
+        .iter()
+        .filter(|patch| patch.field == row.full_name())
+    {
         let rows = patch.release.rules().rows();
-        let own = rows.iter().filter(|own| full_name(own) == patch.field);
+        let own = rows.iter().filter(|own| own.full_name() == patch.field);
         for own in own {
             let (release, name, source) = (patch.release, own.behaviour.name, patch.source);
             writeln!(page, "\nUnlike its line, {release} has {name} ({source}).")?;
@@ -156,7 +157,7 @@ fn sets(quirk: &str, row: &RuleRow) -> &'static str {
         .expect("the quirk is one of the list");
     let rows = rules.rows();
     rows.iter()
-        .find(|other| full_name(other) == full_name(row))
+        .find(|other| other.full_name() == row.full_name())
         .expect("every rule is in every release")
         .behaviour
         .name

@@ -27,11 +27,11 @@ raft, then random faults; membership, voters that are added, removed and moved, 
 brokers, clusters with brokers and topics that are upgraded under faults; combined, the same with combined nodes; \
 setup, options of the storage tool and configurations; admin, valid and invalid requests under faults; storage, snapshots, \
 retention and damaged files; metadata, requests about brokers, partitions, configs and security, one at a time; voters, changes \
-of the voters that each meet a fault. \
+of the voters that each meet a fault; directories, a first start with directories in all states of KIP-1170. \
 After these faults comes a phase without any, in which a controller must become active and every node must catch up. Profile upgrade, upgrade paths through all releases, \
 with a crash or a cut at most steps, must end as asked, or with a cause that is known; with --beyond, each has one \
 unsupported step.\n\n\
-Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. Profile all, the default with --for, takes turns among those with faults. docs/random-testing.md explains them.\n\n\
+Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. Profile all, the default with --for, takes turns among those with faults except directories, and profile full among all of them. docs/random-testing.md explains them.\n\n\
 --table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, \
 static and dynamic quorums, and the releases; those options leave out what is not named. Its column of times \
 is the only thing printed that is not the same at every run.\n\n\
@@ -191,14 +191,18 @@ impl ExploreArgs {
             && self.profile != SeedKind::UpgradePath
     }
 
-    /// The same with the newest release, if none is named and the profile does not use all of them.
-    pub(super) fn with_default_release(&self) -> Self {
+    /// The same with the newest release, if none is named and the profile does not use all of them. The releases get the changes of `--rule`.
+    pub(super) fn with_default_release(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
         if args.kafka.is_empty() && !args.table && args.profile != SeedKind::UpgradePath {
             args.kafka
                 .push(ReleaseSet(published().pop().into_iter().collect()));
         }
-        args
+        for release in args.kafka.iter_mut().flat_map(|set| &mut set.0) {
+            *release = self.quirks.changed(*release)?;
+            args.quirks.rules.clear();
+        }
+        Ok(args)
     }
 
     /// What was chosen instead of drawn.
@@ -248,18 +252,10 @@ impl ExploreArgs {
         if self.beyond {
             words.push("--beyond".to_owned());
         }
-        words.extend(
-            self.quirks
-                .planted
-                .iter()
-                .map(|quirk| format!("--with {quirk}")),
-        );
-        words.extend(
-            self.quirks
-                .mended
-                .iter()
-                .map(|quirk| format!("--without {quirk}")),
-        );
+        words.extend(crate::release_args::options_of(
+            &self.quirks.added(),
+            &self.quirks.mended,
+        ));
         words.join(" ")
     }
 }

@@ -32,7 +32,7 @@ impl ExploreArgs {
                 }
                 SeedKind::Faults(profile) => Exploration::new(*profile, releases, quirks.clone())
                     .map_err(|error| error.to_string()),
-                SeedKind::UpgradePath | SeedKind::All => {
+                SeedKind::UpgradePath | SeedKind::All | SeedKind::Full => {
                     unreachable!("these are no single exploration")
                 }
             };
@@ -53,9 +53,13 @@ impl ExploreArgs {
                     paths
                 })
             }
-            SeedKind::All => {
+            kind @ (SeedKind::All | SeedKind::Full) => {
                 // A profile that these releases or options rule out gives its turns to the others.
-                let mix = SeedKind::mix();
+                let mix = if *kind == SeedKind::All {
+                    SeedKind::mix()
+                } else {
+                    SeedKind::full_mix()
+                };
                 exploration(&SeedKind::Faults(Profile::Bootstrap))?;
                 let possible = mix.iter().filter_map(|(profile, turns)| {
                     Some((profile.name(), exploration(profile).ok()?, *turns))
@@ -68,6 +72,9 @@ impl ExploreArgs {
 
     /// The bugs that are added to these releases, and removed from them.
     fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
+        for release in releases {
+            self.quirks.rules_of(*release)?;
+        }
         let quirks = self.quirks.quirks()?;
         Ok(if self.new_only {
             quirks.without_known_bugs(releases)

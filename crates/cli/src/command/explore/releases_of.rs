@@ -1,7 +1,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use releases::{Release, UnknownRelease};
+use releases::Release;
 
 /// The releases that run together in one cluster: `4.3.1,4.4.0`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,10 +33,14 @@ impl fmt::Display for ReleaseSet {
 }
 
 impl FromStr for ReleaseSet {
-    type Err = UnknownRelease;
+    type Err = String;
 
-    fn from_str(text: &str) -> Result<Self, UnknownRelease> {
+    fn from_str(text: &str) -> Result<Self, String> {
         let names = text.split(',').map(str::trim);
-        Ok(ReleaseSet(names.map(str::parse).collect::<Result<_, _>>()?))
+        Ok(ReleaseSet(
+            names
+                .map(files::rule_files::release)
+                .collect::<Result<_, _>>()?,
+        ))
     }
 }

@@ -68,6 +68,7 @@ fn print(
         .map(|replay| as_scenario::report(args, replay, exit, &console.typed))
         .transpose()?;
     let traced = report.as_ref().filter(|_| args.trace.is_on());
+    let not_consulted = super::rule_sets::report(args, campaign, summary, console)?;
     let is_upgrade = args.profile == SeedKind::UpgradePath;
     if !is_text {
         let mut document = if is_upgrade {
@@ -75,6 +76,7 @@ fn print(
         } else {
             document::document(args, summary, ended)
         };
+        document["rules_not_consulted"] = not_consulted.into();
         document["failed_earlier"] = json!(earlier);
         document["passed"] = (exit == Exit::Held).into();
         document["distinct"] = failures.iter().map(KeptFailure::document).collect();

@@ -53,7 +53,8 @@ const fn first_voters(long: &'static str, short: char, value: Value) -> ToolOpti
 }
 
 /// Options that only kraftsim has: those with a value, and those without one.
-const OWN: [&str; 6] = [
+const OWN: [&str; 7] = [
+    "--rule",
     "--kafka",
     "--on",
     "--with",

@@ -22,8 +22,11 @@ pub(super) struct Cell<T> {
 }
 
 /// The result of starting a server with a disk.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CellOutcome {
+    /// Whether the controller is active without having written the records that were formatted.
+    pub loses_formatted: bool,
+    pub deletes_legacy_file: bool,
     /// Whether the controller became active, found no leader, or ended.
     pub verdict: PhaseVerdict,
     /// The source of the bootstrap records.
@@ -91,6 +94,9 @@ impl CellOutcome {
             Write::AtomicBatch
         };
         CellOutcome {
+            loses_formatted: phase.verdict == PhaseVerdict::Active
+                && prepared.formatted.is_some_and(|own| own != source),
+            deletes_legacy_file: prepared.has_legacy_file_unlike(&node.disk),
             verdict: phase.verdict,
             source,
             records: records.len(),
@@ -103,6 +109,38 @@ impl CellOutcome {
     /// `legacy-file`, …, `none`.
     pub(super) fn source_name(&self) -> &'static str {
         self.source.name()
+    }
+
+    /// The source, or why there is none.
+    pub(super) fn word(&self) -> &'static str {
+        match (self.verdict, self.source) {
+            (PhaseVerdict::Exited, _) => "exits",
+            (PhaseVerdict::NoLeader, _) => "no leader",
+            (PhaseVerdict::Active, SourceKind::None) => "writes nothing",
+            (PhaseVerdict::Active, SourceKind::LegacyFile) => "legacy file",
+            (PhaseVerdict::Active, SourceKind::ZeroCheckpoint) => "zero checkpoint",
+            (PhaseVerdict::Active, SourceKind::Default) => "default",
+            (PhaseVerdict::Active, SourceKind::Configured) => "configuration",
+        }
+    }
+
+    /// The cell in lines that need no legend.
+    pub(super) fn words(&self) -> String {
+        let version = self
+            .metadata_version
+            .filter(|_| self.verdict == PhaseVerdict::Active);
+        let first = version.map_or_else(
+            || self.word().to_owned(),
+            |version| format!("{}, {version}", self.word()),
+        );
+        let more = [
+            self.loses_formatted.then_some("loses formatted records"),
+            self.deletes_legacy_file
+                .then_some("deletes the legacy file"),
+        ];
+        more.into_iter()
+            .flatten()
+            .fold(first, |all, line| format!("{all}\n{line}"))
     }
 
     /// A short code for the cell. The legend of the table explains it.

@@ -10,61 +10,71 @@ use super::prepared::{DirectoryState, Prepared};
 
 /// All formatters with all servers, and all states with all servers, each for both kinds of quorum.
 pub(super) struct Matrix {
+    pub(super) releases: Vec<Release>,
     pub(super) formatters: Vec<Cell<Release>>,
     pub(super) states: Vec<Cell<DirectoryState>>,
 }
 
 impl Matrix {
-    /// Formats and starts everything, in parallel.
-    pub(super) fn compute() -> Self {
-        let formatted: Vec<(Release, QuorumKind)> = pairs(&compared());
-        let formatted: Vec<(Release, QuorumKind, Prepared)> = formatted
-            .into_par_iter()
-            .map(|(formatter, quorum)| (formatter, quorum, Prepared::formatted(formatter, quorum)))
-            .collect();
-        let starts: Vec<_> = formatted
+    /// Formats and starts everything, in parallel. Fails if the tool of a rule set refuses to format.
+    pub(super) fn compute(releases: &[Release]) -> Result<Self, String> {
+        let (mut formatters, mut states) = (Vec::new(), Vec::new());
+        for quorum in QuorumKind::ALL {
+            let releases = with_quorum(releases, quorum);
+            for formatter in &releases {
+                let prepared = Prepared::formatted(*formatter, quorum, None)?;
+                formatters.extend(
+                    releases
+                        .iter()
+                        .map(|server| (*formatter, quorum, *server, prepared.clone())),
+                );
+            }
+            for state in DirectoryState::ALL {
+                states.extend(releases.iter().map(|server| {
+                    (
+                        state,
+                        quorum,
+                        *server,
+                        Prepared::in_state(state, *server, quorum),
+                    )
+                }));
+            }
+        }
+        Ok(Matrix {
+            releases: releases.to_vec(),
+            formatters: started(formatters),
+            states: started(states),
+        })
+    }
+
+    /// The outcomes in the column and in the row of one release.
+    pub(super) fn outcomes_of(&self, release: Release) -> Vec<&CellOutcome> {
+        let own = self
+            .formatters
             .iter()
-            .flat_map(|row| compared().into_iter().map(move |server| (row, server)))
-            .collect();
-        let formatters = starts
-            .into_par_iter()
-            .map(|((formatter, quorum, prepared), server)| Cell {
-                row: *formatter,
-                quorum: *quorum,
-                server,
-                outcome: CellOutcome::of(prepared, server),
-            })
-            .collect();
-        let starts: Vec<_> = pairs(&DirectoryState::ALL)
-            .into_iter()
-            .flat_map(|row| compared().into_iter().map(move |server| (row, server)))
-            .collect();
-        let states = starts
-            .into_par_iter()
-            .map(|((state, quorum), server)| {
-                let prepared = Prepared::in_state(state, server, quorum);
-                Cell {
-                    row: state,
-                    quorum,
-                    server,
-                    outcome: CellOutcome::of(&prepared, server),
-                }
-            })
-            .collect();
-        Matrix { formatters, states }
+            .filter(|cell| cell.server == release && cell.row == release);
+        let states = self.states.iter().filter(|cell| cell.server == release);
+        own.map(|cell| &cell.outcome)
+            .chain(states.map(|cell| &cell.outcome))
+            .collect()
     }
 }
 
-/// The releases of the matrix: those that have both kinds of quorum.
-pub(super) fn compared() -> Vec<Release> {
-    let has_both =
-        |release: &Release| release.rules().raft.voter_records != VoterRecords::Unsupported;
-    Release::ALL.into_iter().filter(has_both).collect()
+fn started<T: Send>(starts: Vec<(T, QuorumKind, Release, Prepared)>) -> Vec<Cell<T>> {
+    let cell = |(row, quorum, server, prepared)| Cell {
+        row,
+        quorum,
+        server,
+        outcome: CellOutcome::of(&prepared, server),
+    };
+    starts.into_par_iter().map(cell).collect()
 }
 
-fn pairs<T: Copy>(rows: &[T]) -> Vec<(T, QuorumKind)> {
-    QuorumKind::ALL
-        .iter()
-        .flat_map(|quorum| rows.iter().map(|row| (*row, *quorum)))
-        .collect()
+/// Those of the releases that have this kind of quorum.
+pub(super) fn with_quorum(releases: &[Release], quorum: QuorumKind) -> Vec<Release> {
+    let has_it = |release: &Release| {
+        quorum == QuorumKind::Static
+            || release.base().rules().raft.voter_records != VoterRecords::Unsupported
+    };
+    releases.iter().copied().filter(has_it).collect()
 }

@@ -14,7 +14,7 @@ pub(super) fn document(matrix: &Matrix) -> Value {
             with_outcome(json!({ "formatter": cell.row.name() }), cell.quorum, cell.server, &cell.outcome)
         }).collect::<Vec<_>>(),
         "states": matrix.states.iter().map(|cell| {
-            let row = json!({ "state": cell.row.number(), "files": cell.row.files() });
+            let row = json!({ "state": cell.row.number(), "files": cell.row.files(cell.server) });
             with_outcome(row, cell.quorum, cell.server, &cell.outcome)
         }).collect::<Vec<_>>(),
     })
@@ -33,6 +33,8 @@ fn with_outcome(
     row["bootstrap_records"] = outcome.records.into();
     row["write"] = outcome.write.map(Write::name).into();
     row["metadata_version"] = outcome.metadata_version.into();
+    row["loses_formatted_records"] = outcome.loses_formatted.into();
+    row["deletes_legacy_file"] = outcome.deletes_legacy_file.into();
     row["refusal"] = outcome.refusal.clone().into();
     row
 }

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use config::ServerConfig;
 use determinism::Rng;
 use disk::{Disk as _, DiskError};
+use invariants::SourceKind;
 use node::NodeConfig;
 use raft_log::batch::read_batches;
 use releases::{Release, Rules};
@@ -28,7 +29,7 @@ fn flag(quorum: QuorumKind) -> QuorumFlag {
     }
 }
 
-fn config_of(rules: &Rules, quorum: QuorumKind) -> ServerConfig {
+fn config_of(rules: &Rules, quorum: QuorumKind) -> Result<ServerConfig, config::ConfigError> {
     let (key, value) = match quorum {
         QuorumKind::Static => ("controller.quorum.voters", "1@localhost:9093"),
         QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", "localhost:9093"),
@@ -42,7 +43,15 @@ fn config_of(rules: &Rules, quorum: QuorumKind) -> ServerConfig {
         (key, value),
     ];
     ServerConfig::parse(rules, lines)
-        .expect("the matrix's configuration is one that every release takes")
+}
+
+/// The metadata.version in the legacy file and in the zero checkpoint of a state. The server knows both.
+pub(super) fn versions(server: Release) -> [&'static str; 2] {
+    if server >= Release::V3_9_0 {
+        ["3.8-IV0", "3.9-IV0"]
+    } else {
+        ["3.6-IV2", "3.7-IV4"]
+    }
 }
 
 /// The states of KIP-1170: which of the two files exist, and what they contain.
@@ -80,18 +89,32 @@ impl DirectoryState {
         }
     }
 
-    /// Description of the files on the disk.
-    pub(super) fn files(self) -> &'static str {
+    /// Description of the files on the disk of this server.
+    pub(super) fn files(self, server: Release) -> String {
+        let [legacy, zero] = versions(server);
+        let (legacy, zero) = (
+            format!("bootstrap.checkpoint ({legacy})"),
+            format!("zero checkpoint with metadata records ({zero})"),
+        );
         match self {
-            DirectoryState::Neither => "neither file",
-            DirectoryState::LegacyOnly => "bootstrap.checkpoint (3.8-IV0) only",
+            DirectoryState::Neither => "neither file".to_owned(),
+            DirectoryState::LegacyOnly => format!("{legacy} only"),
             DirectoryState::LegacyAndControl => {
-                "bootstrap.checkpoint (3.8-IV0), zero checkpoint without metadata records"
+                format!("{legacy}, zero checkpoint without metadata records")
             }
-            DirectoryState::ZeroOnly => "zero checkpoint with metadata records (3.9-IV0) only",
-            DirectoryState::Both => {
-                "bootstrap.checkpoint (3.8-IV0) and zero checkpoint with metadata records (3.9-IV0)"
+            DirectoryState::ZeroOnly => format!("{zero} only"),
+            DirectoryState::Both => format!("{legacy} and {zero}"),
+        }
+    }
+
+    /// The newer of its files with bootstrap records.
+    fn formatted(self) -> Option<SourceKind> {
+        match self {
+            DirectoryState::Neither => None,
+            DirectoryState::LegacyOnly | DirectoryState::LegacyAndControl => {
+                Some(SourceKind::LegacyFile)
             }
+            DirectoryState::ZeroOnly | DirectoryState::Both => Some(SourceKind::ZeroCheckpoint),
         }
     }
 
@@ -108,21 +131,25 @@ impl DirectoryState {
 pub(super) struct Prepared {
     pub config: NodeConfig,
     pub disk: SimDisk,
+    /// The file with the records that were formatted last.
+    pub formatted: Option<SourceKind>,
 }
 
 impl Prepared {
     /// The disk after formatting with a release's kafka-storage.
-    pub(super) fn formatted(formatter: Release, quorum: QuorumKind) -> Self {
-        Self::formatted_at(formatter, quorum, None)
-    }
-
-    fn formatted_at(
+    pub(super) fn formatted(
         formatter: Release,
         quorum: QuorumKind,
         metadata_version: Option<&str>,
-    ) -> Self {
+    ) -> Result<Self, String> {
         let rules = formatter.rules();
-        let config = config_of(&rules, quorum);
+        let refused = |why: String| {
+            format!(
+                "{formatter} cannot format a controller of a {} quorum: {why}",
+                quorum.name()
+            )
+        };
+        let config = config_of(&rules, quorum).map_err(|error| refused(error.to_string()))?;
         let request = FormatRequest {
             quorum: flag(quorum),
             release_version: metadata_version.map(str::to_owned),
@@ -132,27 +159,52 @@ impl Prepared {
         let mut draws = SeededDraws::new(Rng::from_seed(1), NOW_MS);
         let mut disk = SimDisk::new();
         let plan = plan(&rules, &config, &request, &mut disk, &mut draws)
-            .expect("every release formats the matrix's configuration");
+            .map_err(|error| refused(error.to_string()))?;
         plan.write(&mut disk, &mut draws)
             .expect("a disk without faults takes a format");
         disk.settle();
-        Prepared {
+        let source = if disk.has_entry(LEGACY_FILE) {
+            SourceKind::LegacyFile
+        } else {
+            SourceKind::ZeroCheckpoint
+        };
+        Ok(Prepared {
             config: NodeConfig::new(config),
             disk,
-        }
+            formatted: Some(source),
+        })
     }
 
-    /// Formats with the release of the server, and then creates the state with files of two other releases: the
-    /// legacy file of 3.9.2 at 3.8-IV0, and the zero checkpoint of 4.4.0 at 3.9-IV0.
+    fn formatted_at(
+        formatter: Release,
+        quorum: QuorumKind,
+        metadata_version: Option<&str>,
+    ) -> Self {
+        Self::formatted(formatter, quorum, metadata_version)
+            .expect("every release formats the matrix's configuration")
+    }
+
+    /// Whether another disk lacks the legacy file that this one has.
+    pub(super) fn has_legacy_file_unlike(&self, disk: &SimDisk) -> bool {
+        self.disk.has_entry(LEGACY_FILE) && !disk.has_entry(LEGACY_FILE)
+    }
+
+    /// Formats with the release of the server, and then creates the state with the legacy file of 3.9.2 and the zero checkpoint of 4.4.0.
     pub(super) fn in_state(state: DirectoryState, server: Release, quorum: QuorumKind) -> Self {
-        let mut prepared = Self::formatted(server, quorum);
-        let made = prepared.bring_into(state, quorum);
+        let mut prepared = Self::formatted_at(server.base(), quorum, None);
+        prepared.formatted = state.formatted();
+        let made = prepared.bring_into(state, quorum, versions(server));
         made.expect("a disk without faults takes any file");
         prepared.disk.settle();
         prepared
     }
 
-    fn bring_into(&mut self, state: DirectoryState, quorum: QuorumKind) -> Result<(), DiskError> {
+    fn bring_into(
+        &mut self,
+        state: DirectoryState,
+        quorum: QuorumKind,
+        [legacy, newer]: [&str; 2],
+    ) -> Result<(), DiskError> {
         let disk = &mut self.disk;
         if disk.size(LEGACY_FILE)?.is_some() {
             disk.remove(LEGACY_FILE)?;
@@ -165,12 +217,12 @@ impl Prepared {
             disk.remove_dir(PARTITION)?;
         }
         if state.has_legacy_file() {
-            let mut other = Self::formatted_at(Release::V3_9_2, quorum, Some("3.8-IV0"));
+            let mut other = Self::formatted_at(Release::V3_9_2, quorum, Some(legacy));
             let content = other.disk.read(LEGACY_FILE)?;
             disk.put(LEGACY_FILE, content);
         }
         let zero = |keep: fn(&Bytes) -> Bytes| {
-            let mut other = Self::formatted_at(Release::V4_4_0, quorum, Some("3.9-IV0"));
+            let mut other = Self::formatted_at(Release::V4_4_0, quorum, Some(newer));
             other
                 .disk
                 .read(ZERO_CHECKPOINT)

@@ -11,7 +11,7 @@ use scenario::action::QuorumKind;
 use viewer::{Grid, GridCell, GridRow};
 
 use super::cell::{Cell, CellOutcome, Write};
-use super::cells::{Matrix, compared};
+use super::cells::{Matrix, with_quorum};
 use super::prepared::DirectoryState;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, viewed};
@@ -19,7 +19,7 @@ use files::scenarios::ScenarioText;
 use terminal::Diagnosis;
 
 const NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
-                    come from, and their metadata.version. Where a cell says “ends”, the process does not stay alive. Each cell opens its run.";
+                    come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";
 
 /// A cell with the scenario that shows it.
 struct Shown<'a> {
@@ -29,23 +29,57 @@ struct Shown<'a> {
     server: Release,
 }
 
-/// Writes the page. It has the newest patch release of each line, because the others give the same results.
-pub(super) fn save(path: &Path, matrix: &Matrix, typed: &[String]) -> Result<(), Diagnosis> {
+/// Writes the page. Without `chosen`, it has the newest patch release of each line with both kinds of quorum.
+pub(super) fn save(
+    path: &Path,
+    matrix: &Matrix,
+    chosen: &[Release],
+    typed: &[String],
+) -> Result<(), Diagnosis> {
+    let shown = if chosen.is_empty() {
+        newest()
+    } else {
+        chosen.to_vec()
+    };
+    let kinds = QuorumKind::ALL.map(|quorum| (quorum, with_quorum(&shown, quorum)));
+    let kinds = kinds.iter().filter(|(_, servers)| !servers.is_empty());
     let mut tables = Vec::new();
-    for quorum in QuorumKind::ALL {
-        let rows = newest().into_iter();
-        let rows = rows.map(|row| (format!("formatted by {row}"), format(row, quorum, ""), row));
+    for (quorum, servers) in kinds.clone() {
+        let rows = servers
+            .iter()
+            .map(|row| (format!("formatted by {row}"), *row));
         let title = format!("Who formatted, who runs: {} quorum", quorum.name());
-        tables.push((title, table(rows, quorum, &matrix.formatters)));
+        tables.push((
+            title,
+            table(
+                rows,
+                |row, _| format(row, *quorum, ""),
+                (*quorum, servers),
+                &matrix.formatters,
+            ),
+        ));
     }
-    for quorum in QuorumKind::ALL {
-        let rows = DirectoryState::ALL.into_iter();
-        let rows = rows.map(|row| {
-            let name = format!("state {}: {}", row.number(), row.files());
-            (name, prepare(row, quorum), row)
+    for (quorum, servers) in kinds {
+        let rows = DirectoryState::ALL.map(|row| {
+            (
+                format!(
+                    "state {}: {}",
+                    row.number(),
+                    row.files(servers[servers.len() - 1])
+                ),
+                row,
+            )
         });
         let title = format!("The states of KIP-1170: {} quorum", quorum.name());
-        tables.push((title, table(rows, quorum, &matrix.states)));
+        tables.push((
+            title,
+            table(
+                rows.into_iter(),
+                |row, server| prepare(row, *quorum, server),
+                (*quorum, servers),
+                &matrix.states,
+            ),
+        ));
     }
     let cells = tables.iter().flat_map(|(_, rows)| rows);
     let cells: Vec<&Shown<'_>> = cells.flat_map(|(_, cells)| cells).collect();
@@ -55,7 +89,11 @@ pub(super) fn save(path: &Path, matrix: &Matrix, typed: &[String]) -> Result<(),
     let grids = tables.iter().map(|(title, rows)| Grid {
         title: title.clone(),
         note: NOTE,
-        columns: newest().iter().map(ToString::to_string).collect(),
+        columns: rows[0]
+            .1
+            .iter()
+            .map(|cell| cell.server.to_string())
+            .collect(),
         rows: rows
             .iter()
             .map(|(name, cells)| GridRow {
@@ -75,26 +113,29 @@ pub(super) fn save(path: &Path, matrix: &Matrix, typed: &[String]) -> Result<(),
 
 fn newest() -> Vec<Release> {
     let of = |rules: RuleSet| {
-        let mut releases = compared().into_iter().rev();
+        let mut releases = with_quorum(&Release::ALL, QuorumKind::Dynamic)
+            .into_iter()
+            .rev();
         releases.find(|release| release.rule_set() == rules)
     };
     RuleSet::ALL.into_iter().filter_map(of).collect()
 }
 
-fn table<T: Copy + PartialEq>(
-    rows: impl Iterator<Item = (String, String, T)>,
-    quorum: QuorumKind,
-    cells: &[Cell<T>],
-) -> Vec<(String, Vec<Shown<'_>>)> {
-    rows.map(|(name, commands, row)| {
-        let of_row = newest().into_iter().filter_map(|server| {
+fn table<'a, T: Copy + PartialEq>(
+    rows: impl Iterator<Item = (String, T)>,
+    commands: impl Fn(T, Release) -> String,
+    (quorum, servers): (QuorumKind, &[Release]),
+    cells: &'a [Cell<T>],
+) -> Vec<(String, Vec<Shown<'a>>)> {
+    rows.map(|(name, row)| {
+        let of_row = servers.iter().copied().filter_map(|server| {
             let mut cells = cells.iter();
             let cell = cells
                 .find(|cell| cell.quorum == quorum && cell.row == row && cell.server == server)?;
             Some(Shown {
                 outcome: &cell.outcome,
                 title: format!("{name}, {} quorum, started on {server}", quorum.name()),
-                commands: format!("quorum {}\n{commands}", quorum.name()),
+                commands: format!("quorum {}\n{}", quorum.name(), commands(row, server)),
                 server,
             })
         });
@@ -112,15 +153,19 @@ fn format(release: Release, quorum: QuorumKind, options: &str) -> String {
 }
 
 /// The commands that bring a disk into a state. `Prepared::in_state` does the same without a scenario.
-fn prepare(state: DirectoryState, quorum: QuorumKind) -> String {
+fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
     const PARTITION: &str = "1:__cluster_metadata-0";
-    let legacy = format(Release::V3_9_2, quorum, " metadata-version 3.8-IV0")
-        + "copy 1:bootstrap.checkpoint as legacy\n";
+    let [older, newer] = super::prepared::versions(server);
+    let legacy = format(
+        Release::V3_9_2,
+        quorum,
+        &format!(" metadata-version {older}"),
+    ) + "copy 1:bootstrap.checkpoint as legacy\n";
     let zero = |again| {
         format(
             Release::V4_4_0,
             quorum,
-            &format!(" metadata-version 3.9-IV0{again}"),
+            &format!(" metadata-version {newer}{again}"),
         )
     };
     let put = "put legacy at 1:bootstrap.checkpoint\n";
@@ -184,15 +229,6 @@ impl Shown<'_> {
         let run = *number;
         *number += 1;
         let outcome = self.outcome;
-        let text = match (outcome.verdict, outcome.source) {
-            (PhaseVerdict::Exited, _) => "ends",
-            (PhaseVerdict::NoLeader, _) => "no leader",
-            (PhaseVerdict::Active, SourceKind::None) => "nothing",
-            (PhaseVerdict::Active, SourceKind::LegacyFile) => "legacy file",
-            (PhaseVerdict::Active, SourceKind::ZeroCheckpoint) => "zero checkpoint",
-            (PhaseVerdict::Active, SourceKind::Default) => "default",
-            (PhaseVerdict::Active, SourceKind::Configured) => "configuration",
-        };
         let write = outcome.write.map(|write| match write {
             Write::Transaction => "in a transaction",
             Write::AtomicBatch => "in one batch",
@@ -202,7 +238,7 @@ impl Shown<'_> {
             format!("{version}, {} records {write}", outcome.records)
         });
         GridCell {
-            text,
+            text: outcome.word(),
             below: outcome
                 .metadata_version
                 .filter(|_| outcome.verdict == PhaseVerdict::Active)

@@ -8,74 +8,165 @@ use releases::Release;
 use scenario::action::QuorumKind;
 
 use super::cell::{Cell, CellOutcome};
-use super::cells::{Matrix, compared};
+use super::cells::{Matrix, with_quorum};
 use super::prepared::DirectoryState;
 use terminal::console::Tone;
 use terminal::{Console, Style};
 
 const LEGEND: &str = "\
 L  from the legacy file, bootstrap.checkpoint     -  active, and no bootstrap records are written
-Z  from the zero checkpoint                       x  the process ends
+Z  from the zero checkpoint                       x  the process exits
 D  from no file: the release's default            o  nobody becomes active
 C  from no file: what 3.9's configuration implies
 The number counts the bootstrap records; t: in a metadata transaction, else in one atomic batch.
---json and --csv have the metadata.version that is activated, and why a process ends.
+--json and --csv have the metadata.version that is activated, and why a process exits. --kafka A,B compares some in words.
 ";
 
-/// Prints both tables and the legend.
-pub(super) fn print(console: &mut Console, matrix: &Matrix) -> io::Result<()> {
-    let columns = "(columns: the release of the server)";
-    for quorum in QuorumKind::ALL {
-        let title = format!("Formatted by, {} quorum", quorum.name());
-        writeln!(
-            console.out,
-            "{} {columns}",
-            console.paint(Tone::Strong, &title)
-        )?;
-        let rows = compared()
-            .into_iter()
-            .map(|row| (row.name().to_owned(), row));
-        let rows: Vec<_> = rows.collect();
-        table(console, &rows, quorum, &matrix.formatters)?;
-    }
-    for quorum in QuorumKind::ALL {
-        let title = format!("State of KIP-1170, {} quorum", quorum.name());
-        writeln!(
-            console.out,
-            "{} {columns}",
-            console.paint(Tone::Strong, &title)
-        )?;
-        let rows = DirectoryState::ALL.map(|row| (format!("state {}", row.number()), row));
-        table(console, &rows, quorum, &matrix.states)?;
-    }
-    for state in DirectoryState::ALL {
-        writeln!(console.out, "state {}: {}", state.number(), state.files())?;
-    }
-    write!(console.out, "\n{LEGEND}")
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Form {
+    /// With a legend. Equal neighbouring releases share a row or a column.
+    Codes,
+    Words,
 }
 
-fn table<T: PartialEq>(
-    console: &mut Console,
-    rows: &[(String, T)],
-    quorum: QuorumKind,
+/// A row or a column: the names of its first and its last release, and its cells.
+type Line = ([String; 2], Vec<(String, PhaseVerdict)>);
+
+/// Prints the tables of formatters and of states.
+pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::Result<()> {
+    let title = |console: &mut Console, what: &str, quorum: QuorumKind| {
+        let title = console.paint(Tone::Strong, &format!("{what}, {} quorum", quorum.name()));
+        let cells = if form == Form::Words {
+            "; cells: the source of the bootstrap records, and their metadata.version"
+        } else {
+            ""
+        };
+        writeln!(
+            console.out,
+            "{title} (columns: the release of the server{cells})"
+        )
+    };
+    let kinds = QuorumKind::ALL.map(|quorum| (quorum, with_quorum(&matrix.releases, quorum)));
+    let kinds = kinds.iter().filter(|(_, releases)| !releases.is_empty());
+    for (quorum, releases) in kinds.clone() {
+        title(console, "Formatted by", *quorum)?;
+        let rows = releases
+            .iter()
+            .map(|row| line(label(*row), &matrix.formatters, (row, *quorum), form));
+        table(console, merged(rows.collect(), form), releases, form)?;
+    }
+    for (quorum, releases) in kinds {
+        title(console, "State of KIP-1170", *quorum)?;
+        let rows = DirectoryState::ALL.iter().map(|row| {
+            let files = [
+                "no file",
+                "legacy file",
+                "legacy file,\nzero checkpoint without records",
+                "zero checkpoint",
+                "both files",
+            ][usize::from(row.number())];
+            let name = if form == Form::Words {
+                format!("state {}: {files}", row.number())
+            } else {
+                format!("state {}", row.number())
+            };
+            line(name, &matrix.states, (row, *quorum), form)
+        });
+        table(console, rows.collect(), releases, form)?;
+    }
+    if form == Form::Words {
+        return Ok(());
+    }
+    for state in DirectoryState::ALL {
+        writeln!(
+            console.out,
+            "state {}: {}",
+            state.number(),
+            state.files(Release::V3_9_0)
+        )?;
+    }
+    let [legacy, zero] = super::prepared::versions(Release::V3_7_2);
+    write!(
+        console.out,
+        "For 3.7 and 3.8, the files have {legacy} and {zero}.\n\n{LEGEND}"
+    )
+}
+
+/// A rule set has one line for each changed rule.
+fn label(release: Release) -> String {
+    let changes = release.changes().iter();
+    changes.fold(release.base().to_string(), |all, one| {
+        format!("{all}\n+{}={}", one.name, one.behaviour)
+    })
+}
+
+fn line<T: PartialEq>(
+    name: String,
     cells: &[Cell<T>],
+    (row, quorum): (&T, QuorumKind),
+    form: Form,
+) -> Line {
+    let own = cells
+        .iter()
+        .filter(|cell| cell.quorum == quorum && cell.row == *row);
+    let text = if form == Form::Words {
+        CellOutcome::words
+    } else {
+        CellOutcome::code
+    };
+    (
+        [name.clone(), name],
+        own.map(|cell| (text(&cell.outcome), cell.outcome.verdict))
+            .collect(),
+    )
+}
+
+fn merged(mut lines: Vec<Line>, form: Form) -> Vec<Line> {
+    lines.dedup_by(|([_, name], next), ([_, last], cells)| {
+        let is_same = form == Form::Codes && next == cells;
+        if is_same {
+            last.clone_from(name);
+        }
+        is_same
+    });
+    lines
+}
+
+fn table(
+    console: &mut Console,
+    rows: Vec<Line>,
+    servers: &[Release],
+    form: Form,
 ) -> io::Result<()> {
+    let columns = servers.iter().enumerate().map(|(at, server)| {
+        (
+            [label(*server), label(*server)],
+            rows.iter().map(|(_, cells)| cells[at].clone()).collect(),
+        )
+    });
+    let columns = merged(columns.collect(), form);
+    let range = |[first, last]: &[String; 2], gap: &str| {
+        if first == last {
+            first.clone()
+        } else {
+            format!("{first} to{gap}{last}")
+        }
+    };
     let mut table = Table::new();
     table.load_style(presets::NOTHING);
     match console.style {
         Style::Plain => table.force_no_tty(),
         Style::Colour => table.enforce_styling(),
     };
-    table.set_header(std::iter::once("").chain(compared().into_iter().map(Release::name)));
-    for (name, row) in rows {
-        let of_row = cells
-            .iter()
-            .filter(|cell| cell.quorum == quorum && cell.row == *row);
-        let codes = of_row.map(|cell| coloured(&cell.outcome));
-        table.add_row(std::iter::once(TableCell::new(name)).chain(codes));
+    table.set_header(
+        std::iter::once(String::new()).chain(columns.iter().map(|(names, _)| range(names, "\n"))),
+    );
+    for (at, (names, _)) in rows.into_iter().enumerate() {
+        let cells = columns.iter().map(|(_, cells)| coloured(&cells[at]));
+        table.add_row(std::iter::once(TableCell::new(range(&names, " "))).chain(cells));
     }
     for column in table.column_iter_mut() {
-        column.set_padding((0, 1));
+        column.set_padding((0, 2));
     }
     if let Some(first) = table.column_mut(0) {
         first.set_padding((2, 2));
@@ -84,13 +175,13 @@ fn table<T: PartialEq>(
     writeln!(console.out, "{}\n", table.trim_fmt())
 }
 
-fn coloured(outcome: &CellOutcome) -> TableCell {
-    let colour = match outcome.verdict {
+fn coloured((text, verdict): &(String, PhaseVerdict)) -> TableCell {
+    let colour = match verdict {
         PhaseVerdict::Active => Color::Green,
         PhaseVerdict::NoLeader => Color::Yellow,
         PhaseVerdict::Exited => Color::Red,
     };
-    TableCell::new(outcome.code()).fg(colour)
+    TableCell::new(text).fg(colour)
 }
 
 /// Both tables below each other, with one line for each cell.

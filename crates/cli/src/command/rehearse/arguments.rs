@@ -22,16 +22,17 @@ impl FromStr for Assignment {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let (node, release) = match text.split_once('=') {
+        let (node, release) = match text
+            .split_once('=')
+            .filter(|(id, _)| !id.contains(['+', '/']))
+        {
             None => (None, text),
             Some((id, release)) => {
                 let id = id.parse().map_err(|_| format!("`{id}` is not a node id"))?;
                 (Some(NodeId(id)), release)
             }
         };
-        let release = release
-            .parse::<Release>()
-            .map_err(|error| error.to_string())?;
+        let release = files::rule_files::release(release)?;
         Ok(Assignment { node, release })
     }
 }

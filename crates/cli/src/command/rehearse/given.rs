@@ -103,8 +103,10 @@ fn early_exit(exit: &EntryPointExit) -> EarlyExit {
 }
 
 /// The rules of every release that is named, in that order.
-fn rules_named(copies: &CopiesArgs, steps: &[TypedStep]) -> Result<Vec<Rules>, Diagnosis> {
-    let quirks = copies.quirks.quirks()?;
+pub(super) fn rules_named(
+    copies: &CopiesArgs,
+    steps: &[TypedStep],
+) -> Result<Vec<Rules>, Diagnosis> {
     let later = steps.iter().flat_map(|step| match step {
         TypedStep::Then(releases) | TypedStep::Roll(releases) => releases.0.as_slice(),
         _ => &[],
@@ -114,8 +116,8 @@ fn rules_named(copies: &CopiesArgs, steps: &[TypedStep]) -> Result<Vec<Rules>, D
         _ => None,
     });
     let named = copies.on.iter().chain(later).map(|named| named.release);
-    let rules = named.chain(of_brokers).map(|release| quirks.rules(release));
-    rules
-        .collect::<Result<_, _>>()
-        .map_err(|error| Diagnosis::new(error.to_string()))
+    named
+        .chain(of_brokers)
+        .map(|release| copies.quirks.rules_of(release))
+        .collect()
 }

@@ -159,9 +159,28 @@ fn refusal(command: &Command, words: &[OsString]) -> Option<String> {
     )
 }
 
+/// `[ID=]RELEASE,…` with each rule-set file in the folder of the path.
+fn beside(releases: &str, folder: &Path) -> String {
+    let each = releases.split(',').map(|one| {
+        let (node, file) = one.split_at(one.find('=').map_or(0, |at| at + 1));
+        if scenario::rule_file::is_rule_file(file) {
+            format!("{node}{}", folder.join(file).display())
+        } else {
+            one.to_owned()
+        }
+    });
+    each.collect::<Vec<_>>().join(",")
+}
+
 fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
     if value.is_empty() {
         return Vec::new();
+    }
+    if ["on", "kafka", "then", "roll", "roll-brokers", "with"].contains(&name) {
+        return value
+            .split_whitespace()
+            .map(|word| beside(word, folder).into())
+            .collect();
     }
     if TWO_VALUES.contains(&name) {
         return value.split_whitespace().map(OsString::from).collect();

@@ -66,11 +66,7 @@ const OPTIONS: [(&str, &str, &str, Reader); 12] = [
         "roll-brokers",
         "RELEASE",
         "Restart the brokers one by one on this release: those that are given, and those that only the metadata name",
-        |text| {
-            text.parse::<Release>()
-                .map(TypedStep::RollBrokers)
-                .map_err(|error| error.to_string())
-        },
+        |text| files::rule_files::release(text).map(TypedStep::RollBrokers),
     ),
     (
         "then-config",

@@ -32,6 +32,43 @@ pub(in crate::command) struct Runs {
 }
 
 impl Runs {
+    /// The changed rules without which every run is the same.
+    pub(super) fn not_consulted(
+        &self,
+        inputs: &rehearse::verdict::Inputs,
+        changes: Vec<releases::RuleChange>,
+    ) -> Vec<String> {
+        let runs = inputs
+            .plans()
+            .iter()
+            .zip(&self.timings)
+            .flat_map(|(plan, timings)| {
+                let keys = timings.endings.iter().flat_map(|ending| &ending.runs);
+                keys.map(|key| Plan {
+                    seed: key.seed,
+                    crash: key.crash,
+                    ..plan.clone()
+                })
+            });
+        let seen = |plan: &Plan| {
+            let run = rehearse_against(plan, inputs.inventory());
+            let nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
+            (
+                run.hash,
+                nodes
+                    .map(|node| node.disk.files_in("").count())
+                    .collect::<Vec<_>>(),
+            )
+        };
+        crate::command::outcomes::not_consulted(changes, |id| {
+            runs.clone().any(|mut plan| {
+                let own = seen(&plan);
+                plan.quirks.without.push(id.to_owned());
+                seen(&plan) != own
+            })
+        })
+    }
+
     pub(in crate::command) fn note(&self) -> Option<String> {
         let (seeds, records) = (
             counted(self.fewer_seeds?, "seed"),

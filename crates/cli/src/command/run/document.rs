@@ -7,6 +7,7 @@ use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value, json};
 
 use super::report::{RunReport, RunStatus};
+use crate::command::outcomes;
 use files::json;
 use files::json::Each;
 
@@ -14,6 +15,7 @@ use files::json::Each;
 pub(crate) struct Document<'a> {
     pub(crate) reports: &'a [RunReport],
     pub(crate) unreadable: usize,
+    pub(crate) not_consulted: &'a [String],
     /// Whether the document contains the trace.
     pub(crate) trace: bool,
     pub(crate) transcript: bool,
@@ -44,6 +46,7 @@ impl Serialize for Document<'_> {
             "warnings",
             &reports.iter().map(RunReport::warnings).sum::<usize>(),
         )?;
+        map.serialize_entry("rules_not_consulted", self.not_consulted)?;
         map.serialize_entry("unreadable", &self.unreadable)?;
         let hash = format!("{:016x}", super::report::hash(reports));
         map.serialize_entry("hash", &hash)?;
@@ -93,6 +96,7 @@ fn scenario(report: &RunReport) -> Value {
         "only_output_differs": report.only_output_differs(),
         "schedules": report.schedules.as_ref().map(|others| json!({
             "ran": others.ran,
+            "outcomes": outcomes::document(&report.outcomes()),
             "warnings": others.warnings,
             "failed": others.failed.iter().map(|(seed, what)| json!({ "seed": seed, "failure": what })).collect::<Vec<_>>(),
         })),
@@ -107,6 +111,7 @@ fn scenario(report: &RunReport) -> Value {
             "bootstrap_records": one.bootstrap_records,
             "activation": one.text,
         })).collect::<Vec<_>>(),
+        "outcome": outcomes::of_one(&outcome.bootstrap),
         "cause": report.cause_lines(),
         "failures": problems(&outcome.failures),
         "warnings": problems(&outcome.warnings),

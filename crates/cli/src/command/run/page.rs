@@ -210,13 +210,13 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
             visible(what)
         );
         writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
-        writeln!(
-            console.out,
-            "  kraftsim run --schedule {seed} {}{file}",
-            same_options(report)
-        )?;
+        writeln!(console.out, "  {}", visible(&report.under(*seed)))?;
     }
-    Ok(())
+    Ok(crate::command::outcomes::print(
+        console,
+        &format!("{name}: the outcomes of its schedules"),
+        &report.outcomes(),
+    )?)
 }
 
 /// Prints the lines that have warnings only under other schedules.
@@ -245,26 +245,6 @@ fn warnings_of_schedules(console: &mut Console, report: &RunReport) -> Result<()
         )?;
     }
     Ok(())
-}
-
-/// The options that changed the run, each followed by a space.
-fn same_options(report: &RunReport) -> String {
-    let options = &report.options;
-    let release = options
-        .release
-        .iter()
-        .map(|release| format!("--kafka {release} "));
-    let with = options
-        .quirks
-        .with
-        .iter()
-        .map(|bug| format!("--with {bug} "));
-    let without = options
-        .quirks
-        .without
-        .iter()
-        .map(|bug| format!("--without {bug} "));
-    release.chain(with).chain(without).collect()
 }
 
 /// Prints the last events that led to the first violation, and the earlier commands among them.

@@ -10,6 +10,7 @@ use scenario::{Problem, versioned};
 
 use std::borrow::Borrow;
 
+use crate::command::outcomes::{self, Row, Tally};
 use campaign::runs_hash::RunsHash;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
@@ -36,6 +37,8 @@ pub(crate) struct RunReport {
 #[derive(Debug, Default)]
 pub(crate) struct Schedules {
     pub(crate) ran: u64,
+    /// With the first seed of each.
+    pub(crate) outcomes: Tally<u64>,
     /// Whether Ctrl-C came before the last one.
     pub(crate) is_interrupted: bool,
     /// The seeds that failed, each with its first failure.
@@ -84,6 +87,25 @@ impl RunReport {
             Refusals::Allowed,
         )
         .unwrap_or_else(|| versioned(&self.blessed()))
+    }
+
+    /// The command that repeats the run under a schedule.
+    pub(crate) fn under(&self, seed: u64) -> String {
+        let file = engine::describe::shell::path(&self.source.path);
+        format!(
+            "kraftsim run --schedule {seed}{} {file}",
+            outcomes::flags(&self.options)
+        )
+    }
+
+    /// The distinct outcomes of `--seeds`.
+    pub(crate) fn outcomes(&self) -> Vec<Row> {
+        let rows = self.schedules.iter().flat_map(|others| {
+            others
+                .outcomes
+                .rows(|seed| format!("{} --transcript", self.under(*seed)))
+        });
+        rows.collect()
     }
 
     /// The warnings of this run, and of all other schedules.

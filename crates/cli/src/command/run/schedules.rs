@@ -2,8 +2,10 @@
 
 use std::ops::ControlFlow;
 
-use engine::playback::{Options, run};
-use scenario::Problem;
+use crate::command::outcomes;
+use engine::observer::BootstrapOutcome;
+use engine::playback::{Options, ScenarioOutcome, run};
+use scenario::{Problem, Scenario};
 
 use super::report::{RunReport, Schedules};
 use campaign::Seeds;
@@ -42,7 +44,10 @@ pub(super) fn check(
             seeds.from..seeds.to,
             || true,
             run,
-            |(seed, (failure, warnings))| {
+            |(seed, (failure, warnings, outcome))| {
+                if let Some(outcome) = outcome {
+                    schedules.outcomes.add(outcome, seed);
+                }
                 schedules.warnings += warnings.len();
                 for warning in warnings {
                     schedules
@@ -61,12 +66,40 @@ pub(super) fn check(
     Ok(jobs.interrupted())
 }
 
-/// The first failure under a schedule, and the warnings.
-fn under(report: &RunReport, seed: u64) -> (Option<String>, Vec<Problem>) {
+/// The changed rules without which every run is the same.
+pub(super) fn not_consulted(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
+    let changes = |report: &RunReport| outcomes::changed_by(&report.source.text, &report.options);
+    outcomes::not_consulted(reports.iter().flat_map(changes).collect(), |id| {
+        let mut users = reports
+            .iter()
+            .filter(|report| changes(report).iter().any(|one| one.id() == id));
+        users.any(|report| {
+            let hash = |scenario: &Scenario, options: &Options| {
+                again(report, scenario, options)
+                    .ok()
+                    .map(|one| one.hash_with_files)
+            };
+            let others = seeds
+                .iter()
+                .flat_map(|seeds| seeds.from..seeds.to)
+                .map(|seed| report.scenario.with_schedule(seed));
+            let mut all = std::iter::once(report.scenario.clone()).chain(others);
+            all.any(|one| {
+                hash(&one, &report.options) != hash(&one, &outcomes::without(&report.options, id))
+            })
+        })
+    })
+}
+
+fn again(
+    report: &RunReport,
+    scenario: &Scenario,
+    options: &Options,
+) -> Result<ScenarioOutcome, Problem> {
     let options = Options {
-        release: report.options.release,
-        quirks: report.options.quirks.clone(),
-        wire: report.options.wire,
+        release: options.release,
+        quirks: options.quirks.clone(),
+        wire: options.wire,
         ..Options::default()
     };
     let mut load = |path: &str| {
@@ -76,9 +109,21 @@ fn under(report: &RunReport, seed: u64) -> (Option<String>, Vec<Problem>) {
             .cloned()
             .ok_or_else(|| "the first run did not read it".to_owned())
     };
+    run(scenario, &options, &mut load)
+}
+
+/// The first failure under a schedule, the warnings, and the outcome.
+fn under(
+    report: &RunReport,
+    seed: u64,
+) -> (Option<String>, Vec<Problem>, Option<BootstrapOutcome>) {
     let located = |problem: &Problem| problem.clone().located(&report.source.text).to_string();
-    match run(&report.scenario.with_schedule(seed), &options, &mut load) {
-        Err(impossible) => (Some(located(&impossible)), Vec::new()),
+    match again(
+        report,
+        &report.scenario.with_schedule(seed),
+        &report.options,
+    ) {
+        Err(impossible) => (Some(located(&impossible)), Vec::new(), None),
         Ok(outcome) => {
             let violation = outcome
                 .unexpected_violations()
@@ -87,6 +132,7 @@ fn under(report: &RunReport, seed: u64) -> (Option<String>, Vec<Problem>) {
             (
                 violation.or_else(|| outcome.failures.first().map(located)),
                 outcome.warnings,
+                Some(outcome.bootstrap),
             )
         }
     }

@@ -1,0 +1,161 @@
+//! The rules in which releases differ, and those that decide an activation.
+
+use std::io;
+
+use releases::{QUIRKS, Release, RuleRow, Rules};
+use serde_json::{Value, json};
+use terminal::Console;
+use terminal::console::Tone;
+
+/// Besides all rules of the component `bootstrap`.
+const OF_ACTIVATION: [&str; 8] = [
+    "storage.bootstrap_file",
+    "listener.zero_checkpoint",
+    "loader.zero_checkpoint",
+    "controller.empty_log_test",
+    "controller.zk_state_record",
+    "controller.elr_config_record",
+    "loader.unknown_features",
+    "safeguards.activation_is_first",
+];
+
+pub(super) const ACTIVATION: &str = "A controller that becomes active on an empty log writes the bootstrap records. These rules decide which. \
+    --rule RULE=BEHAVIOUR changes one; docs/activation.md has examples.";
+
+pub(super) const KIP_1170: &str = "KIP-1170 moves the bootstrap records from bootstrap.checkpoint, the legacy file, into the zero checkpoint. \
+    These rules differ between the release before it, the one that shipped it, its drafts, and its final text \
+    (simulations/kip-1170/final.toml). `kraftsim explain activation` lists all behaviours.";
+
+pub(super) fn decides_activation(row: &RuleRow) -> bool {
+    row.room == "bootstrap" || OF_ACTIVATION.contains(&row.full_name().as_str())
+}
+
+/// Several releases, side by side.
+pub(super) struct Comparison {
+    rules: Vec<Rules>,
+    /// For each rule that differs, its row in each release.
+    rows: Vec<Vec<RuleRow>>,
+    /// The other differences: what differs, and its value in each release.
+    others: Vec<(String, Vec<String>)>,
+}
+
+impl Comparison {
+    pub(super) fn of(releases: &[Release]) -> Self {
+        let rules: Vec<Rules> = releases.iter().map(|release| release.rules()).collect();
+        let columns: Vec<Vec<RuleRow>> = rules.iter().map(Rules::rows).collect();
+        let rows =
+            (0..columns[0].len()).map(|at| columns.iter().map(|rows| rows[at]).collect::<Vec<_>>());
+        let rows = rows.filter(|row| differ(row)).collect();
+        let each = |value: &dyn Fn(&Rules) -> String| rules.iter().map(value).collect::<Vec<_>>();
+        let versions = each(&|one| {
+            let [oldest, newest] = [
+                one.features.minimum_supported,
+                one.features.latest_production,
+            ]
+            .map(engine::describe::version_name);
+            format!("{oldest} to {newest}")
+        });
+        let bugs = QUIRKS.iter().map(|bug| {
+            let has = each(&|one| {
+                if one.quirks().any(|own| own.id == bug.id) {
+                    "yes"
+                } else {
+                    "no"
+                }
+                .to_owned()
+            });
+            (format!("known bug {}", bug.id), has)
+        });
+        let others = [("metadata.version".to_owned(), versions)]
+            .into_iter()
+            .chain(bugs);
+        let others = others.filter(|(_, values)| differ(values)).collect();
+        Comparison {
+            rules,
+            rows,
+            others,
+        }
+    }
+
+    pub(super) fn of_kip_1170() -> Self {
+        let mut shipped = simulations::FILES.iter();
+        let text = shipped
+            .find(|(name, _)| *name == "kip-1170/final.toml")
+            .map(|(_, content)| String::from_utf8_lossy(content));
+        let last = scenario::rule_file::rule_set(&text.unwrap_or_default())
+            .expect("the program comes with this rule set");
+        let mut all = Comparison::of(&[Release::V4_3_1, Release::V4_4_0, Release::Kip1170, last]);
+        all.rows.retain(|row| decides_activation(&row[0]));
+        all.others.clear();
+        all
+    }
+
+    pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
+        let names: Vec<&str> = self.rules.iter().map(|one| one.release.name()).collect();
+        if self.rows.is_empty() && self.others.is_empty() {
+            return writeln!(
+                console.out,
+                "no rule differs between {}",
+                names.join(" and ")
+            );
+        }
+        for row in &self.rows {
+            writeln!(
+                console.out,
+                "{}: {}",
+                console.paint(Tone::Strong, &row[0].full_name()),
+                row[0].question
+            )?;
+            let each: Vec<_> = names
+                .iter()
+                .zip(row)
+                .map(|(name, own)| (*name, own.behaviour))
+                .collect();
+            for same in each.chunk_by(|one, next| one.1 == next.1) {
+                let (names, behaviour) =
+                    (same.iter().map(|one| one.0).collect::<Vec<_>>(), same[0].1);
+                writeln!(
+                    console.out,
+                    "  {} ({})\n    {}",
+                    behaviour.name,
+                    names.join(", "),
+                    behaviour.sentence
+                )?;
+            }
+        }
+        for (what, values) in &self.others {
+            let each: Vec<String> = names
+                .iter()
+                .zip(values)
+                .map(|(name, value)| format!("{name}: {value}"))
+                .collect();
+            writeln!(
+                console.out,
+                "{}\n  {}",
+                console.paint(Tone::Strong, what),
+                each.join("; ")
+            )?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn document(&self) -> Value {
+        let rules = self.rows.iter().map(|row| {
+            let behaviours: Vec<&str> = row.iter().map(|own| own.behaviour.name).collect();
+            json!({ "rule": row[0].full_name(), "question": row[0].question, "behaviours": behaviours })
+        });
+        let others = self
+            .others
+            .iter()
+            .map(|(what, values)| json!({ "what": what, "values": values }));
+        json!({
+            "releases": self.rules.iter().map(|one| one.release.name()).collect::<Vec<_>>(),
+            "rules": rules.collect::<Vec<_>>(),
+            "others": others.collect::<Vec<_>>(),
+        })
+    }
+}
+
+fn differ<T: PartialEq>(values: &[T]) -> bool {
+    values.iter().any(|one| *one != values[0])
+}

@@ -1,0 +1,206 @@
+//! The distinct outcomes of many runs of one scenario, and the changed rules that made no difference in any.
+
+use std::collections::BTreeMap;
+use std::io;
+
+use engine::describe::{shell, visible};
+use engine::observer::{BootstrapOutcome, Difference};
+use engine::playback::Options;
+use engine::run::Quirks;
+use files::scenarios::ScenarioText;
+use releases::{Release, RuleChange};
+use scenario::{Command, Scenario};
+use serde_json::{Value, json};
+use terminal::Console;
+use terminal::console::Tone;
+
+/// Counts runs by their outcome, and keeps the first of each.
+#[derive(Debug)]
+pub(crate) struct Tally<Run>(BTreeMap<BootstrapOutcome, (u64, Run)>);
+
+impl<Run> Default for Tally<Run> {
+    fn default() -> Self {
+        Tally(BTreeMap::new())
+    }
+}
+
+impl<Run> Tally<Run> {
+    pub(crate) fn add(&mut self, outcome: BootstrapOutcome, run: Run) {
+        self.0.entry(outcome).or_insert((0, run)).0 += 1;
+    }
+
+    pub(crate) fn rows(&self, again: impl Fn(&Run) -> String) -> Vec<Row> {
+        let rows = self.0.iter().map(|(outcome, (count, run))| Row {
+            outcome: outcome.clone(),
+            count: *count,
+            failures: Vec::new(),
+            again: again(run),
+        });
+        most_frequent_first(rows.collect())
+    }
+}
+
+/// Runs with the same outcome.
+pub(crate) struct Row {
+    pub(crate) outcome: BootstrapOutcome,
+    pub(crate) count: u64,
+    /// What these runs fail, if the command groups by that too.
+    pub(crate) failures: Vec<String>,
+    /// The command that repeats one of them.
+    pub(crate) again: String,
+}
+
+pub(crate) fn most_frequent_first(mut rows: Vec<Row>) -> Vec<Row> {
+    rows.sort_by_key(|row| std::cmp::Reverse(row.count));
+    rows
+}
+
+pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::Result<()> {
+    if !rows.is_empty() {
+        writeln!(
+            console.out,
+            "{}",
+            console.paint(Tone::Strong, &visible(heading))
+        )?;
+    }
+    for row in rows {
+        let is_plain = row.outcome.differences.is_empty()
+            && row.outcome.exited.is_empty()
+            && row.outcome.source.is_some();
+        let tone = if is_plain { Tone::Good } else { Tone::Warning };
+        let text = console.paint(tone, &visible(&row.outcome.to_string()));
+        writeln!(console.out, "{:>7}  {text}", row.count)?;
+        for failure in &row.failures {
+            writeln!(
+                console.out,
+                "         {}",
+                console.paint(Tone::Bad, &visible(failure))
+            )?;
+        }
+        writeln!(console.out, "         {}", visible(&row.again))?;
+    }
+    Ok(())
+}
+
+pub(crate) fn document(rows: &[Row]) -> Value {
+    let each = rows.iter().map(|row| {
+        let mut document = of_one(&row.outcome);
+        document["count"] = row.count.into();
+        document["failures"] = json!(row.failures);
+        document["again"] = json!(row.again);
+        document
+    });
+    each.collect()
+}
+
+pub(crate) fn of_one(outcome: &BootstrapOutcome) -> Value {
+    let (mut lost, mut replaced, mut added) = (Vec::new(), Vec::new(), Vec::new());
+    for difference in &outcome.differences {
+        match difference {
+            Difference::Replaced(old, new) => {
+                replaced.push(json!({ "formatted": old.to_string(), "committed": new.to_string() }))
+            }
+            Difference::Added(item) => added.push(item.to_string()),
+            Difference::Lost(item) => lost.push(item.to_string()),
+            _ => {}
+        }
+    }
+    json!({
+        "bootstrap_source": outcome.source.map(invariants::SourceKind::name),
+        "lost": lost,
+        "replaced": replaced,
+        "added": added,
+        "exited": outcome.exited.iter().map(|id| id.0).collect::<Vec<_>>(),
+    })
+}
+
+/// The options that changed a run, each after a space.
+pub(crate) fn flags(options: &Options) -> String {
+    let release = options.release.map(|release| format!("--kafka {release}"));
+    let wire = options.wire.map(|wire| {
+        format!(
+            "--wire {}",
+            if wire == world::Wire::On { "on" } else { "off" }
+        )
+    });
+    let quirks = crate::release_args::options_of(&options.quirks.with, &options.quirks.without);
+    release
+        .into_iter()
+        .chain(quirks)
+        .chain(wire)
+        .flat_map(|flag| [" ".to_owned(), flag])
+        .collect()
+}
+
+/// The command that prints the run of a scenario with more commands before a line of its text, or at its end.
+pub(crate) fn with_inserted(
+    (source, scenario): (&ScenarioText, &Scenario),
+    options: &Options,
+    line: Option<usize>,
+    commands: &[Command],
+) -> String {
+    let each = commands.iter().map(|command| {
+        let may_fail = scenario.demands_effects() && command.can_lack_effect();
+        format!("{}{command}", if may_fail { "try " } else { "" })
+    });
+    let line = line.map(|line| format!("{line}:")).unwrap_or_default();
+    let inserted = format!("{line}{}", each.collect::<Vec<_>>().join("; "));
+    format!(
+        "kraftsim run {}{} --transcript --insert {}",
+        shell::path(&source.path),
+        flags(options),
+        shell::path(&inserted)
+    )
+}
+
+/// The rules that these releases and options change.
+pub(crate) fn changed_rules(
+    releases: impl IntoIterator<Item = Release>,
+    quirks: &Quirks,
+) -> Vec<RuleChange> {
+    let added = quirks.with.iter().filter_map(|id| id.parse().ok());
+    let own = releases
+        .into_iter()
+        .chain(added)
+        .flat_map(Release::changes)
+        .copied();
+    own.chain(quirks.with.iter().filter_map(|id| id.parse().ok()))
+        .collect()
+}
+
+/// The same with those of a scenario.
+pub(crate) fn changed_by(text: &str, options: &Options) -> Vec<RuleChange> {
+    [
+        scenario::rule_file::rule_changes(text),
+        changed_rules(options.release, &options.quirks),
+    ]
+    .concat()
+}
+
+/// The changes for which `differs` finds no run that is different with the change switched off. It gets the id for `without`.
+pub(crate) fn not_consulted(
+    mut changes: Vec<RuleChange>,
+    differs: impl Fn(&'static str) -> bool,
+) -> Vec<String> {
+    changes.sort_unstable();
+    changes.dedup();
+    let ids = changes.into_iter().map(RuleChange::id);
+    ids.filter(|id| !differs(id)).map(str::to_owned).collect()
+}
+
+pub(crate) fn without(options: &Options, id: &str) -> Options {
+    let mut options = options.clone();
+    options.quirks.without.push(id.to_owned());
+    options
+}
+
+/// `runs` says which runs were compared.
+pub(crate) fn warn_not_consulted(
+    console: &mut Console,
+    ids: &[String],
+    runs: &str,
+) -> io::Result<()> {
+    ids.iter().try_for_each(|id| {
+        writeln!(console.err, "warning: {id} was not consulted, or changed nothing: {runs} the same without it, so the result says nothing about this rule")
+    })
+}

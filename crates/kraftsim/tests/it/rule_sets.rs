@@ -1,0 +1,336 @@
+//! Rule sets of the user, and the outcomes that the commands report for them.
+
+use std::fs;
+use std::process::Command;
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+const LEGACY_WINS: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
+const STATE_4: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata-version 4.0-IV3\ncopy 1:bootstrap.checkpoint as old\n\
+                       format 1 with 4.4.0 scram alice again\nput old at 1:bootstrap.checkpoint\n";
+const START: &str = "start 1\nrun 3s\n";
+
+struct Folder(TempDir);
+
+impl Folder {
+    fn with(files: &[(&str, &str)]) -> Self {
+        let folder = Folder(TempDir::new().unwrap());
+        let simulations = concat!(env!("CARGO_MANIFEST_DIR"), "/../../simulations");
+        std::os::unix::fs::symlink(simulations, folder.0.path().join("simulations")).unwrap();
+        for (name, text) in [("my.toml", LEGACY_WINS)].iter().chain(files) {
+            let path = folder.0.path().join(name);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+        folder
+    }
+
+    /// The exit status, and the document of `--json` if there is one.
+    fn run(&self, line: &str) -> (i32, Value) {
+        let words = shlex::split(line.trim_start_matches("kraftsim ")).unwrap();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
+        let output = command
+            .args(words)
+            .arg("--json")
+            .current_dir(self.0.path())
+            .output()
+            .unwrap();
+        (
+            output.status.code().unwrap(),
+            serde_json::from_slice(&output.stdout).unwrap_or_default(),
+        )
+    }
+
+    fn outcome(&self, line: &str) -> Value {
+        self.run(line).1["scenarios"][0]["outcome"].clone()
+    }
+
+    fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.0.path().join(name)).unwrap()
+    }
+}
+
+fn loses_alice(outcome: &Value) -> bool {
+    outcome["lost"]
+        .as_array()
+        .unwrap()
+        .contains(&json!("SCRAM user alice"))
+}
+
+#[test]
+fn every_way_to_name_a_rule_set_gives_the_same_outcome() {
+    let named = format!("{STATE_4}start 1 on ../my.toml\nrun 3s\n");
+    let folder = Folder::with(&[
+        ("a.scenario", &format!("{STATE_4}{START}")),
+        ("sub/b.scenario", &named),
+    ]);
+    assert!(!loses_alice(&folder.outcome("run a.scenario")));
+    let expected = folder.outcome("run sub/b.scenario");
+    assert!(loses_alice(&expected) && expected["bootstrap_source"] == "legacy-file");
+    for options in [
+        "--kafka my.toml",
+        "--with my.toml",
+        "--rule both-files=legacy-file",
+        "--on 4.4.0+both_files=LegacyFile",
+    ] {
+        assert_eq!(
+            folder.outcome(&format!("run a.scenario {options}")),
+            expected,
+            "{options}"
+        );
+        assert_eq!(
+            folder
+                .run(&format!("run a.scenario --deny-warnings {options}"))
+                .0,
+            1,
+            "{options}"
+        );
+    }
+    assert_eq!(folder.run("run sub/b.scenario --bless").0, 0);
+    assert!(
+        folder
+            .read("sub/b.scenario")
+            .contains("start 1 on ../my.toml\n| ")
+    );
+}
+
+#[test]
+fn the_command_of_each_outcome_repeats_it() {
+    let three = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
+    let folder = Folder::with(&[
+        ("three.scenario", three),
+        ("a.scenario", &format!("{STATE_4}{START}")),
+        ("state.scenario", STATE_4),
+    ]);
+    let schedules =
+        folder.run("run three.scenario --seeds 12").1["scenarios"][0]["schedules"].clone();
+    let others = [
+        "sweep a.scenario --only crashes --kafka my.toml",
+        "exhaust state.scenario --drops 0 --rule both_files=LegacyFile",
+        "exhaust state.scenario --rule both_files=Refused",
+    ];
+    assert_eq!(schedules["outcomes"].as_array().unwrap().len(), 2);
+    for document in others
+        .iter()
+        .map(|line| folder.run(line).1)
+        .chain([schedules])
+    {
+        let rows = document["outcomes"].as_array().unwrap();
+        assert!(!rows.is_empty());
+        for row in rows {
+            let again = folder.outcome(row["again"].as_str().unwrap());
+            for (key, value) in again.as_object().unwrap() {
+                assert_eq!(&row[key], value, "{row}");
+            }
+        }
+    }
+}
+
+/// The matrix builds its disks without a scenario, and judges by the source alone.
+#[test]
+fn outcomes_agree_with_the_matrix_in_every_state() {
+    let zero = "1:__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
+    let old = "version 2\ncontrollers 1\nformat 1 with 3.9.2 metadata-version 3.8-IV0\n";
+    let new = "format 1 with 4.4.0 metadata-version 3.9-IV0 again\n";
+    let states = [
+        (1, old.to_owned()),
+        (3, format!("{old}{new}")),
+        (
+            4,
+            format!(
+                "{old}copy 1:bootstrap.checkpoint as old\n{new}put old at 1:bootstrap.checkpoint\nexpect file {zero}\n"
+            ),
+        ),
+    ];
+    let releases = [
+        "4.2.1",
+        "4.3.1",
+        "4.4.0",
+        "my.toml",
+        "4.4.0+both_files=Refused",
+        "simulations/kip-1170/final.toml",
+    ];
+    let mut lossy = 0;
+    for (state, commands) in states {
+        let folder = Folder::with(&[("a.scenario", &format!("{commands}try {START}"))]);
+        for release in releases {
+            let matrix = folder.run(&format!("matrix --kafka {release}")).1;
+            let mut cells = matrix["states"].as_array().unwrap().iter();
+            let cell = cells
+                .find(|cell| cell["state"] == state && cell["quorum"] == "static")
+                .unwrap();
+            let outcome = folder.outcome(&format!("run a.scenario --kafka {release}"));
+            let differs = outcome["lost"] != json!([]) || outcome["replaced"] != json!([]);
+            assert_eq!(
+                cell["loses_formatted_records"], differs,
+                "{state} {release}"
+            );
+            assert_eq!(
+                cell["outcome"] == "exited",
+                outcome["exited"] == json!([1]),
+                "{state} {release}"
+            );
+            lossy += usize::from(differs);
+        }
+    }
+    assert_eq!(lossy, 5);
+}
+
+#[test]
+fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
+    let folder = Folder::with(&[
+        ("a.scenario", &format!("{STATE_4}{START}")),
+        ("state.scenario", STATE_4),
+    ]);
+    let idle = "bootstrap.both_files=ZeroCheckpoint";
+    for base in ["3.9.2", "4.3.1"] {
+        let [plain, custom] = [String::new(), format!("+{idle}")].map(|rules| {
+            folder.run(&format!("explore --profile full --seeds 1..13 --new-only --no-failures --kafka {base}{rules}")).1
+        });
+        assert!(plain["events"].as_u64() > Some(1_000));
+        assert_eq!(
+            (&plain["events"], &plain["messages"]),
+            (&custom["events"], &custom["messages"])
+        );
+        assert_eq!(custom["rules_not_consulted"], json!([idle]));
+    }
+    let path = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
+    for line in [
+        "run a.scenario --seeds 2",
+        "sweep a.scenario --only crashes",
+        "exhaust state.scenario --drops 0",
+        path,
+    ] {
+        let reported = folder
+            .run(&format!(
+                "{line} --rule {idle} --rule legacy_file_deletion=AfterCommit"
+            ))
+            .1;
+        assert_eq!(reported["rules_not_consulted"], json!([idle]), "{line}");
+    }
+}
+
+#[test]
+fn exhaust_checks_the_last_expectations_at_the_end_of_every_path() {
+    let status = |version: u32, expectation: &str, options: &str| {
+        let text = STATE_4.replace("version 2", &format!("version {version}")) + expectation;
+        Folder::with(&[("a.scenario", &text)])
+            .run(&format!("exhaust a.scenario --drops 0 {options}"))
+            .0
+    };
+    let alice = "expect records UserScramCredentialRecord 1\n";
+    for version in [1, 2] {
+        assert_eq!(
+            [
+                status(version, alice, ""),
+                status(version, alice, "--kafka my.toml")
+            ],
+            [0, 1]
+        );
+        // This is true at the end of the path without faults.
+        assert_eq!(status(version, "expect epoch at-most 1\n", ""), 1);
+    }
+    assert_eq!(
+        [
+            status(1, "expect down 1\n", ""),
+            status(2, "expect down 1\n", "")
+        ],
+        [0, 1]
+    );
+}
+
+#[test]
+fn the_node_deletes_the_legacy_file_only_at_its_moment() {
+    let has_file = |deletion: &str, commands: &str| {
+        let text = format!(
+            "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 200\nformat all with 4.3.1\n{commands}\nexpect file 1:bootstrap.checkpoint\n"
+        );
+        let folder = Folder::with(&[("a.scenario", &text)]);
+        folder
+            .run(&format!(
+                "run a.scenario --with simulations/deletion/{deletion}.toml"
+            ))
+            .0
+            == 0
+    };
+    let moments = [
+        "start 1\nrun 5s",
+        "start all\nrun 5s",
+        "start all\nrun 5s\nroll",
+    ];
+    assert_eq!(
+        moments.map(|commands| has_file("after-commit", commands)),
+        [true, false, false]
+    );
+    assert_eq!(
+        moments.map(|commands| has_file("after-snapshot", commands)),
+        [true, true, false]
+    );
+}
+
+#[test]
+fn a_written_scenario_needs_no_rule_set_file() {
+    let failing = format!("{STATE_4}start 1 on my.toml\nrun 3s\nexpect source zero-checkpoint\n");
+    let path =
+        "version 1\nconfig ../simulations/upgrades/three-controllers/node-1/server.properties\n";
+    let folder = Folder::with(&[
+        ("a.scenario", &failing),
+        ("sub/p.path", &format!("{path}new-cluster\non ../my.toml\n")),
+    ]);
+    assert_ne!(folder.run("rehearse --path sub/p.path --seeds 1").0, 2);
+    folder.run("shrink a.scenario --write small.scenario");
+    fs::remove_file(folder.0.path().join("my.toml")).unwrap();
+    assert_eq!(
+        folder.outcome("run small.scenario")["bootstrap_source"],
+        "legacy-file"
+    );
+    assert_eq!(folder.run("run a.scenario").0, 2);
+}
+
+#[test]
+fn rules_that_cannot_run_are_bad_input_everywhere() {
+    let folder = Folder::with(&[
+        ("a.scenario", &format!("{STATE_4}{START}")),
+        ("bad.toml", &LEGACY_WINS.replace("4.4.0", "4.0.0")),
+    ]);
+    let path = "rehearse --path simulations/upgrades/to-4.4.path";
+    for command in [
+        "run a.scenario",
+        "sweep a.scenario",
+        "exhaust a.scenario",
+        "explore --seeds 1",
+        "matrix",
+        path,
+    ] {
+        for options in [
+            "--kafka bad.toml",
+            "--kafka none.toml",
+            "--rule both_files=Newer",
+            "--rule listener.zero_checkpoint=LoadSnapshot",
+        ] {
+            assert_eq!(
+                folder.run(&format!("{command} {options}")).0,
+                2,
+                "{command} {options}"
+            );
+        }
+    }
+}
+
+#[test]
+fn explain_lists_only_the_rules_that_differ() {
+    let folder = Folder::with(&[]);
+    let rules = |line: &str| -> Vec<Value> {
+        folder.run(line).1["rules"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|one| one["rule"].clone())
+            .collect()
+    };
+    assert_eq!(rules("explain 4.4.0 my.toml"), ["bootstrap.both_files"]);
+    assert_eq!(rules("explain 4.4.0 4.4.0"), [""; 0]);
+    assert!(rules("explain KIP-1170").contains(&json!("bootstrap.legacy_file_deletion")));
+    assert_eq!(rules("explain activation").len(), 14);
+}
