@@ -19,6 +19,8 @@ pub(crate) struct End {
     pub(crate) offset: i64,
     /// The offset after an incomplete batch behind that, as far as its header tells.
     pub(crate) torn: Option<i64>,
+    /// The number of bytes behind the last complete batch.
+    pub(crate) excess: u64,
 }
 
 /// The end of `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
@@ -60,7 +62,11 @@ fn walk<R: Read>(
         skip(input, size - HEADER_BYTES as u64).ok()?;
         (left, end) = (left - size, base.checked_add(i64::from(delta) + 1)?);
     }
-    Some(End { offset: end, torn })
+    Some(End {
+        offset: end,
+        torn,
+        excess: left,
+    })
 }
 
 pub(crate) fn of_stream(mut input: &mut dyn Read, size: u64, base: i64) -> Option<End> {
@@ -138,7 +144,11 @@ mod tests {
                     8..HEADER_BYTES => Some(offset + 1),
                     _ => Some(offset + 5),
                 };
-                let expected = Some(End { offset, torn });
+                let expected = Some(End {
+                    offset,
+                    torn,
+                    excess: size as u64 % 100,
+                });
                 assert_eq!(of_file(&segment, 20), expected, "{size} {index:?}");
                 assert_eq!(of_stream(&mut &whole[..size], size as u64, 20), expected);
             }

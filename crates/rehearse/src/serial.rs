@@ -20,11 +20,7 @@ pub(crate) fn optional_id<S: Serializer>(
     id.map(|id| id.0).serialize(serializer)
 }
 
-#[expect(
-    clippy::ref_option,
-    clippy::trivially_copy_pass_by_ref,
-    reason = "serde passes a reference to the field"
-)]
+#[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
 pub(crate) fn optional_release<S: Serializer>(
     release: &Option<Release>,
     serializer: S,

@@ -122,6 +122,7 @@ impl Seen {
         let last = self.segments.values().last().copied().unwrap_or(Some(End {
             offset: 0,
             torn: None,
+            excess: 0,
         }))?;
         let mut offsets = SegmentOffsets::from(first..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
@@ -137,6 +138,19 @@ impl Seen {
             .max(orphan)
             .max(Some(self.side_end))
             .filter(|end| *end > last.offset);
+        // A segment that lacks records has a gap or a torn end instead.
+        let padded = self.segments.iter().filter_map(|(base, end)| {
+            let next = self
+                .segments
+                .range(base.saturating_add(1)..)
+                .next()
+                .map(|(next, _)| *next);
+            let end = end.filter(|end| {
+                end.excess > 0 && next.map_or(end.torn.is_none(), |next| end.offset >= next)
+            })?;
+            Some((format!("{base:020}.log"), end.excess, next.is_none()))
+        });
+        offsets.excess = padded.collect();
         offsets.misnamed.clone_from(&self.misnamed);
         Some(offsets)
     }

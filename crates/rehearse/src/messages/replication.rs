@@ -194,7 +194,9 @@ impl Replication {
             }
             if losses.is_empty() && self.at_risk.contains(&at) {
                 losses = self::losses(partition, &EMPTY);
-                losses.iter_mut().for_each(|loss| loss.certain = false);
+                for loss in &mut losses {
+                    loss.certain = false;
+                }
             }
             messages.losses.extend(losses);
             // Kafka moves leaderships by itself, so a replica that keeps a hole will lead some day.

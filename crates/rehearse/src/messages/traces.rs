@@ -17,6 +17,8 @@ use crate::plan::PlannedNode;
 pub(crate) struct Irregular {
     /// Damaged checkpoints and misnamed files, each with its node and its path.
     pub(crate) damaged: Vec<(NodeId, String, Corrupt)>,
+    /// Segments whose invalid end a start does not simply truncate: node, path, and the number of invalid bytes.
+    pub(crate) padded: Vec<(NodeId, String, u64)>,
     /// The folders of assigned replicas under other names: node, path, and the right path.
     pub(crate) renamed: Vec<(NodeId, String, String)>,
 }
@@ -174,6 +176,21 @@ impl Directory<'_> {
             self.irregular
                 .damaged
                 .push((self.node.config.node_id(), path, damage));
+        }
+        // Recovery truncates the last segment, but it runs only after an unclean shutdown.
+        let is_clean = self
+            .node
+            .disk
+            .has_entry(&path::join(self.dir, ".kafka_cleanshutdown"));
+        for (file, bytes, is_last) in held.iter().flat_map(|held| &held.excess) {
+            let padded = (
+                self.node.config.node_id(),
+                path::join(&path::join(self.dir, name), file),
+                *bytes,
+            );
+            self.irregular
+                .padded
+                .extend((!is_last || is_clean).then_some(padded));
         }
         let is_compacted = partition.is_compacted
             || cleaned.is_some()

@@ -278,3 +278,15 @@ fn links_and_swap_files_in_partition_folders_do_not_pass() {
         .for_each(|line| linked.shell(line));
     linked.shell("find . -path '*backup*' -name __cluster_metadata-0 | grep -q . && ! find . -path '*backup*' -type l | grep .");
 }
+
+#[test]
+fn zeros_behind_the_last_batch_are_harmless_only_where_recovery_removes_them() {
+    let (first, last) = (
+        "truncate -s +999 data-1/logs-0/*00.log",
+        "truncate -s +999 data-1/logs-0/*10.log",
+    );
+    let clean =
+        format!("{last}; echo '{{\"version\":0,\"brokerEpoch\":9}}' > data-1/.kafka_cleanshutdown");
+    let passes = [first, last, &clean].map(|script| meets(&healthy_after(script), "messages"));
+    assert_eq!(passes, [false, true, false]);
+}
