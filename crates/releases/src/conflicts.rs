@@ -92,9 +92,7 @@ impl Rules {
             *deletion != before.bootstrap.legacy_file_deletion,
         );
         match (changed, *file, *deletion) {
-            ((false, true) | (true, true), ZeroCheckpoint, Formatter) => {
-                *file = ZeroCheckpointAndLegacyDeleted
-            }
+            ((_, true), ZeroCheckpoint, Formatter) => *file = ZeroCheckpointAndLegacyDeleted,
             ((false, true), ZeroCheckpointAndLegacyDeleted, Nobody) => *file = ZeroCheckpoint,
             ((true, false), ZeroCheckpointAndLegacyDeleted, Nobody) => *deletion = Formatter,
             ((true, false), LegacyFile | ZeroCheckpoint, Formatter) => *deletion = Nobody,

@@ -167,7 +167,7 @@ fn drop_demands(lines: &mut [ScenarioLine], is_meant: fn(&Command) -> bool) {
             match &mut statement.command.value {
                 Command::Timing(Timing::Repeat(_, body)) => drop_demands(body, is_meant),
                 command if command.can_lack_effect() && is_meant(command) => {
-                    statement.demand.value = Demand::Any
+                    statement.demand.value = Demand::Any;
                 }
                 _ => {}
             }

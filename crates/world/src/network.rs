@@ -236,6 +236,11 @@ impl Network {
         link.is_some_and(|link| link.bytes_per_second.is_some())
     }
 
+    /// The bytes per second of a direction, if it is limited.
+    pub fn limit_of(&self, direction: Direction) -> Option<u64> {
+        self.links.get(&direction)?.bytes_per_second
+    }
+
     /// Sets the delay of one direction.
     pub fn set_delay(&mut self, direction: Direction, delay: Time) {
         self.link(direction).delay = delay;

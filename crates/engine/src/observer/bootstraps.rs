@@ -24,7 +24,7 @@ pub enum BootstrapItem {
 #[non_exhaustive]
 pub enum Difference {
     Lost(BootstrapItem),
-    /// The formatted level of a feature, and the committed one.
+    /// The formatted level of a feature, and the committed one; or twice a user who gets another credential.
     Replaced(BootstrapItem, BootstrapItem),
     /// No node's last format has it.
     Added(BootstrapItem),
@@ -77,6 +77,25 @@ fn differences(
     all
 }
 
+/// The users that are written with a credential from another format of the same node. Nodes differ in their salts anyway.
+fn other_credentials(
+    formatted: &[VersionedRecord],
+    written: &[VersionedRecord],
+) -> Vec<Difference> {
+    let other: Vec<VersionedRecord> = written
+        .iter()
+        .filter(|one| !formatted.contains(one))
+        .cloned()
+        .collect();
+    let both = &items(&other) & &items(formatted);
+    let users = both
+        .into_iter()
+        .filter(|item| matches!(item, BootstrapItem::ScramUser(_)));
+    users
+        .map(|user| Difference::Replaced(user.clone(), user))
+        .collect()
+}
+
 /// Bootstrap records that an activation has written.
 #[derive(Clone, Debug)]
 struct Written {
@@ -89,7 +108,7 @@ struct Written {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bootstraps {
     /// What each controller was last formatted with.
-    formatted: BTreeMap<NodeId, Arc<BTreeSet<BootstrapItem>>>,
+    formatted: BTreeMap<NodeId, Arc<[VersionedRecord]>>,
     /// Whether a node came with a log from before the run.
     has_history: bool,
     uncommitted: Vec<Written>,
@@ -98,7 +117,7 @@ pub(crate) struct Bootstraps {
 
 impl Bootstraps {
     pub(crate) fn formatted(&mut self, node: NodeId, records: &[VersionedRecord]) {
-        self.formatted.insert(node, Arc::new(items(records)));
+        self.formatted.insert(node, records.into());
     }
 
     /// The node has got a disk whose format this run has not seen.
@@ -127,7 +146,7 @@ impl Bootstraps {
 
     pub(super) fn activated(
         &mut self,
-        (epoch, end_offset): (i32, i64),
+        (node, epoch, end_offset): (NodeId, i32, i64),
         source: SourceKind,
         records: &[VersionedRecord],
     ) {
@@ -136,12 +155,14 @@ impl Bootstraps {
         if source == SourceKind::None && !is_first {
             return;
         }
-        let formatted = self
-            .formatted
-            .values()
-            .flat_map(|one| one.iter().cloned())
-            .collect();
-        let differences = differences(&formatted, &items(records));
+        let formatted = self.formatted.values().flat_map(|one| items(one)).collect();
+        let mut differences = differences(&formatted, &items(records));
+        differences.extend(
+            self.formatted
+                .get(&node)
+                .into_iter()
+                .flat_map(|own| other_credentials(own, records)),
+        );
         if source == SourceKind::None {
             // The controller takes the records for committed, and no log will ever have them.
             self.outcome.differences = differences;
@@ -200,6 +221,9 @@ impl BootstrapOutcome {
         for difference in &self.differences {
             match difference {
                 Difference::Lost(item) => parts[0].1.push(item.to_string()),
+                Difference::Replaced(old, new) if old == new => {
+                    parts[1].1.push(format!("{old} by another credential"));
+                }
                 Difference::Replaced(old, new) => parts[1].1.push(format!("{old} by {new}")),
                 Difference::Added(item) => parts[2].1.push(item.to_string()),
             }
@@ -215,7 +239,7 @@ impl fmt::Display for BootstrapOutcome {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.source {
             Some(source) if self.differences.is_empty() => {
-                write!(f, "source {}, as formatted", source.name())?
+                write!(f, "source {}, as formatted", source.name())?;
             }
             Some(source) => write!(f, "source {}", source.name())?,
             None => f.write_str("no bootstrap records are committed")?,

@@ -85,8 +85,9 @@ fn expected(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let has_legacy = machine.disk().look(&legacy_file).is_some();
     // A proposed rule may prefer the other file, but must not drop the only records that were formatted.
+    let may_win = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
     let takes_zero = !zero.is_empty()
-        && !(has_legacy && rules.bootstrap.both_files == BothFiles::LegacyFile)
+        && may_win
         && (reads_zero(rules) || !has_legacy && reads_zero(&rules.release.base().rules()));
     let mut sources = Vec::new();
     if takes_zero {

@@ -296,9 +296,11 @@ impl Look<'_> {
                 text,
             });
             seen.bootstrap_end = (done.bootstrap_records > 0).then_some(end_offset);
-            self.notes
-                .bootstraps
-                .activated((done.epoch, end_offset), source, &done.records);
+            self.notes.bootstraps.activated(
+                (self.id, done.epoch, end_offset),
+                source,
+                &done.records,
+            );
             let observed = expected_bootstrap::observed(done, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
         }

@@ -209,6 +209,11 @@ fn commands_that_change_nothing_fail() {
         ("clock 2 gains 0ms; disk 2 slow 0ms; run 1s", &[1, 2]),
         ("clock 2 gains 5ms; clock 2 gains 5ms; run 1s", &[2]),
         ("clock 2 gains 5ms; clock 2 steady; run 1s", &[1]),
+        (
+            "limit 1 to 2 to 10 bytes per second; limit 1 to 2 to 9000 bytes per second; run 2s",
+            &[1],
+        ),
+        ("resolve 1 to 1; run 1s", &[1]),
         ("meet-bug; run 1s", &[]),
         ("pause 1; meet-bug; run 1s", &[2]),
         ("pause 2; run 1s; resume 2", &[]),
@@ -218,6 +223,12 @@ fn commands_that_change_nothing_fail() {
     ] {
         assert_eq!(failing(commands), lines, "{commands}");
     }
+}
+
+#[test]
+fn kraft_version_and_metadata_version_are_features() {
+    let raised = "expect feature metadata.version=33; never feature kraft.version=1; run 10s; upgrade-feature kraft.version 1; run until feature kraft.version=1 within 5s; run 1s";
+    assert_eq!(failing(raised), [2]);
 }
 
 #[test]

@@ -66,7 +66,7 @@ pub(super) enum Awaited {
 pub(super) enum Impairment {
     Cut,
     Delay(Time),
-    Limit,
+    Limit(u64),
     Name(Resolved),
 }
 
@@ -75,7 +75,7 @@ impl Impairment {
         match self {
             Impairment::Cut => network.state(direction) == LinkState::Cut,
             Impairment::Delay(delay) => network.delay(direction) == delay,
-            Impairment::Limit => network.is_limited(direction),
+            Impairment::Limit(rate) => network.limit_of(direction) == Some(rate),
             Impairment::Name(to) => network.resolved(direction) == to,
         }
     }
@@ -85,7 +85,7 @@ impl Impairment {
         let traffic = network.traffic(direction);
         match self {
             Impairment::Cut => traffic.cut,
-            Impairment::Delay(_) | Impairment::Limit => traffic.passed,
+            Impairment::Delay(_) | Impairment::Limit(_) => traffic.passed,
             Impairment::Name(_) => traffic.misdirected,
         }
     }

@@ -96,6 +96,22 @@ fn every_way_to_name_a_rule_set_gives_the_same_outcome() {
 }
 
 #[test]
+fn a_credential_from_an_earlier_format_is_not_the_formatted_one() {
+    let twice = STATE_4
+        .replace(
+            "4.3.1 metadata-version 4.0-IV3",
+            "4.3.1 metadata-version 4.0-IV3 scram alice",
+        )
+        .replace("4.4.0 scram", "4.4.0 metadata-version 4.0-IV3 scram");
+    let folder = Folder::with(&[("a.scenario", &format!("{twice}{START}"))]);
+    assert_eq!(folder.outcome("run a.scenario")["replaced"], json!([]));
+    assert_eq!(
+        folder.outcome("run a.scenario --kafka my.toml")["replaced"][0]["formatted"],
+        "SCRAM user alice"
+    );
+}
+
+#[test]
 fn the_command_of_each_outcome_repeats_it() {
     let three = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
     let folder = Folder::with(&[
@@ -333,4 +349,37 @@ fn explain_lists_only_the_rules_that_differ() {
     assert_eq!(rules("explain 4.4.0 4.4.0"), [""; 0]);
     assert!(rules("explain KIP-1170").contains(&json!("bootstrap.legacy_file_deletion")));
     assert_eq!(rules("explain activation").len(), 14);
+}
+
+/// The table of docs/activation.md, without its crashes.
+#[test]
+fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
+    let folder = Folder::with(&[]);
+    let special = |options: &str| -> Vec<(String, bool)> {
+        let (status, document) = folder.run(&format!("run simulations/deletion {options}"));
+        assert_eq!(status, 0);
+        let each = document["scenarios"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter_map(|one| {
+                let (name, exits) = (
+                    one["file"].as_str()?.rsplit('/').next()?,
+                    one["outcome"]["exited"] != json!([]),
+                );
+                (exits || one["outcome"]["lost"] != json!([])).then(|| (name.to_owned(), exits))
+            });
+        each.collect()
+    };
+    assert_eq!(
+        special(""),
+        [("rollback-4.0.0-stale-file.scenario".to_owned(), true)]
+    );
+    for rules in ["after-commit", "after-snapshot"] {
+        let options = format!("--with simulations/deletion/{rules}.toml");
+        assert_eq!(
+            special(&options),
+            [("only-log-lost.scenario".to_owned(), false)]
+        );
+    }
 }

@@ -59,6 +59,7 @@ const THREE_VALUED: &[&str] = &[
     "metadata-version",
     "metadata-version 4.4-IV2 on G",
     "feature share.version=2",
+    "feature metadata.version=33",
     "feature share.version=2 on G",
     "source none",
     "source zero-checkpoint on G",

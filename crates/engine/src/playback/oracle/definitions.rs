@@ -3,6 +3,7 @@
 
 use config::ProcessRole::{Broker, Controller};
 use image::MetadataImage;
+use listener::RaftClient as _;
 use node::{BrokerState, Ended, Node, RegistrationState, Thread};
 use raft::Role;
 use raft_log::batch::{Batch, read_batches};
@@ -204,9 +205,17 @@ impl<'a> Manual<'a> {
             Fact::MetadataVersion(wanted, on) => self.metadata_version(wanted.as_ref(), on),
             Fact::Feature(name, level, on) => self.on_running(on, |node| {
                 let features = node.image().features();
-                features
-                    .metadata_version()
-                    .map(|_| features.level(name) == *level)
+                let own = [
+                    ("metadata.version", features.metadata_version()?.0),
+                    ("kraft.version", node.replica().kraft_version()),
+                ];
+                let mut levels = own.into_iter().chain(features.levels());
+                Some(
+                    levels
+                        .find(|(known, _)| known == name)
+                        .map_or(0, |(_, level)| level)
+                        == *level,
+                )
             }),
             Fact::Source(source, on) => self.activation(on, |row| row.source == *source),
             Fact::BootstrapRecords(count, on) => {

@@ -9,6 +9,8 @@ use super::{Found, Truth, all_nodes, number};
 use crate::describe::version_name;
 use crate::observer::ActivationRow;
 use crate::run::Run;
+use listener::RaftClient as _;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 
 impl Run {
     /// Checks the given nodes, or else all running nodes. A dead process has no image.
@@ -56,9 +58,15 @@ impl Run {
     pub(super) fn feature(&self, name: &str, level: i16, on: &On, found: &mut Found<'_>) -> Truth {
         self.on_each(on, found, |node, found| {
             let features = node.image().features();
-            found.say(|| format!("{name} {}", features.level(name)));
+            // These two are no ordinary features of the image.
+            let actual = match name {
+                KRAFT_VERSION => node.replica().kraft_version(),
+                METADATA_VERSION => features.metadata_version().map_or(0, |version| version.0),
+                _ => features.level(name),
+            };
+            found.say(|| format!("{name} {actual}"));
             match features.metadata_version() {
-                Some(_) => (features.level(name) == level).into(),
+                Some(_) => (actual == level).into(),
                 None => {
                     Truth::Unknown("the node has loaded no metadata.version, and so no feature")
                 }

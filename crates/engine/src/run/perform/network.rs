@@ -46,9 +46,7 @@ impl Run {
     /// Waits for a message that meets an impairment. Call it before the change.
     fn impair(&mut self, directions: &[Direction], how: Impairment) {
         let network = self.world.network();
-        let is_new = |direction: &&Direction| {
-            how == Impairment::Limit || !how.is_in_force(network, **direction)
-        };
+        let is_new = |direction: &&Direction| !how.is_in_force(network, **direction);
         if !directions.is_empty() && !directions.iter().any(|direction| is_new(&direction)) {
             self.effects.note(Effect::None, || {
                 "the network is like this already".to_owned()
@@ -123,7 +121,7 @@ impl Run {
                     self.remark(span, what.to_owned());
                 }
                 let directions = self.directions(link, span);
-                self.impair(&directions, Impairment::Limit);
+                self.impair(&directions, Impairment::Limit(*bytes_per_second));
                 for direction in directions {
                     let network = self.world_mut().network_mut();
                     network.limit(direction, *bytes_per_second);
@@ -198,12 +196,12 @@ impl Run {
                 == resolved.unwrap_or(Resolved::Machine(name))
         };
         match resolved {
-            _ if directions
-                .iter()
-                .any(|one| self.world().has_requests_between(one.from, name)) => {}
             _ if directions.iter().all(is_so) => self.effects.note(Effect::None, || {
                 "the name resolves like this already".to_owned()
             }),
+            _ if directions
+                .iter()
+                .any(|one| self.world().has_requests_between(one.from, name)) => {}
             Some(wrong) => self.impair(&directions, Impairment::Name(wrong)),
             None => {}
         }
