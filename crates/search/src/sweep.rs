@@ -84,6 +84,8 @@ pub struct Sweep<'a> {
     pub points: Vec<SweepPoint>,
     /// How the scenario ends without a fault.
     pub without: SweepRun,
+    /// The warnings of that run.
+    pub warnings: Vec<Problem>,
 }
 
 impl<'a> Sweep<'a> {
@@ -136,6 +138,7 @@ impl<'a> Sweep<'a> {
             line,
             points: points(&outcome.journal),
             without: ending(&outcome),
+            warnings: outcome.warnings,
         })
     }
 
@@ -206,6 +209,14 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
             TraceEvent::Disk { operation, path } if operation.changes_disk() => {
                 let number = operations.entry(node).or_default();
                 *number += 1;
+                // The scenario's own `remove` is no operation of a process.
+                let is_edit = |other: &JournalEntry| {
+                    (other.node, other.at, &other.what)
+                        == (entry.node, at, &JournalEvent::DiskChanged)
+                };
+                if *operation == disk::Operation::Remove && journal.iter().any(is_edit) {
+                    continue;
+                }
                 let (number, operation) = (*number, format!("{} of {path}", operation.name()));
                 points.push(SweepPoint::Crash {
                     node,

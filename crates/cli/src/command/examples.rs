@@ -43,6 +43,7 @@ struct ListArgs {
 }
 
 #[derive(Clone, Debug, Subcommand)]
+#[expect(clippy::large_enum_variant, reason = "there is one value")]
 enum Action {
     /// List the examples (the default)
     List(ListArgs),

@@ -130,10 +130,10 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Ok(read) => read,
         Err(problem) => return refused(console, &problem),
     };
-    let begin = |options: &Options| {
+    let search_with = |options: &Options| {
         until_interrupted(|| Exhaustion::of(&scenario, options, &given, args.bounds()))
     };
-    let mut search = match begin(&options) {
+    let mut search = match search_with(&options) {
         None => return Ok(Exit::Interrupted),
         Some(Ok(search)) => search,
         Some(Err(NoStart::Scenario(problem))) => {
@@ -162,7 +162,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     outcome.not_consulted =
         outcomes::not_consulted(outcomes::changed_by(&source.text, &options), |id| {
             let Some(Ok(mut base)) =
-                begin(&outcomes::without(&options, id)).filter(|_| outcome.limit.is_none())
+                search_with(&outcomes::without(&options, id)).filter(|_| outcome.limit.is_none())
             else {
                 return true;
             };

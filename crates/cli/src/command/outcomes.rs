@@ -98,7 +98,8 @@ pub(crate) fn of_one(outcome: &BootstrapOutcome) -> Value {
     for difference in &outcome.differences {
         match difference {
             Difference::Replaced(old, new) => {
-                replaced.push(json!({ "formatted": old.to_string(), "committed": new.to_string() }))
+                replaced
+                    .push(json!({ "formatted": old.to_string(), "committed": new.to_string() }));
             }
             Difference::Added(item) => added.push(item.to_string()),
             Difference::Lost(item) => lost.push(item.to_string()),

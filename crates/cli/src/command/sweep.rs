@@ -113,6 +113,7 @@ pub(crate) fn run_with(
         None => return Ok(Exit::Interrupted),
         Some(Err(problem)) => return refused(console, &LocatedProblem::new(&source, problem)),
     };
+    run::page::warnings(console, &source, &sweep.warnings)?;
     let is_wanted = |point: &&SweepPoint| match args.only {
         None => true,
         Some(SweepKind::Crashes) => matches!(point, SweepPoint::Crash { .. }),
