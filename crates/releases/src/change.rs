@@ -23,8 +23,8 @@ pub enum RuleError {
         "`{0}` is not RULE=BEHAVIOUR, as in both_files=LegacyFile; `kraftsim explain activation` lists the rules of activation"
     )]
     Syntax(String),
-    /// `choices` are the rules of the component that has the most similar one, which is the first.
-    #[error("there is no rule `{given}`: did you mean {}? Its component has {}; `kraftsim explain` lists all rules", choices[0], choices.join(", "))]
+    /// `choices` are some rules of the component that has the most similar one, which is the first.
+    #[error("there is no rule `{given}`: did you mean {}? Among the rules of its component are {}; `kraftsim explain` lists all rules", choices[0], choices.join(", "))]
     UnknownRule { given: String, choices: Vec<String> },
     #[error("several rules are named `{given}`: choose one of {}", choices.join(", "))]
     AmbiguousRule { given: String, choices: Vec<String> },
@@ -91,7 +91,11 @@ impl RuleChange {
                 let mut choices: Vec<&RuleRow> =
                     rows.iter().filter(|row| Some(row.room) == room).collect();
                 choices.sort_by_key(|row| row.name != near);
-                let choices = choices.into_iter().map(RuleRow::full_name).collect();
+                let choices = choices
+                    .into_iter()
+                    .take(8)
+                    .map(RuleRow::full_name)
+                    .collect();
                 return Err(RuleError::UnknownRule { given, choices });
             }
             ref several => {

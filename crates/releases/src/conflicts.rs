@@ -50,6 +50,18 @@ fn changes(text: &str) -> impl Iterator<Item = RuleChange> {
         .map(move |behaviour| RuleChange::named(rule, behaviour).expect("the table names rules"))
 }
 
+impl RuleChange {
+    /// Whether one of the two behaviours cannot run without the other.
+    pub fn is_coupled_with(self, other: RuleChange) -> bool {
+        let needs = |this, needed| {
+            NEEDS.iter().any(|row| {
+                changes(row.0).any(|one| one == this) && changes(row.1).any(|one| one == needed)
+            })
+        };
+        needs(self, other) || needs(other, self)
+    }
+}
+
 impl Rules {
     /// Checks that the changes of a [custom release](crate::Release::Custom) fit its other rules.
     pub fn check(&self) -> Result<(), RuleError> {

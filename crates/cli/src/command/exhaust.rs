@@ -3,14 +3,14 @@
 mod page;
 
 use std::ops::ControlFlow;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use determinism::Time;
-use engine::playback::Options;
+use engine::playback::{Options, Refusals};
 use files::new_folder::check_new_file;
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
@@ -79,7 +79,7 @@ pub struct ExhaustArgs {
     /// The known bugs.
     #[command(flatten)]
     pub quirks: QuirkArgs,
-    /// Write the counterexample as a scenario
+    /// Write the counterexample, or a path that fails an expectation, as a scenario
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
     /// How many parts are searched at once; as many as there are processors, unless given
@@ -159,39 +159,27 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     outcome.rows = page::rows(&outcome.searched, &search.expectations, |commands| {
         outcomes::with_inserted((&source, &scenario), &options, line, commands)
     });
-    outcome.not_consulted =
-        outcomes::not_consulted(outcomes::changed_by(&source.text, &options), |id| {
-            let Some(Ok(mut base)) =
-                search_with(&outcomes::without(&options, id)).filter(|_| outcome.limit.is_none())
-            else {
-                return true;
-            };
-            base.reductions = search.reductions;
-            // Most rules that matter do so without any fault.
-            let hash = |search, depth| {
-                deepened(args, search, &jobs, Instant::now(), depth)
-                    .searched
-                    .hash
-            };
-            hash(&base, 0) != hash(&search, 0)
-                || hash(&base, args.bounds().depth()) != outcome.searched.hash
-        });
+    outcome.not_consulted = not_consulted(
+        args,
+        (&search, &outcome),
+        outcomes::changed_by(&source.text, &options),
+        &jobs,
+        |id| search_with(&outcomes::without(&options, id))?.ok(),
+    );
     outcomes::warn_not_consulted(console, &outcome.not_consulted, "every path is")?;
     let found = outcome.searched.counterexample.as_ref();
     let report = found
         .map(|found| replayed(&source, found, &options, line))
         .transpose()?;
+    let failing = report
+        .as_ref()
+        .map(|report| report.source.text.clone())
+        .or_else(|| with_unmet(&source, &outcome, line));
     let written = args
         .write
         .as_ref()
-        .zip(report.as_ref())
-        .map(|(file, report)| {
-            scenarios::write_new(
-                file,
-                &scenarios::moved(&report.written(), &source.path, file)?,
-                "--write",
-            )
-        });
+        .zip(failing)
+        .map(|(file, text)| write(file, (&source, &text), &options, &given));
     let file = args
         .write
         .as_deref()
@@ -215,6 +203,67 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     Ok(
         Exit::failed_if(u64::from(found.is_some()) + outcome.unmet())
             .max(Exit::interrupted_if(outcome.limit.is_some())),
+    )
+}
+
+/// `without` makes the same search with one change switched off.
+fn not_consulted(
+    args: &ExhaustArgs,
+    (search, outcome): (&Exhaustion, &Outcome),
+    changes: Vec<releases::RuleChange>,
+    jobs: &Jobs,
+    without: impl Fn(&str) -> Option<Exhaustion>,
+) -> Vec<String> {
+    outcomes::not_consulted(changes, |id| {
+        let Some(mut base) = without(id).filter(|_| outcome.limit.is_none()) else {
+            return true;
+        };
+        base.reductions = search.reductions;
+        // Most rules that matter do so without any fault.
+        let hash = |search, depth| {
+            deepened(args, search, jobs, Instant::now(), depth)
+                .searched
+                .hash
+        };
+        hash(&base, 0) != hash(search, 0)
+            || hash(&base, args.bounds().depth()) != outcome.searched.hash
+    })
+}
+
+/// The scenario with the commands of a path at whose end an expectation fails.
+fn with_unmet(source: &ScenarioText, outcome: &Outcome, line: Option<usize>) -> Option<String> {
+    let (_, (_, commands)) = outcome
+        .searched
+        .outcomes
+        .iter()
+        .find(|(end, _)| !end.unmet.is_empty())?;
+    let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
+    let at = line? - 1;
+    lines.splice(at..at, commands.iter().map(ToString::to_string));
+    Some(lines.join("\n") + "\n")
+}
+
+/// Writes a failing path. A file with changed rules needs no option.
+fn write(
+    file: &Path,
+    (source, text): (&ScenarioText, &str),
+    options: &Options,
+    given: &search::Given,
+) -> Result<(), Diagnosis> {
+    let has_rules = !outcomes::changed_rules(options.release, &options.quirks).is_empty();
+    let (text, options) = match scenario::parse(text) {
+        Ok(read) if has_rules => (
+            viewer::with_options(&read, options).to_string(),
+            &Options::default(),
+        ),
+        _ => (text.to_owned(), options),
+    };
+    let text = super::run::report::written(&text, options, given, Refusals::Allowed)
+        .unwrap_or_else(|| scenario::versioned(&text));
+    scenarios::write_new(
+        file,
+        &scenarios::moved(&text, &source.path, file)?,
+        "--write",
     )
 }
 

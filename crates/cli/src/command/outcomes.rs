@@ -185,7 +185,9 @@ pub(crate) fn not_consulted(
 ) -> Vec<String> {
     changes.sort_unstable();
     changes.dedup();
-    let ids = changes.into_iter().map(RuleChange::id);
+    // A run with half of a pair would compare nothing.
+    let is_single = |one: &&RuleChange| !changes.iter().any(|other| one.is_coupled_with(*other));
+    let ids = changes.iter().filter(is_single).map(|one| one.id());
     ids.filter(|id| !differs(id)).map(str::to_owned).collect()
 }
 

@@ -150,6 +150,9 @@ pub(crate) fn run_sources(
     };
     let not_consulted = schedules::not_consulted(&reports, args.seeds.filter(|_| !is_interrupted));
     outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
+    if args.deny_warnings && !not_consulted.is_empty() {
+        writeln!(console.err, "this fails because of --deny-warnings")?;
+    }
     if args.bless {
         bless(&mut reports, console)?;
     }

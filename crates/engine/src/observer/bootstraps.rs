@@ -109,8 +109,8 @@ struct Written {
 pub(crate) struct Bootstraps {
     /// What each controller was last formatted with.
     formatted: BTreeMap<NodeId, Arc<[VersionedRecord]>>,
-    /// Whether a node came with a log from before the run.
-    has_history: bool,
+    /// The controllers that were formatted after the last commit of bootstrap records.
+    formatted_since: BTreeSet<NodeId>,
     uncommitted: Vec<Written>,
     outcome: BootstrapOutcome,
 }
@@ -118,6 +118,11 @@ pub(crate) struct Bootstraps {
 impl Bootstraps {
     pub(crate) fn formatted(&mut self, node: NodeId, records: &[VersionedRecord]) {
         self.formatted.insert(node, records.into());
+        self.formatted_since.insert(node);
+        if self.formatted_since.len() == self.formatted.len() {
+            // This is a new cluster.
+            (self.outcome.source, self.outcome.differences) = (None, Vec::new());
+        }
     }
 
     /// The node has got a disk whose format this run has not seen.
@@ -131,11 +136,19 @@ impl Bootstraps {
         node: NodeId,
         files: impl FnOnce() -> Option<Vec<VersionedRecord>>,
     ) {
-        if !self.formatted.contains_key(&node) {
-            let records = files();
-            self.has_history |= records.is_none();
-            self.formatted(node, &records.unwrap_or_default());
-        }
+        self.formatted
+            .entry(node)
+            .or_insert_with(|| files().unwrap_or_default().into());
+    }
+
+    /// Whether all controllers have the same levels and users, so that none must be lost.
+    pub(super) fn are_alike(&self) -> bool {
+        self.formatted
+            .values()
+            .map(|one| items(one))
+            .collect::<BTreeSet<_>>()
+            .len()
+            == 1
     }
 
     pub(super) fn exited(&mut self, node: NodeId) {
@@ -144,17 +157,13 @@ impl Bootstraps {
         }
     }
 
+    /// An activation on a log without metadata records, or one that writes bootstrap records.
     pub(super) fn activated(
         &mut self,
         (node, epoch, end_offset): (NodeId, i32, i64),
         source: SourceKind,
         records: &[VersionedRecord],
     ) {
-        let is_first =
-            self.outcome.source.is_none() && self.uncommitted.is_empty() && !self.has_history;
-        if source == SourceKind::None && !is_first {
-            return;
-        }
         let formatted = self.formatted.values().flat_map(|one| items(one)).collect();
         let mut differences = differences(&formatted, &items(records));
         differences.extend(
@@ -165,7 +174,7 @@ impl Bootstraps {
         );
         if source == SourceKind::None {
             // The controller takes the records for committed, and no log will ever have them.
-            self.outcome.differences = differences;
+            (self.outcome.source, self.outcome.differences) = (None, differences);
         } else {
             self.uncommitted.push(Written {
                 epoch,
@@ -186,6 +195,7 @@ impl Bootstraps {
             (self.outcome.source, self.outcome.differences) =
                 (Some(written.source), written.differences);
             self.uncommitted.clear();
+            self.formatted_since.clear();
         }
     }
 

@@ -84,11 +84,11 @@ fn expected(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let zero = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let has_legacy = machine.disk().look(&legacy_file).is_some();
-    // A proposed rule may prefer the other file, but must not drop the only records that were formatted.
+    // A rule of a program must not drop the only records that were formatted. A rule set may, and its outcome shows it.
     let may_win = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
     let takes_zero = !zero.is_empty()
         && may_win
-        && (reads_zero(rules) || !has_legacy && reads_zero(&rules.release.base().rules()));
+        && (reads_zero(rules) || !has_legacy && reads_zero(&rules.release.rules()));
     let mut sources = Vec::new();
     if takes_zero {
         sources.push((SourceKind::ZeroCheckpoint, zero));

@@ -296,11 +296,19 @@ impl Look<'_> {
                 text,
             });
             seen.bootstrap_end = (done.bootstrap_records > 0).then_some(end_offset);
-            self.notes.bootstraps.activated(
-                (self.id, done.epoch, end_offset),
-                source,
-                &done.records,
-            );
+            let log = self.notes.invariants.logs().of(self.id);
+            let is_empty = || {
+                log.is_none_or(|log| {
+                    log.end_before(|batch| batch.is_control() || invariants::is_no_op(batch)) == 0
+                })
+            };
+            if source != invariants::SourceKind::None || is_empty() {
+                self.notes.bootstraps.activated(
+                    (self.id, done.epoch, end_offset),
+                    source,
+                    &done.records,
+                );
+            }
             let observed = expected_bootstrap::observed(done, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
         }

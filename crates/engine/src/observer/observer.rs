@@ -114,6 +114,11 @@ impl Observer {
         self.notes.bootstraps.outcome()
     }
 
+    /// Whether all controllers were formatted with the same levels and users.
+    pub fn is_formatted_alike(&self) -> bool {
+        self.notes.bootstraps.are_alike()
+    }
+
     pub(crate) fn bootstraps_mut(&mut self) -> &mut super::bootstraps::Bootstraps {
         &mut self.notes.bootstraps
     }

@@ -378,10 +378,11 @@ impl Run {
         digest.value()
     }
 
-    /// Like [`Self::hash`], but it also covers which files are left.
+    /// Like [`Self::hash`], but it also covers the number of journal entries, and which files are left.
     pub fn hash_with_files(&self) -> u64 {
         let mut digest = Digest::new();
         digest.write_u64(self.hash());
+        digest.write_u64(self.observer.journal().len() as u64);
         for file in self
             .world
             .machines()

@@ -383,3 +383,36 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
         );
     }
 }
+
+#[test]
+fn the_outcome_is_that_of_the_last_cluster() {
+    let first = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nformat 1 metadata-version 4.0-IV3 scram alice again\n";
+    let folder = Folder::with(&[
+        ("never.scenario", first),
+        (
+            "older.scenario",
+            &format!("{first}start 1 on 4.2.0\nrun 1s\n"),
+        ),
+    ]);
+    assert_eq!(
+        folder.outcome("run never.scenario")["bootstrap_source"],
+        Value::Null
+    );
+    assert!(loses_alice(&folder.outcome("run older.scenario")));
+}
+
+#[test]
+fn a_written_path_fails_without_any_option() {
+    let folder = Folder::with(&[(
+        "a.scenario",
+        &format!("{STATE_4}expect source zero-checkpoint\nfiles 1\n"),
+    )]);
+    for behaviour in ["Refused", "LegacyFile"] {
+        assert_eq!(folder.run(&format!("exhaust a.scenario --crashes 0 --drops 0 --rule both_files={behaviour} --write {behaviour}.scenario")).0, 1);
+        let (status, again) = folder.run(&format!("run {behaviour}.scenario"));
+        assert_eq!(
+            (status, &again["scenarios"][0]["only_output_differs"]),
+            (1, &json!(false))
+        );
+    }
+}

@@ -217,24 +217,24 @@ fn step(state: &mut State) {
     Walk::step(state, acting);
 }
 
-/// Splits the `expect` lines off the end of a scenario.
+/// Splits the `expect` lines off the end of a scenario. Commands that only print may stand among them.
 fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Condition>>) {
-    let (mut lines, mut expectations) = (scenario.lines.clone(), Vec::new());
-    while let Some(line) = lines.last() {
-        if let ScenarioLine::Statement(statement) = line {
-            let Command::Judging(Judging::Expect(condition, None)) = &statement.command.value
-            else {
-                break;
-            };
-            expectations.insert(
-                0,
-                Spanned {
-                    value: condition.clone(),
-                    span: statement.command.span.clone(),
-                },
-            );
-        }
-        lines.pop();
-    }
-    (Scenario { lines }, expectations)
+    let is_last = |line: &&ScenarioLine| match line {
+        ScenarioLine::Statement(one) => matches!(
+            one.command.value,
+            Command::Judging(Judging::Expect(_, None)) | Command::Looking(_)
+        ),
+        _ => true,
+    };
+    let mut lines = scenario.lines.clone();
+    let last = lines.split_off(lines.len() - lines.iter().rev().take_while(is_last).count());
+    let expectations =
+        scenario::document::statements(&last).filter_map(|one| match &one.command.value {
+            Command::Judging(Judging::Expect(condition, _)) => Some(Spanned {
+                value: condition.clone(),
+                span: one.command.span.clone(),
+            }),
+            _ => None,
+        });
+    (Scenario { lines }, expectations.collect())
 }

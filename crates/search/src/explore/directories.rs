@@ -91,7 +91,7 @@ fn drawn(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         )
     });
     // Without a zero checkpoint, no node of a dynamic quorum knows the voters.
-    let state = rng.range(if is_dynamic { 2 } else { 0 }, 4);
+    let state = rng.range(if is_dynamic { 2 } else { 0 }, 5);
     Directory { state, formats }
 }
 
@@ -122,6 +122,9 @@ fn bring_into(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &
     if has_legacy {
         edit(cluster, format!("put legacy-{id} at {legacy}"));
     }
+    // The outcome then takes the files for what was formatted, and not the last format.
+    edit(cluster, format!("back-up {id} as disk-{id}"));
+    edit(cluster, format!("restore disk-{id} to {id}"));
 }
 
 #[cfg(test)]

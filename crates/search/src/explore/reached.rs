@@ -31,7 +31,7 @@ impl From<RuleInForce> for Reached {
     }
 }
 
-/// The kind for a run under a rule set of the user whose committed bootstrap records are not the formatted ones.
+/// The kind for a run under a rule set of the user whose committed bootstrap records are not those that all nodes were formatted with.
 pub const NOT_AS_FORMATTED: &str = "bootstrap records not as formatted";
 const ROLE: &str = "role";
 const LOST: &str = "lost message";
@@ -166,7 +166,7 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
         .world()
         .machines()
         .any(|one| !one.rules().release.changes().is_empty());
-    if is_custom && !bootstrap.differences.is_empty() {
+    if is_custom && !bootstrap.differences.is_empty() && run.observer().is_formatted_alike() {
         let source = bootstrap
             .source
             .map_or("none", invariants::SourceKind::name);
