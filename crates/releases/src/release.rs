@@ -1,7 +1,6 @@
 //! The releases that can be simulated, and the rule set of each.
 
 use std::fmt;
-use std::str::FromStr;
 
 use records::feature::Line;
 
@@ -272,19 +271,6 @@ pub(crate) const fn between(first: Release, last: Release) -> &'static [Release]
 impl fmt::Display for Release {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.name())
-    }
-}
-
-impl FromStr for Release {
-    type Err = UnknownRelease;
-
-    fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let found = Release::ALL
-            .into_iter()
-            .find(|release| release.name() == text);
-        found
-            .or_else(|| custom::parse(text)?.ok())
-            .ok_or_else(|| UnknownRelease::new(text))
     }
 }
 

@@ -1,7 +1,6 @@
 //! What to tell a user who names a release that cannot be simulated.
 
 use std::cmp::Reverse;
-use std::fmt;
 
 use super::Release;
 
@@ -17,29 +16,8 @@ pub struct UnknownRelease {
     pub nearest: Release,
 }
 
-impl fmt::Display for UnknownRelease {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(error) = self.of_rules() {
-            return error.fmt(f);
-        }
-        match self.not_modelled() {
-            Some(why) => write!(f, "{why}.")?,
-            None => write!(
-                f,
-                "unknown release `{}`: did you mean {}?",
-                self.given, self.nearest
-            )?,
-        }
-        write!(
-            f,
-            " Known are {}",
-            Release::ALL.map(Release::name).join(", ")
-        )
-    }
-}
-
 impl UnknownRelease {
-    pub(super) fn new(given: &str) -> Self {
+    pub(crate) fn new(given: &str) -> Self {
         let name = nearest(
             given
                 .trim_start_matches(['v', 'V'])
@@ -55,11 +33,6 @@ impl UnknownRelease {
             given: given.to_owned(),
             nearest: nearest.expect("nearest picks one of the names"),
         }
-    }
-
-    /// What is wrong with the rules, if the name is that of a known release with other rules.
-    pub fn of_rules(&self) -> Option<crate::RuleError> {
-        super::custom::parse(&self.given)?.err()
     }
 
     /// The explanation, if the name is another version and not a misspelling. It names no release of another line,

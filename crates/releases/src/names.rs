@@ -1,0 +1,308 @@
+//! Reads the names of releases and of rule changes, and checks that the model can run what they name.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::{Release, RuleChange, RuleRow, Rules, UnknownRelease, nearest};
+
+/// Why some rules cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum RuleError {
+    #[error(
+        "`{0}` is not RULE=BEHAVIOUR, as in both_files=LegacyFile; `kraftsim explain activation` lists the rules of activation"
+    )]
+    Syntax(String),
+    /// `choices` are some rules of the component that has the most similar one, which is the first.
+    #[error("there is no rule `{given}`: did you mean {}? Among the rules of its component are {}; `kraftsim explain` lists all rules", choices[0], choices.join(", "))]
+    UnknownRule { given: String, choices: Vec<String> },
+    #[error("several rules are named `{given}`: choose one of {}", choices.join(", "))]
+    AmbiguousRule { given: String, choices: Vec<String> },
+    #[error("{rule} has no behaviour `{given}`: choose one of {}", choices.join(", "))]
+    UnknownBehaviour {
+        rule: String,
+        given: String,
+        choices: Vec<&'static str>,
+    },
+    #[error("{0} and {1} contradict each other: keep one of them")]
+    Twice(RuleChange, RuleChange),
+    /// One of `choices` must be in force too.
+    #[error(
+        "{change} cannot run on {base}, because {reason}: {}",
+        alternatives(choices)
+    )]
+    Conflict {
+        change: RuleChange,
+        base: Release,
+        reason: &'static str,
+        choices: Vec<String>,
+    },
+}
+
+fn alternatives(choices: &[String]) -> String {
+    format!("choose {}", choices.join(" or "))
+}
+
+/// Names match in any case, and with `-`, `_` or nothing between their words.
+fn is_same(typed: &str, name: &str) -> bool {
+    let letters = |text: &str| text.trim().replace(['-', '_'], "").to_ascii_lowercase();
+    letters(typed) == letters(name)
+}
+
+impl RuleRow {
+    /// The name with its component, such as `controller.empty_log_test`.
+    pub fn full_name(&self) -> String {
+        format!("{}.{}", self.room, self.name)
+    }
+
+    /// The rule with the behaviour that applies.
+    pub fn as_change(&self) -> RuleChange {
+        RuleChange {
+            room: self.room,
+            name: self.name,
+            behaviour: self.behaviour.name,
+        }
+    }
+}
+
+impl RuleChange {
+    /// The component may be left out of `rule` if only one has such a rule.
+    pub fn named(rule: &str, behaviour: &str) -> Result<Self, RuleError> {
+        let (rows, given) = (Release::V4_4_0.rules().rows(), rule.to_owned());
+        let is_meant = |row: &&RuleRow| is_same(rule, row.name) || is_same(rule, &row.full_name());
+        let row = match rows.iter().filter(is_meant).collect::<Vec<_>>()[..] {
+            [row] => row,
+            [] => {
+                let near = nearest(
+                    rule.rsplit('.').next().unwrap_or(rule),
+                    rows.iter().map(|row| row.name),
+                );
+                let room = rows.iter().find(|row| row.name == near).map(|row| row.room);
+                let mut choices: Vec<&RuleRow> =
+                    rows.iter().filter(|row| Some(row.room) == room).collect();
+                choices.sort_by_key(|row| row.name != near);
+                let choices = choices
+                    .into_iter()
+                    .take(8)
+                    .map(RuleRow::full_name)
+                    .collect();
+                return Err(RuleError::UnknownRule { given, choices });
+            }
+            ref several => {
+                let choices = several.iter().map(|row| row.full_name()).collect();
+                return Err(RuleError::AmbiguousRule { given, choices });
+            }
+        };
+        let names = || row.behaviours.iter().map(|one| one.name);
+        let found = names().find(|name| is_same(behaviour, name));
+        let behaviour = found.ok_or_else(|| RuleError::UnknownBehaviour {
+            rule: row.full_name(),
+            given: behaviour.to_owned(),
+            choices: names().collect(),
+        })?;
+        Ok(RuleChange {
+            behaviour,
+            ..row.as_change()
+        })
+    }
+
+    pub(crate) fn is_in_force(self, rules: &Rules) -> bool {
+        rules.rows().iter().any(|row| row.as_change() == self)
+    }
+}
+
+impl FromStr for RuleChange {
+    type Err = RuleError;
+
+    fn from_str(text: &str) -> Result<Self, RuleError> {
+        let (rule, behaviour) = text
+            .split_once('=')
+            .ok_or_else(|| RuleError::Syntax(text.to_owned()))?;
+        RuleChange::named(rule, behaviour)
+    }
+}
+
+impl Release {
+    /// This release with other behaviours for some rules. They replace earlier changes of the same rules.
+    ///
+    /// ```
+    /// use releases::Release;
+    ///
+    /// let own = Release::V4_4_0.with_rules(&["both_files=LegacyFile".parse()?])?;
+    /// assert_eq!(own.name(), "4.4.0+bootstrap.both_files=LegacyFile");
+    /// assert_eq!(own.name().parse(), Ok(own));
+    /// # Ok::<(), releases::RuleError>(())
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// If a rule gets two behaviours, or if the model cannot run the combination.
+    pub fn with_rules(self, changes: &[RuleChange]) -> Result<Release, RuleError> {
+        for (at, one) in changes.iter().enumerate() {
+            let contradicts = |other: &&RuleChange| other.is_of_same_rule(*one) && *other != one;
+            if let Some(other) = changes[..at].iter().find(contradicts) {
+                return Err(RuleError::Twice(*other, *one));
+            }
+        }
+        let release = changes.iter().copied().fold(self, Release::with_rule);
+        release.rules().check().map(|()| release)
+    }
+}
+
+/// Reads `BASE+RULE=BEHAVIOUR+…`. `None` if the text does not begin with a release and a `+`.
+fn parse(text: &str) -> Option<Result<Release, RuleError>> {
+    let (base, changes) = text.split_once('+')?;
+    let base = Release::ALL.into_iter().find(|one| one.name() == base)?;
+    let changes: Result<Vec<RuleChange>, _> = changes.split('+').map(str::parse).collect();
+    Some(changes.and_then(|changes| base.with_rules(&changes)))
+}
+
+impl FromStr for Release {
+    type Err = UnknownRelease;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let found = Release::ALL
+            .into_iter()
+            .find(|release| release.name() == text);
+        found
+            .or_else(|| parse(text)?.ok())
+            .ok_or_else(|| UnknownRelease::new(text))
+    }
+}
+
+impl UnknownRelease {
+    /// What is wrong with the rules, if the name is that of a known release with other rules.
+    pub fn of_rules(&self) -> Option<RuleError> {
+        parse(&self.given)?.err()
+    }
+}
+
+impl fmt::Display for UnknownRelease {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(error) = self.of_rules() {
+            return error.fmt(f);
+        }
+        match self.not_modelled() {
+            Some(why) => write!(f, "{why}.")?,
+            None => write!(
+                f,
+                "unknown release `{}`: did you mean {}?",
+                self.given, self.nearest
+            )?,
+        }
+        write!(
+            f,
+            " Known are {}",
+            Release::ALL.map(Release::name).join(", ")
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::BootstrapFile;
+
+    fn error(text: &str) -> RuleError {
+        parse(text).unwrap().unwrap_err()
+    }
+
+    #[test]
+    fn every_behaviour_can_be_chosen_or_is_refused_and_changes_only_its_rule() {
+        for base in [
+            Release::V3_7_2,
+            Release::V4_0_0,
+            Release::V4_4_0,
+            Release::Kip1170,
+        ] {
+            let before = base.rules().rows();
+            for row in &before {
+                for behaviour in row.behaviours {
+                    let change = RuleChange::named(&row.full_name(), behaviour.name).unwrap();
+                    let Ok(own) = base.with_rules(&[change]) else {
+                        assert_ne!(behaviour, row.behaviour, "{base} {change}");
+                        continue;
+                    };
+                    assert_eq!(own.name().parse(), Ok(own));
+                    let rules = own.rules();
+                    assert!(change.is_in_force(&rules), "{own}");
+                    let others = rules
+                        .rows()
+                        .into_iter()
+                        .filter(|new| !before.contains(new) && new.as_change() != change);
+                    let coupled = ["legacy_file_deletion", "bootstrap_file"];
+                    assert!(
+                        others
+                            .into_iter()
+                            .all(|new| coupled.contains(&new.name) && coupled.contains(&row.name)),
+                        "{own}"
+                    );
+                    assert_eq!(rules.without(change.id()).unwrap().rows(), before, "{own}");
+                    assert_eq!(
+                        base.rules().with(change.id()).unwrap().rows(),
+                        rules.rows(),
+                        "{own}"
+                    );
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_rule_replaces_the_known_bug_of_its_base_and_yields_to_an_injected_one() {
+        let own: Release = "3.9.2+empty-log-test=metadata-version-unknown"
+            .parse()
+            .unwrap();
+        assert!(own.rules().quirks().all(|bug| bug.id != "KAFKA-20839"));
+        assert_eq!(
+            own.rules().with("KAFKA-20839").unwrap().rows(),
+            Release::V3_9_2.rules().rows()
+        );
+        assert!(Release::V3_9_2 < own && own < Release::V4_0_0);
+    }
+
+    #[test]
+    fn the_formatter_deletes_the_legacy_file_if_the_rule_names_it() {
+        let file = |name: &str| {
+            name.parse::<Release>()
+                .unwrap()
+                .rules()
+                .storage
+                .bootstrap_file
+        };
+        assert_eq!(
+            file("4.4.0+legacy_file_deletion=Formatter"),
+            BootstrapFile::ZeroCheckpointAndLegacyDeleted
+        );
+        assert_eq!(
+            file("kip-1170+legacy_file_deletion=Nobody"),
+            BootstrapFile::ZeroCheckpoint
+        );
+        assert_eq!(
+            file("kip-1170+legacy_file_deletion=AfterCommit"),
+            BootstrapFile::ZeroCheckpointAndLegacyDeleted
+        );
+    }
+
+    #[test]
+    fn mistakes_come_with_the_valid_choices() {
+        assert!(matches!(error("4.4.0+both"), RuleError::Syntax(_)));
+        assert!(
+            matches!(error("4.4.0+both_file=x"), RuleError::UnknownRule { choices, .. } if choices[0] == "bootstrap.both_files")
+        );
+        assert!(
+            matches!(error("4.4.0+zero_checkpoint=x"), RuleError::AmbiguousRule { choices, .. } if choices.len() == 3)
+        );
+        assert!(
+            matches!(error("4.4.0+both_files=x"), RuleError::UnknownBehaviour { choices, .. } if choices.len() == 3)
+        );
+        assert!(matches!(
+            error("4.4.0+both_files=LegacyFile+both_files=Refused"),
+            RuleError::Twice(..)
+        ));
+        assert!(matches!(
+            error("4.3.1+legacy_file_deletion=Formatter"),
+            RuleError::Conflict { .. }
+        ));
+    }
+}
