@@ -142,6 +142,35 @@ pub(super) fn forget_votes(quorum: &Quorum<'_>) -> impl Iterator<Item = Edit> {
     })
 }
 
+/// The brokers that have partitions and no metadata log, although the cluster has a snapshot. They can judge their folders by it.
+pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<Finding> {
+    let mut journey = Journey::new(plan);
+    journey.prepare();
+    let quorum = Quorum::of(journey.run().world());
+    let has_snapshot = |facts: &&NodeFacts| {
+        let files = quorum
+            .world
+            .machine(facts.node)
+            .into_iter()
+            .flat_map(|one| one.disk().files_in(one.partition_dir()));
+        files
+            .filter_map(|file| raft_log::checkpoint::parse_name(file.name).ok()?)
+            .any(|name| name.id.offset > 0)
+    };
+    let source = quorum.longest().filter(has_snapshot)?.node;
+    let empty = quorum
+        .facts
+        .values()
+        .filter(|facts| facts.log.1 == 0 && !inventory.partition_dirs(facts.node).is_empty());
+    let empty: Vec<NodeId> = empty.map(|facts| facts.node).collect();
+    let sentence = format!(
+        "the metadata log of {} is empty: a broker that waits for a leader and fetches a snapshot can rename its newer partitions as stray",
+        nodes(&empty)
+    );
+    (!empty.is_empty())
+        .then(|| Finding::new(Cause::EmptyLog, sentence).ways([copied(source, &empty)]))
+}
+
 /// The log of one node for others.
 pub(super) fn copied(from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
     let copy = |node: &NodeId| Edit::CopyLog { from, to: *node };

@@ -36,6 +36,7 @@ pub(crate) use cross_check::CrossCheck;
 pub use directories::new_directory_id;
 pub use facts::{NodeFacts, Place, Position};
 pub use finding::{Finding, RecoveryProcedure, gathered};
+pub(crate) use logs::brokers_without_log;
 pub use logs::{apart, majority_end};
 pub use procedure::ProcedureKind;
 pub use quorum::voter_directory;

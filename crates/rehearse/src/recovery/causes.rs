@@ -36,6 +36,9 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
         found.extend(diagnose::causes_of_loss(plan, inventory));
     }
     found.extend(fenced_brokers(verdict, now));
+    if now.messages.destroyed() > 0 {
+        found.extend(diagnose::brokers_without_log(plan, inventory));
+    }
     found.extend(lost_messages(now, &found));
     found.extend(
         stray_folders(now).filter(|_| found.iter().all(|one| one.cause == Cause::LogsApart)),

@@ -88,7 +88,7 @@ fn the_documented_commands_collect_what_is_needed() {
 #[test]
 fn topic_data_is_neither_loaded_nor_counted() {
     let case = combined();
-    case.sh("truncate -s 20G data-1/orders-0/00000000000000000000.log; tar -Sczf t data-1");
+    case.sh("rm -f data-1/.kafka_cleanshutdown; truncate -s 20G data-1/orders-0/00000000000000000000.log; tar -Sczf t data-1");
     for (at, data) in ["data-1", "t"].into_iter().enumerate() {
         case.expect(
             &format!("kraftsim inspect {data}"),
