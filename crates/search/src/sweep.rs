@@ -200,7 +200,11 @@ impl<'a> Sweep<'a> {
 fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
     let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
     let (mut messages, mut points) = (0, Vec::new());
+    let mut edited: Vec<NodeId> = Vec::new();
     for entry in journal {
+        if entry.what == JournalEvent::DiskChanged {
+            edited.extend(entry.node);
+        }
         let (Some(node), JournalEvent::Saw(sight)) = (entry.node, &entry.what) else {
             continue;
         };
@@ -209,12 +213,8 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
             TraceEvent::Disk { operation, path } if operation.changes_disk() => {
                 let number = operations.entry(node).or_default();
                 *number += 1;
-                // The scenario's own `remove` is no operation of a process.
-                let is_edit = |other: &JournalEntry| {
-                    (other.node, other.at, &other.what)
-                        == (entry.node, at, &JournalEvent::DiskChanged)
-                };
-                if *operation == disk::Operation::Remove && journal.iter().any(is_edit) {
+                // The scenario's own `remove` is no operation of a process, which reads before it removes.
+                if *operation == disk::Operation::Remove && edited.contains(&node) {
                     continue;
                 }
                 let (number, operation) = (*number, format!("{} of {path}", operation.name()));
@@ -237,7 +237,8 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
                 });
             }
             TraceEvent::Lost { .. } => messages += 1,
-            TraceEvent::Disk { .. } | TraceEvent::Arrived { .. } => {}
+            TraceEvent::Disk { .. } => edited.retain(|other| *other != node),
+            TraceEvent::Arrived { .. } => {}
         }
     }
     points
@@ -411,6 +412,26 @@ mod tests {
                 .points
                 .iter()
                 .any(|point| matches!(sweep.run(point).ending, SweepEnding::Unmet(_)))
+        );
+    }
+
+    #[test]
+    fn a_remove_of_the_scenario_is_no_crash_point() {
+        let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
+        let (scenario, given) = (parse(text).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &given).unwrap();
+        let is_of = |file: &str, point: &SweepPoint| matches!(point, SweepPoint::Crash { operation, .. } if operation.ends_with(file));
+        assert!(
+            sweep
+                .points
+                .iter()
+                .any(|point| is_of("quorum-state", point))
+        );
+        assert!(
+            !sweep
+                .points
+                .iter()
+                .any(|point| is_of("bootstrap.checkpoint", point))
         );
     }
 
