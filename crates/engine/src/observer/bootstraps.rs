@@ -34,7 +34,7 @@ pub enum Difference {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct BootstrapOutcome {
-    /// The source of the last bootstrap records that were committed. `None` if this run has committed none.
+    /// The source of the last bootstrap records that were committed. `None` if this run has committed none, or if no log has them any more.
     pub source: Option<SourceKind>,
     /// Against the last format of every controller at the time of that activation.
     pub differences: Vec<Difference>,
@@ -112,6 +112,8 @@ pub(crate) struct Bootstraps {
     /// The controllers that were formatted after the last commit of bootstrap records.
     formatted_since: BTreeSet<NodeId>,
     uncommitted: Vec<Written>,
+    /// The offset of the last committed bootstrap record.
+    last_offset: i64,
     outcome: BootstrapOutcome,
 }
 
@@ -128,6 +130,13 @@ impl Bootstraps {
     /// The node has got a disk whose format this run has not seen.
     pub(crate) fn forget(&mut self, node: NodeId) {
         self.formatted.remove(&node);
+    }
+
+    /// A disk was changed from outside, and the longest log now ends here. Bootstrap records that no log has any more do not count as committed.
+    pub(crate) fn disk_changed(&mut self, log_end: i64) {
+        if log_end <= self.last_offset {
+            self.outcome.source = None;
+        }
     }
 
     /// For a disk whose format is unknown, `files` gives the records of its newer bootstrap file, or `None` if it has a log.
@@ -194,6 +203,7 @@ impl Bootstraps {
             let written = self.uncommitted.swap_remove(at);
             (self.outcome.source, self.outcome.differences) =
                 (Some(written.source), written.differences);
+            self.last_offset = written.last_offset;
             self.uncommitted.clear();
             self.formatted_since.clear();
         }

@@ -416,3 +416,26 @@ fn a_written_path_fails_without_any_option() {
         );
     }
 }
+
+#[test]
+fn bootstrap_records_that_no_log_has_are_not_committed() {
+    let lost = |nodes: &str| {
+        let removals: Vec<String> = nodes
+            .chars()
+            .map(|id| format!("remove {id}:__cluster_metadata-0\n"))
+            .collect();
+        let text = format!(
+            "version 2\ncontrollers 1 2\nformat all with 4.3.1\nstart all\nrun 5s\nstop all\n{}",
+            removals.concat()
+        );
+        Folder::with(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+    };
+    assert_eq!((lost("1"), lost("12")), (json!("legacy-file"), Value::Null));
+}
+
+#[test]
+fn a_sweep_without_runs_does_not_pass() {
+    let folder = Folder::with(&[("a.scenario", &format!("{STATE_4}try start 1\nrun 1s\n"))]);
+    let (status, document) = folder.run("sweep a.scenario --rule both_files=Refused");
+    assert_eq!((status, &document["rules_not_consulted"]), (1, &json!([])));
+}

@@ -170,6 +170,14 @@ impl Run {
     pub(super) fn changed(&mut self, id: NodeId) {
         let now = self.now();
         self.observer_mut().disk_replaced(now, id);
+        if self.observer().bootstrap_outcome().source.is_some() {
+            let ends = self
+                .world()
+                .machines()
+                .map(crate::observer::log_reader::end_offset);
+            let longest = ends.max().unwrap_or(0);
+            self.observer_mut().bootstraps_mut().disk_changed(longest);
+        }
         self.learn_ids(id);
     }
 
