@@ -131,7 +131,8 @@ pub(crate) fn run_with(
     let endings = rows.iter().map(|(ending, _)| ending);
     let failed = endings.chain([&sweep.without.ending]);
     let failed = failed.filter(|ending| ending.is_failure()).count() as u64;
-    let has_no_result = matches!(rows[..], [(SweepEnding::BeforeRestart, _)]) && !is_interrupted;
+    let has_no_result = sweep.points.is_empty()
+        || matches!(rows[..], [(SweepEnding::BeforeRestart, _)]) && !is_interrupted;
     let exit = Exit::failed_if(failed + u64::from(has_no_result))
         .max(Exit::interrupted_if(is_interrupted));
     // If something cannot be written, the results are printed first.
@@ -141,15 +142,7 @@ pub(crate) fn run_with(
         .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(&source, &sweep, &rows)?;
-        let undecided = rows
-            .iter()
-            .filter(|(ending, _)| *ending == SweepEnding::BeforeRestart);
-        let undecided =
-            undecided.map(|(_, row)| format!("{}: {}", counted(row.count as u64, "run"), row.text));
-        let details = failure_without_fault(&sweep)
-            .into_iter()
-            .chain(undecided)
-            .collect();
+        let details = details(&sweep, &rows);
         let page = viewed::PageOptions {
             typed: Some(&console.typed),
             secrets,
@@ -174,6 +167,19 @@ pub(crate) fn run_with(
     }
     written.and(saved)?;
     Ok(exit)
+}
+
+/// What the page says besides its runs.
+fn details(sweep: &Sweep<'_>, rows: &[(SweepEnding, Ended<'_>)]) -> Vec<String> {
+    let undecided = rows
+        .iter()
+        .filter(|(ending, _)| *ending == SweepEnding::BeforeRestart);
+    let undecided =
+        undecided.map(|(_, row)| format!("{}: {}", counted(row.count as u64, "run"), row.text));
+    failure_without_fault(sweep)
+        .into_iter()
+        .chain(undecided)
+        .collect()
 }
 
 /// The run with a fault at each point, in their order; nothing for those that Ctrl-C ended.
@@ -232,15 +238,16 @@ fn not_consulted(
             sweep.options().clone(),
             outcomes::without(sweep.options(), id),
         ];
-        points.iter().any(|point| {
-            let [own, base] = both.each_ref().map(|options| {
-                sweep
-                    .run_under(point, options)
-                    .1
-                    .map(|one| one.hash_with_files)
-            });
-            own != base || jobs.interrupted()
-        })
+        points.is_empty()
+            || points.iter().any(|point| {
+                let [own, base] = both.each_ref().map(|options| {
+                    sweep
+                        .run_under(point, options)
+                        .1
+                        .map(|one| one.hash_with_files)
+                });
+                own != base || jobs.interrupted()
+            })
     })
 }
 
@@ -298,6 +305,10 @@ fn print(
     writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
     if let Some(line) = failure_without_fault(sweep) {
         writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
+    }
+    if sweep.points.is_empty() {
+        let why = "nothing was tested: no process writes to its disk or sends a message; `kraftsim run --transcript` shows why";
+        writeln!(console.out, "{}", console.paint(Tone::Bad, why))?;
     }
     for (ending, row) in rows {
         let tone = match ending {
