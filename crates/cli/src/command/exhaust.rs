@@ -139,13 +139,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Some(Err(NoStart::Scenario(problem))) => {
             return refused(console, &LocatedProblem::new(&source, problem));
         }
-        Some(Err(other)) => {
-            let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
-            return Err(Diagnosis::new(other.to_string())
-                .at(source.name.clone())
-                .advice(advice)
-                .into());
-        }
+        Some(Err(other)) => return Err(without_start(&source, &other).into()),
     };
     super::run::page::warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
@@ -184,13 +178,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .write
         .as_deref()
         .filter(|_| matches!(written, Some(Ok(()))));
-    let again = file.map(|file| {
-        format!(
-            "kraftsim run {}{}",
-            engine::describe::shell::path(file),
-            outcomes::flags(&options)
-        )
-    });
+    let again = file.map(|file| command_to_run(file, &options));
     page::print(
         console,
         args.output.form(),
@@ -204,6 +192,18 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Exit::failed_if(u64::from(found.is_some()) + outcome.unmet())
             .max(Exit::interrupted_if(outcome.limit.is_some())),
     )
+}
+
+fn without_start(source: &ScenarioText, why: &NoStart) -> Diagnosis {
+    let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
+    Diagnosis::new(why.to_string())
+        .at(source.name.clone())
+        .advice(advice)
+}
+
+fn command_to_run(file: &Path, options: &Options) -> String {
+    let file = engine::describe::shell::path(file);
+    format!("kraftsim run {file}{}", outcomes::flags(options))
 }
 
 /// `without` makes the same search with one change switched off.

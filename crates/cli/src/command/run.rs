@@ -117,13 +117,7 @@ pub(crate) fn run_sources(
 ) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
     let options = options(args)?;
-    check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
-    if let Some(dir) = &args.keep {
-        keep::check(&sources, dir)?;
-    }
-    if let Some(file) = &args.report {
-        check_new_file(file, "--report")?;
-    }
+    check_outputs(args, &sources)?;
     let secrets = json::Secrets::shown_if(args.show_secrets);
     let mut reports = Vec::new();
     let mut unreadable = 0;
@@ -193,6 +187,17 @@ pub(crate) fn run_sources(
     kept?;
     saved?;
     Ok(exit)
+}
+
+fn check_outputs(args: &RunArgs, sources: &[ScenarioText]) -> Result<(), CommandError> {
+    check_different(&[("--keep", &args.keep), ("--report", &args.report)])?;
+    if let Some(dir) = &args.keep {
+        keep::check(sources, dir)?;
+    }
+    if let Some(file) = &args.report {
+        check_new_file(file, "--report")?;
+    }
+    Ok(())
 }
 
 fn options(args: &RunArgs) -> Result<Options, CommandError> {

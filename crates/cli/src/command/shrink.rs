@@ -142,18 +142,7 @@ pub(crate) fn run_with(
         }
     };
     let Some(shrunk) = shrunk else {
-        let failures = report_with(&source.text, source)?.outcome.failures;
-        let why = failures.first().map_or_else(
-            || "no invariant is violated, and no expectation fails".to_owned(),
-            |first| format!("only a violation or a false expectation can be shrunk, and this fails otherwise: {}", first.message),
-        );
-        writeln!(
-            console.err,
-            "{}: {}",
-            source.name,
-            engine::describe::visible(&why)
-        )?;
-        return Ok(Exit::Failed);
+        return nothing_to_shrink(source, console);
     };
     let text = if shrunk.is_given {
         source.text.clone()
@@ -205,6 +194,21 @@ pub(crate) fn run_with(
     }
     written?;
     Ok(Exit::interrupted_if(interrupted))
+}
+
+fn nothing_to_shrink(source: &ScenarioText, console: &mut Console) -> Result<Exit, CommandError> {
+    let failures = report_with(&source.text, source)?.outcome.failures;
+    let why = failures.first().map_or_else(
+            || "no invariant is violated, and no expectation fails".to_owned(),
+            |first| format!("only a violation or a false expectation can be shrunk, and this fails otherwise: {}", first.message),
+        );
+    writeln!(
+        console.err,
+        "{}: {}",
+        source.name,
+        engine::describe::visible(&why)
+    )?;
+    Ok(Exit::Failed)
 }
 
 fn summary(shrunk: &Shortest, interrupted: bool) -> String {

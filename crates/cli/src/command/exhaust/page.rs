@@ -20,6 +20,14 @@ pub(super) enum Limit {
 }
 
 impl Limit {
+    fn reason(self) -> &'static str {
+        [
+            "the time of --for is over",
+            "the memory of --max-memory is used",
+            "a signal came",
+        ][self as usize]
+    }
+
     fn name(self) -> &'static str {
         ["time", "memory", "signal"][self as usize]
     }
@@ -195,17 +203,7 @@ pub(super) fn print(
             .iter()
             .try_for_each(|command| writeln!(console.out, "again: {command}"))?;
     } else if let Some(limit) = outcome.limit {
-        let why = [
-            "the time of --for is over",
-            "the memory of --max-memory is used",
-            "a signal came",
-        ][limit as usize];
-        let done = outcome.complete_depth.map(|depth| {
-            format!(
-                "; only the paths with at most {} violate no invariant",
-                counted(depth.into(), "fault")
-            )
-        });
+        let (why, done) = (limit.reason(), completed(outcome));
         writeln!(
             console.out,
             "{}: {why} after {size}{}",
@@ -231,4 +229,11 @@ pub(super) fn print(
         )?;
     }
     Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
+}
+
+fn completed(outcome: &Outcome) -> Option<String> {
+    let faults = counted(outcome.complete_depth?.into(), "fault");
+    Some(format!(
+        "; only the paths with at most {faults} violate no invariant"
+    ))
 }

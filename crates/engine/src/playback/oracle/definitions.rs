@@ -203,20 +203,9 @@ impl<'a> Manual<'a> {
                 }
             }),
             Fact::MetadataVersion(wanted, on) => self.metadata_version(wanted.as_ref(), on),
-            Fact::Feature(name, level, on) => self.on_running(on, |node| {
-                let features = node.image().features();
-                let own = [
-                    ("metadata.version", features.metadata_version()?.0),
-                    ("kraft.version", node.replica().kraft_version()),
-                ];
-                let mut levels = own.into_iter().chain(features.levels());
-                Some(
-                    levels
-                        .find(|(known, _)| known == name)
-                        .map_or(0, |(_, level)| level)
-                        == *level,
-                )
-            }),
+            Fact::Feature(name, level, on) => {
+                self.on_running(on, |node| Some(feature_level(node, name)? == *level))
+            }
             Fact::Source(source, on) => self.activation(on, |row| row.source == *source),
             Fact::BootstrapRecords(count, on) => {
                 self.activation(on, |row| admits(*count, row.bootstrap_records as i64))
@@ -484,4 +473,18 @@ impl<'a> Manual<'a> {
             _ => None,
         })
     }
+}
+
+fn feature_level(node: &Node, name: &str) -> Option<i16> {
+    let features = node.image().features();
+    let own = [
+        ("metadata.version", features.metadata_version()?.0),
+        ("kraft.version", node.replica().kraft_version()),
+    ];
+    let mut levels = own.into_iter().chain(features.levels());
+    Some(
+        levels
+            .find(|(known, _)| *known == name)
+            .map_or(0, |(_, level)| level),
+    )
 }
