@@ -43,7 +43,7 @@ impl Profile {
         Profile::Voters,
     ];
 
-    /// Every profile.
+    /// [`Self::ALL`] and the later profiles. That list does not grow, because a seed of `all` must keep its profile.
     pub fn all() -> impl Iterator<Item = Profile> {
         Self::ALL.into_iter().chain([Profile::Directories])
     }

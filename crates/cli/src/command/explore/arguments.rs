@@ -31,7 +31,7 @@ of the voters that each meet a fault; directories, a first start with directorie
 After these faults comes a phase without any, in which a controller must become active and every node must catch up. Profile upgrade, upgrade paths through all releases, \
 with a crash or a cut at most steps, must end as asked, or with a cause that is known; with --beyond, each has one \
 unsupported step.\n\n\
-Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. Profile all, the default with --for, takes turns among those with faults except directories, and profile full among all of them. docs/random-testing.md explains them.\n\n\
+Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. Profile all, the default with --for, takes turns among those with faults except directories, and profile full, which differs only in that, among all of them. docs/random-testing.md explains them.\n\n\
 --table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, \
 static and dynamic quorums, and the releases; those options leave out what is not named. Its column of times \
 is the only thing printed that is not the same at every run.\n\n\

@@ -343,7 +343,7 @@ fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
 #[test]
 fn every_condition_has_its_documented_value() {
     let mut comparison = Comparison::new();
-    let never: BTreeSet<Value> = (0..40)
+    let never: BTreeSet<Value> = (0..48)
         .flat_map(|seed| play(&mut comparison, seed))
         .collect();
     let known = TWO_VALUED
