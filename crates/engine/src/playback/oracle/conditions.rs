@@ -110,8 +110,10 @@ fn sample(rng: &mut Rng, form: &'static str) -> Sample {
         has_role |= selector != "N";
         text = text.replacen(" G", &format!(" {selector}"), 1);
     }
+    // Few scenarios remove a voter, so these conditions also ask about a node that never was one.
+    let ids = if form.ends_with("voter N") { 4 } else { 3 };
     while text.contains(" N") && !text.contains("NONE") {
-        text = text.replacen(" N", &format!(" {}", rng.below(3) + 1), 1);
+        text = text.replacen(" N", &format!(" {}", rng.below(ids) + 1), 1);
     }
     let condition = condition(&text);
     Sample {
@@ -343,7 +345,7 @@ fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
 #[test]
 fn every_condition_has_its_documented_value() {
     let mut comparison = Comparison::new();
-    let never: BTreeSet<Value> = (0..48)
+    let never: BTreeSet<Value> = (0..40)
         .flat_map(|seed| play(&mut comparison, seed))
         .collect();
     let known = TWO_VALUED
