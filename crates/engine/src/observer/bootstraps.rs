@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use invariants::SourceKind;
+use raft_log::batch::Batch;
 use records::NodeId;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -34,7 +35,7 @@ pub enum Difference {
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct BootstrapOutcome {
-    /// The source of the last bootstrap records that were committed. `None` if this run has committed none, or if no log has them any more.
+    /// The source of the last bootstrap records that were committed. `None` if this run has committed none, or if a log was changed from outside, so that they are unknown.
     pub source: Option<SourceKind>,
     /// Against the last format of every controller at the time of that activation.
     pub differences: Vec<Difference>,
@@ -103,6 +104,7 @@ struct Written {
     last_offset: i64,
     source: SourceKind,
     differences: Vec<Difference>,
+    records: Arc<[VersionedRecord]>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -112,8 +114,8 @@ pub(crate) struct Bootstraps {
     /// The controllers that were formatted after the last commit of bootstrap records.
     formatted_since: BTreeSet<NodeId>,
     uncommitted: Vec<Written>,
-    /// The offset of the last committed bootstrap record.
-    last_offset: i64,
+    /// The last bootstrap records that were committed.
+    committed: Option<Written>,
     outcome: BootstrapOutcome,
 }
 
@@ -132,10 +134,25 @@ impl Bootstraps {
         self.formatted.remove(&node);
     }
 
-    /// A disk was changed from outside, and the longest log now ends here. Bootstrap records that no log has any more do not count as committed.
-    pub(crate) fn disk_changed(&mut self, log_end: i64) {
-        if log_end <= self.last_offset {
-            self.outcome.source = None;
+    /// A disk was changed from outside. The outcome stands only if some log still begins with its records, and none with others.
+    pub(crate) fn disk_changed(&mut self, logs: impl Iterator<Item = Vec<Batch>>) {
+        let Some(written) = &self.committed else {
+            return;
+        };
+        let begins_alike = |log: Vec<Batch>| {
+            let first = log
+                .iter()
+                .filter(|batch| !batch.is_control() && batch.last_offset() <= written.last_offset);
+            let stored: Vec<VersionedRecord> = first
+                .flat_map(|batch| batch.data_records().unwrap_or_default())
+                .collect();
+            (!stored.is_empty()).then(|| {
+                items(&stored) == items(&written.records)
+                    && other_credentials(&written.records, &stored).is_empty()
+            })
+        };
+        if logs.filter_map(begins_alike).min() != Some(true) {
+            (self.outcome.source, self.outcome.differences) = (None, Vec::new());
         }
     }
 
@@ -190,6 +207,7 @@ impl Bootstraps {
                 last_offset: end_offset - 1,
                 source,
                 differences,
+                records: records.into(),
             });
         }
     }
@@ -202,8 +220,8 @@ impl Bootstraps {
         if let Some(at) = self.uncommitted.iter().rposition(is_committed) {
             let written = self.uncommitted.swap_remove(at);
             (self.outcome.source, self.outcome.differences) =
-                (Some(written.source), written.differences);
-            self.last_offset = written.last_offset;
+                (Some(written.source), written.differences.clone());
+            self.committed = Some(written);
             self.uncommitted.clear();
             self.formatted_since.clear();
         }
@@ -262,7 +280,7 @@ impl fmt::Display for BootstrapOutcome {
                 write!(f, "source {}, as formatted", source.name())?;
             }
             Some(source) => write!(f, "source {}", source.name())?,
-            None => f.write_str("no bootstrap records are committed")?,
+            None => f.write_str("no committed bootstrap is known")?,
         }
         self.compared()
             .iter()

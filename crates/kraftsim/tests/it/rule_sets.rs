@@ -439,3 +439,22 @@ fn a_sweep_without_runs_does_not_pass() {
     let (status, document) = folder.run("sweep a.scenario --rule both_files=Refused");
     assert_eq!((status, &document["rules_not_consulted"]), (1, &json!([])));
 }
+
+#[test]
+fn a_restored_log_with_another_bootstrap_is_not_as_formatted() {
+    let source = |backup: &str| {
+        let life = |user: &str| {
+            format!("format 1 scram {user} again\nstart 1\nrun 2s\nstop 1\nback-up 1 as {user}\n")
+        };
+        let text = format!(
+            "version 2\ncontrollers 1\n{}{}restore {backup} to 1\n{START}",
+            life("bob"),
+            life("alice")
+        );
+        Folder::with(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+    };
+    assert_eq!(
+        (source("alice"), source("bob")),
+        (json!("zero-checkpoint"), Value::Null)
+    );
+}

@@ -171,12 +171,14 @@ impl Run {
         let now = self.now();
         self.observer_mut().disk_replaced(now, id);
         if self.observer().bootstrap_outcome().source.is_some() {
-            let ends = self
+            let logs: Vec<_> = self
                 .world()
                 .machines()
-                .map(crate::observer::log_reader::end_offset);
-            let longest = ends.max().unwrap_or(0);
-            self.observer_mut().bootstraps_mut().disk_changed(longest);
+                .map(crate::observer::log_reader::batches)
+                .collect();
+            self.observer_mut()
+                .bootstraps_mut()
+                .disk_changed(logs.into_iter());
         }
         self.learn_ids(id);
     }
