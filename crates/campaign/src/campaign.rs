@@ -216,7 +216,8 @@ impl Campaign {
             Kind::Faults(slots) => {
                 let Slot { label, exploration } = slot_of(slots, seed);
                 let outcome = exploration.seed(seed);
-                let mut text = format!("seed {seed}: {label}{}\n", outcome.drawn);
+                let drawn = crate::standard_description(&outcome.drawn);
+                let mut text = format!("seed {seed}: {label}{drawn}\n");
                 let recovery = outcome
                     .recovered_in
                     .map(|took| format!("recovered {took} after the last fault"));

@@ -33,6 +33,7 @@ pub mod shard;
 mod summary;
 #[cfg(test)]
 mod tests;
+mod wording;
 
 pub use self::campaign::{Campaign, Replay};
 pub use counts::{Count, Counts};
@@ -45,3 +46,4 @@ pub use result::{
 pub use runner::{Ended, Runner};
 pub use seeds::{NoSeeds, Seeds, WITHOUT_END};
 pub use summary::{DistinctFailure, Overlap, Summary};
+pub use wording::standard_description;

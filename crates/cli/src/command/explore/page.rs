@@ -104,7 +104,8 @@ pub(super) fn failures(
             None => writeln!(
                 console.out,
                 "  generated: {}\n  hash {:016x}",
-                result.drawn, result.hash
+                campaign::standard_description(&result.drawn),
+                result.hash
             )?,
         }
         let again = args.again(&args.releases(), &args.selection(), result.seed);
