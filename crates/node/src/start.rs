@@ -242,7 +242,7 @@ fn read_by_release(
         return Ok(config);
     }
     let config = config.read_by(rules);
-    let config = config.map_err(|error| StartRefusal::Config(error.to_string()))?;
+    let config = config.map_err(|error| StartRefusal::Config(error.frozen_text()))?;
     Ok(Arc::new(config))
 }
 

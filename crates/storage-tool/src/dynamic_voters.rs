@@ -43,7 +43,7 @@ pub enum DynamicVotersError {
     #[error("no voter given: expected ID@HOST:PORT:DIRECTORY-ID, and more after commas")]
     Empty,
     /// An id appears twice.
-    #[error("node {id} stands twice among the voters: give each id once")]
+    #[error("node {id} appears twice among the voters: give each id once")]
     Twice { id: NodeId },
     /// An item cannot be read.
     #[error("voter `{found}`: {problem}; expected ID@HOST:PORT:DIRECTORY-ID")]
@@ -91,7 +91,7 @@ impl FromStr for DynamicVoters {
 
 fn voter(text: &str) -> Result<DynamicVoter, String> {
     let (id, rest) = text.split_once('@').ok_or("it has no `@` after the id")?;
-    let id: i32 = whole_number(id).ok_or_else(|| format!("`{id}` is no node id"))?;
+    let id: i32 = whole_number(id).ok_or_else(|| format!("`{id}` is not a node id"))?;
     if id < 0 {
         return Err(format!("the node id {id} is negative"));
     }
@@ -107,7 +107,7 @@ fn voter(text: &str) -> Result<DynamicVoter, String> {
     let (port, directory_id) = rest.split_once(':').ok_or("it has no `:` after the port")?;
     let port = whole_number::<i32>(port)
         .and_then(|number| u16::try_from(number).ok())
-        .ok_or_else(|| format!("`{port}` is no port"))?;
+        .ok_or_else(|| format!("`{port}` is not a port"))?;
     let directory_id = directory_id
         .parse()
         .map_err(|error| format!("its directory id cannot be read: {error}"))?;
@@ -195,7 +195,7 @@ mod tests {
         assert!(problem("-1@host:9093:x").contains("negative"));
         assert!(problem("1@host").contains("no `:` after the host"));
         assert!(problem("1@[::1:9093").contains("no `]`"));
-        assert!(problem("1@host:70000:x").contains("no port"));
+        assert!(problem("1@host:70000:x").contains("not a port"));
         assert!(problem("1@host:9093:x").contains("directory id"));
         assert!(problem(&format!("1@a:1:{DIRECTORY},1@b:2:{DIRECTORY}")).contains("twice"));
     }

@@ -51,21 +51,21 @@ fn unreadable(folder: &Path) -> Vec<(String, &'static str)> {
         ),
         (
             format!("log.dirs={}", list(100_000, |at| format!("/d{at}"))),
-            "log.dirs holds 100000 items, and at most 1000",
+            "log.dirs contains 100000 items, and at most 1000",
         ),
         (
             format!(
                 "controller.quorum.voters={}",
                 list(90_000, |at| format!("{at}@h:1"))
             ),
-            "controller.quorum.voters holds 90000 items",
+            "controller.quorum.voters contains 90000 items",
         ),
         (
             format!(
                 "listener.security.protocol.map={}",
                 list(90_000, |at| format!("N{at}:SSL"))
             ),
-            "listener.security.protocol.map holds 90000 items",
+            "listener.security.protocol.map contains 90000 items",
         ),
         (provided(&folder.join("large"), 17), "config providers give"),
     ]
@@ -87,7 +87,10 @@ fn refused(folder: &Path) -> Vec<(String, &'static str)> {
             format!("listeners={}://:1", "L".repeat(900_000)),
             "gives no security protocol",
         ),
-        ("listeners=\u{1b}[31mred://:1".to_owned(), "listeners holds"),
+        (
+            "listeners=\u{1b}[31mred://:1".to_owned(),
+            "listeners contains",
+        ),
     ]
 }
 

@@ -15,7 +15,7 @@ pub enum ConfigError {
         expected: String,
     },
     /// A role appears twice.
-    #[error("process.roles holds `{found}` twice: name each role once")]
+    #[error("process.roles contains `{found}` twice: name each role once")]
     DuplicateRole { found: String },
     /// Both ids are set and are different.
     #[error("node.id={node} but broker.id={broker}: set node.id alone, or both to the same value")]
@@ -29,7 +29,7 @@ pub enum ConfigError {
     #[error("log.dirs is empty: name at least one directory in log.dirs or log.dir")]
     NoLogDirectory,
     /// A listener cannot be read.
-    #[error("{key} holds `{found}`: {expected}")]
+    #[error("{key} contains `{found}`: {expected}")]
     Listener {
         key: &'static str,
         found: String,
@@ -76,7 +76,29 @@ pub(super) fn brief(value: &str) -> String {
     }
 }
 
+/// The beginnings of the messages whose verb is "holds" in [`ConfigError::frozen_text`].
+const REWORDED: [&str; 6] = [
+    "process.roles contains `",
+    "advertised.listeners contains ",
+    "controller.listener.names contains ",
+    "controller.quorum.voters contains ",
+    "process.roles=controller, but listeners contains ",
+    "process.roles=broker, but listeners contains ",
+];
+
 impl ConfigError {
+    /// The message as part of an exit reason. Run hashes and scenario transcripts contain it, so its wording cannot change.
+    pub fn frozen_text(&self) -> String {
+        let text = self.to_string();
+        if matches!(self, Self::Listener { .. } | Self::TooMuch { .. })
+            || REWORDED.iter().any(|start| text.starts_with(start))
+        {
+            text.replacen(" contains ", " holds ", 1)
+        } else {
+            text
+        }
+    }
+
     /// Changes the key in the error to the id key that the lines contain, if Kafka names the other one.
     pub(super) fn of_lines(mut self, lines: &std::collections::BTreeMap<String, String>) -> Self {
         if let ConfigError::Value { key, .. } = &mut self
@@ -100,5 +122,26 @@ pub(super) fn broken(problem: String, remedy: &str) -> ConfigError {
     ConfigError::Inconsistent {
         problem,
         remedy: remedy.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::ConfigError;
+
+    #[test]
+    fn the_frozen_text_differs_only_in_reworded_messages() {
+        let frozen = |problem: &str| {
+            let (problem, remedy) = (problem.to_owned(), "x".to_owned());
+            ConfigError::Inconsistent { problem, remedy }.frozen_text()
+        };
+        assert_eq!(
+            frozen("advertised.listeners contains A"),
+            "advertised.listeners holds A: x"
+        );
+        assert_eq!(
+            frozen("process.roles contains broker"),
+            "process.roles contains broker: x"
+        );
     }
 }

@@ -134,7 +134,7 @@ fn refusals_say_what_is_wrong() {
         ),
         (
             "controller.listener.names=CONTROLLER,X",
-            "holds X, which is not among listeners",
+            "contains X, which is not among listeners",
         ),
         ("listeners=CONTROLLER:9", "expected NAME://HOST:PORT"),
         (
@@ -147,7 +147,7 @@ fn refusals_say_what_is_wrong() {
         ),
         (
             "listeners=CONTROLLER://:1,PLAINTEXT://:2",
-            "listeners holds one that is not",
+            "listeners contains one that is not",
         ),
         (
             "process.roles=broker\nlisteners=PLAINTEXT://h:1",

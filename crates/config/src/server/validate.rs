@@ -216,7 +216,7 @@ fn only_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     {
         Some(Listener { name, .. }) => inconsistent(
             format!(
-                "advertised.listeners holds the controller listener {name}, which Kafka {release} refuses"
+                "advertised.listeners contains the controller listener {name}, which Kafka {release} refuses"
             ),
             "leave that listener out before Kafka 3.9",
         ),
@@ -303,7 +303,7 @@ fn any_controller(
         .is_empty()
     {
         return inconsistent(
-            "controller.listener.names holds no listener".to_owned(),
+            "controller.listener.names contains no listener".to_owned(),
             "name at least one of listeners",
         );
     }
@@ -314,7 +314,7 @@ fn any_controller(
             .any(|listener| listener.name == *name)
         {
             return inconsistent(
-                format!("controller.listener.names holds {name}, which is not among listeners"),
+                format!("controller.listener.names contains {name}, which is not among listeners"),
                 "name only listeners of this controller",
             );
         }
@@ -341,7 +341,7 @@ fn routable_voters(
     let mut voters = config.quorum_voters.iter();
     if needs_voter && voters.any(|(_, address)| address.host == "0.0.0.0") {
         return inconsistent(
-            "controller.quorum.voters holds 0.0.0.0".to_owned(),
+            "controller.quorum.voters contains 0.0.0.0".to_owned(),
             "name an address that others reach",
         );
     }
@@ -357,7 +357,7 @@ fn controller_only(
     let listeners = config.effective_advertised_controller_listeners(unadvertised);
     if listeners.len() != config.listeners.len() {
         return inconsistent(
-            "process.roles=controller, but listeners holds one that is not in controller.listener.names"
+            "process.roles=controller, but listeners contains one that is not in controller.listener.names"
                 .to_owned(),
             "a controller has no listeners but those",
         );
@@ -399,7 +399,8 @@ fn broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError
     }
     if config.controller_listeners().next().is_some() {
         return inconsistent(
-            "process.roles=broker, but listeners holds one of controller.listener.names".to_owned(),
+            "process.roles=broker, but listeners contains one of controller.listener.names"
+                .to_owned(),
             "a broker does not listen as a controller",
         );
     }
@@ -448,7 +449,7 @@ fn advertised_by_broker(
     if let Some(listener) = advertised.iter().find(|listener| !is_bound(&listener.name)) {
         return inconsistent(
             format!(
-                "advertised.listeners holds {}, which is not among listeners",
+                "advertised.listeners contains {}, which is not among listeners",
                 listener.name
             ),
             "advertise only what listens",

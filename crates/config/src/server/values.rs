@@ -71,7 +71,7 @@ impl Values<'_> {
         for (key, value) in self.entries {
             let items = value.split(',').count();
             if items > MAX_ITEMS && self.definitions.get(key).is_some() {
-                let what = format!("{key} holds {items} items");
+                let what = format!("{key} contains {items} items");
                 return Err(ConfigError::TooMuch {
                     what,
                     most: MAX_ITEMS,

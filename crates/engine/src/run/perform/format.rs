@@ -74,8 +74,8 @@ impl Run {
                         Err(error) => format!("formatting failed: {error}"),
                     },
                     Err(error) => {
-                        outcome = Some(Err(error.to_string())).filter(|_| was_empty);
-                        format!("format refused: {error}")
+                        outcome = Some(Err(error.frozen_text())).filter(|_| was_empty);
+                        format!("format refused: {}", error.frozen_text())
                     }
                 };
             disk.recover();
