@@ -46,6 +46,11 @@ const PHRASES: &[(&str, &str)] = &[
         "the leaders do not take turns",
         "the leaders are not assigned round-robin",
     ),
+    // The exit reasons that a `Breach` quotes.
+    ("and is no voter", "and is not a voter"),
+    ("which is no voter", "which is not a voter"),
+    ("node is no voter", "node is not a voter"),
+    ("but is no node id", "but is not a node id"),
     // The texts of `listener::BrokenContract`.
     ("a checkpoint up to ", "a snapshot up to "),
     ("the listener stood at ", "but the listener was at "),

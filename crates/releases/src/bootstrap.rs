@@ -30,7 +30,7 @@ behaviours! {
     ZeroCheckpointUse {
         /// It replays them as committed state, like the records of any snapshot. It writes none of them to the log.
         CommittedState,
-        /// It ignores them, and closes the checkpoint without reading it.
+        /// It ignores them, and closes the snapshot without reading it.
         Discarded,
         /// If there is at least one, they replace the bootstrap records that were read at the start.
         ReplacesSource,

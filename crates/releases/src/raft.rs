@@ -306,7 +306,7 @@ behaviours! {
     }
     /// Whether a leader offers the zero checkpoint to a replica with an empty log.
     ZeroCheckpointOffer {
-        /// It does, like any other snapshot. A replica that has this checkpoint then never fetches a record.
+        /// It does, like any other snapshot. A replica that has this snapshot then never fetches a record.
         Offered,
         /// It does not.
         Withheld,

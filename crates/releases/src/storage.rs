@@ -6,7 +6,7 @@ behaviours! {
     /// The file to which the storage tool writes the bootstrap records.
     BootstrapFile {
         /// `bootstrap.checkpoint` in every log directory of every role. The tool writes a zero checkpoint only for a
-        /// dynamic quorum with known voters, and this checkpoint contains only control records.
+        /// dynamic quorum with known voters, and this snapshot contains only control records.
         LegacyFile,
         /// The zero checkpoint in the metadata directory of a controller, together with the control records. The tool
         /// writes them to no other place, and does not change an old `bootstrap.checkpoint`.
