@@ -29,6 +29,7 @@ use terminal::{progress_bar, until_interrupted};
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. Runs \
 with the same outcome share a row, which has their number and the outcome. `passed` means that all expectations and invariants hold. \
+The transcript (the `|` lines) is not checked, because a fault changes it. \
 Every other row is followed by its first run, and the commands that repeat it: add them to the scenario before its first `start`, or \
 let --write do it. The rarest failure comes last. Runs that end before the restart neither pass nor fail, and have their own row. To \
 try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
@@ -162,7 +163,7 @@ pub(crate) fn run_with(
             files::json::print(console, &document)?;
         }
         OutputForm::Text => {
-            print(console, &source, &sweep, &rows, points.len())?;
+            print(console, &source, &scenario, &sweep, &rows, points.len())?;
             outcomes::print(console, "outcomes", &outcomes)?;
         }
     }
@@ -299,6 +300,7 @@ fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, Comm
 fn print(
     console: &mut Console,
     source: &ScenarioText,
+    scenario: &scenario::Scenario,
     sweep: &Sweep<'_>,
     rows: &[(SweepEnding, OutcomeGroup<'_>)],
     points: usize,
@@ -313,6 +315,10 @@ fn print(
     };
     let heading = format!("{}: {runs} with one fault each", visible(&source.name));
     writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
+    if scenario.has_transcript() {
+        let note = "the transcript (`|` lines) is not checked";
+        writeln!(console.out, "{}", console.paint(Tone::Faint, note))?;
+    }
     if let Some(line) = failure_without_fault(sweep) {
         writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
     }
