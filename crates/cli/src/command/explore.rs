@@ -107,6 +107,12 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     }
     let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
     let campaign = args.campaign(&releases, &args.selection())?;
+    for bug in args.already_present(&releases) {
+        writeln!(
+            console.err,
+            "warning: the selected releases already have {bug}, so --with does not change their behaviour"
+        )?;
+    }
     if let (Some(part), Some(out)) = (args.shard, &args.out) {
         return shard::run(args, &campaign, &runner, (part, out), console);
     }

@@ -3,8 +3,8 @@
 use campaign::{Campaign, SeedKind};
 use engine::run::Quirks;
 use rehearse::upgrade::Scope;
-use releases::Release;
 use releases::raft::VoterRecords;
+use releases::{Quirk, Release};
 use search::explore::{Exploration, Profile, QuorumKind, Selection};
 use terminal::Diagnosis;
 
@@ -28,6 +28,18 @@ impl ExploreArgs {
         }
         let runs = self.runs(releases, selection)?;
         Ok(accepted.into_iter().fold(runs, Campaign::accepting))
+    }
+
+    /// The bugs of `--with` that all of `releases` have. There are none with `--new-only`, where `--with` keeps a bug from being removed.
+    pub(super) fn already_present(&self, releases: &[Release]) -> Vec<&'static str> {
+        if self.new_only || releases.is_empty() {
+            return Vec::new();
+        }
+        let is_in_all = |bug: &Quirk| releases.iter().all(|release| bug.is_in(*release));
+        let injected = self.quirks.planted.iter().copied();
+        injected
+            .filter(|id| Quirk::named(id).is_ok_and(is_in_all))
+            .collect()
     }
 
     fn runs(&self, releases: &[Release], selection: &Selection) -> Result<Campaign, Diagnosis> {
