@@ -33,6 +33,7 @@ numbers of faults, those with the fewest first. A path ends when a controller is
 happen within 60 s after its last fault, and again after one more record. All invariants are checked, and at the end of every path \
 the `expect` lines that end the scenario. The distinct outcomes are listed. docs/exhaustive-search.md explains the bounds. To try \
 single faults over a whole scenario, use `kraftsim sweep`.\n\n\
+A power loss of a sole voter is outside the fault model: it advances its high watermark before it syncs, which violates LOG-1.\n\n\
 Exit status: 0 no violation within the bounds; 1 a violation, or an expectation fails; 2 bad usage, or the search cannot start from \
 the scenario; 130 incomplete, because of --for, --max-memory or Ctrl-C.";
 

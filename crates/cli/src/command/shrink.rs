@@ -36,8 +36,7 @@ interrupted.";
 /// The budget of the search for shorter scenarios.
 #[derive(Clone, Copy, Debug, Args)]
 pub struct EffortArgs {
-    /// The search for shorter scenarios ends after this number of simulated events. By default, explore and merge spend
-    /// 200000 on a failure with a known cause
+    /// The search for shorter scenarios ends after this number of simulated events
     #[arg(long, value_name = "EVENTS", default_value_t = EFFORT, value_parser = events)]
     pub effort: u64,
 }

@@ -218,15 +218,10 @@ pub(super) fn print(
         )?;
     }
     if outcome.unmet() > 0 {
-        let failed = format!(
-            "an expectation fails at the end of {}",
-            counted(outcome.unmet(), "path")
-        );
-        writeln!(
-            console.out,
-            "{}, of {size}",
-            console.paint(Tone::Bad, &failed)
-        )?;
+        let (unmet, paths) = (outcome.unmet(), counted(*paths, "path"));
+        let failed = format!("an expectation fails at the end of {unmet} of {paths}");
+        let failed = console.paint(Tone::Bad, &failed);
+        writeln!(console.out, "{failed}; {}", counted(*states, "state"))?;
     }
     Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
 }

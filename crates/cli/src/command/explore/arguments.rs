@@ -135,7 +135,8 @@ pub struct ExploreArgs {
     #[arg(long, conflicts_with_all = ["table", "beyond"])]
     pub brokers: bool,
     /// Write each distinct failure (an invariant, violated at one place) to a new folder in DIR: the shortest scenario that
-    /// fails in this way, the run of a seed, the events before the violation, and a summary
+    /// fails in this way, the run of a seed, the events before the violation, and a summary. Without --effort, shrinking a failure
+    /// with a known cause ends after 200000 events
     #[arg(long, value_name = "DIR", default_value = "failures")]
     pub failures: PathBuf,
     /// Write no failures, and do not shrink them

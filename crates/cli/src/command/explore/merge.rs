@@ -26,7 +26,8 @@ pub struct MergeArgs {
     /// The files that `explore --shard I/N --out FILE` wrote, in any order
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
-    /// Shrink each distinct failure, and write it to a new folder in DIR
+    /// Shrink each distinct failure, and write it to a new folder in DIR. Without --effort, shrinking a failure with a known cause ends after
+    /// 200000 events
     #[arg(long, value_name = "DIR", default_value = "failures")]
     pub failures: PathBuf,
     /// Write no failures, and do not shrink them

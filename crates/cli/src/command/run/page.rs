@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use engine::describe::visible;
+use engine::describe::{counted, visible};
 use engine::observer::ActivationRow;
 use engine::playback::Mismatch;
 use records::NodeId;
@@ -252,8 +252,8 @@ fn cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> 
     let lines = report.cause_lines();
     let earlier = lines.len().saturating_sub(MAX_CAUSES);
     if !lines.is_empty() {
-        let events = report.outcome.events;
-        writeln!(console.out, "  what led to it, out of {events} events:")?;
+        let events = counted(report.outcome.events, "event");
+        writeln!(console.out, "  what led to it, out of {events}:")?;
     }
     let is_command = |at: &usize| {
         matches!(
