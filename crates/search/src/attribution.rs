@@ -64,6 +64,19 @@ pub trait Subject {
     fn as_released(&self) -> Option<Evidence> {
         None
     }
+
+    /// Whether `run`, the result of this subject, is different without the bug.
+    #[doc(hidden)]
+    fn is_changed_by(&self, bug: &Quirk, run: &Evidence) -> bool {
+        self.rerun(&[bug.id], None).is_some_and(|fixed| {
+            let events = fixed.events.zip(run.events);
+            events.is_some_and(|(fixed, own)| fixed != own)
+                || run
+                    .failures
+                    .iter()
+                    .any(|one| one.0.exit.is_some() && !fixed.failures.contains(one))
+        })
+    }
 }
 
 /// For each failure of a run, the known bugs that cause it. [`causes`] also names findings.
@@ -74,17 +87,38 @@ pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Quir
         .collect()
 }
 
-/// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding. A failure without any is new.
+/// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding, followed by the bugs that cause
+/// the same exit before it. A failure without any is new.
 pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
     let mut search = Attribution::new(subject, run);
     let each = run.failures.iter().map(|(failure, at)| {
         let bugs = search.bugs(failure, *at);
         match &bugs[..] {
-            [] => Vec::from_iter(search.finding(failure)),
+            [] => search.finding(failure).map_or_else(Vec::new, |finding| {
+                [vec![finding], bugs_that_exit_first(subject, run, failure)].concat()
+            }),
             bugs => bugs.iter().map(|bug| bug.id).collect(),
         }
     });
     each.collect()
+}
+
+/// The bugs that took effect and cause an exit for the same reason. The exit remains after they are fixed if a finding causes it too,
+/// so that finding would hide them.
+#[doc(hidden)]
+pub fn bugs_that_exit_first(
+    subject: &dyn Subject,
+    run: &Evidence,
+    failure: &Failure,
+) -> Vec<&'static str> {
+    let rows = KNOWN_FAILURES
+        .iter()
+        .filter(|row| failure.exit.is_some() && failure.is_of(row));
+    let mut ids: Vec<_> = rows.flat_map(|row| row.bugs).copied().collect();
+    ids.retain(|id| {
+        Quirk::named(id).is_ok_and(|bug| subject.may_reach(bug) && subject.is_changed_by(bug, run))
+    });
+    ids
 }
 
 /// Whether the fix changes the schedule of most runs, so that a failure can disappear with it by coincidence. The other fixes

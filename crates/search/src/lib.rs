@@ -40,7 +40,9 @@ mod sweep;
 #[cfg(test)]
 mod tests;
 
-pub use attribution::{Evidence, Subject, attribute, causes, is_independent_of_mutants};
+pub use attribution::{
+    Evidence, Subject, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
+};
 pub use cause::cause_of_violation;
 pub use engine::playback::Given;
 pub use expectation::{ShrunkExpectation, shrink_expectation};

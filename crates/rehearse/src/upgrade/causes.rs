@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use invariants::known_failures::{Circumstance, FORMATTED_IN_OUTAGE, KNOWN_FAILURES};
+use invariants::known_failures::{Circumstance, FORMATTED_IN_OUTAGE};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{Mutant, Quirk, Rules};
 
 use super::beyond::Beyond;
 use super::finding::{circumstances_of, failures_of};
 use super::outcome::{Ending, Outcome, run_in};
-use crate::{PhaseVerdict, Rehearsal, Step};
+use crate::{PhaseVerdict, Step};
 use engine::observer::ResponseCode;
 use invariants::Symptom;
-use search::{Evidence, Failure, Subject, causes};
+use search::{Evidence, Failure, Subject, bugs_that_exit_first, causes};
 
 /// The id of the failure of a path that has neither a violation nor an exit.
 const ENDING: &str = "ending";
@@ -184,31 +184,19 @@ impl Outcome {
                         .explained(depth - 1)
                         .is_some()
             };
-            if found.iter().any(|id| is_bug(id)) && !hides_nothing(&found) {
+            if found.first().is_some_and(|id| is_bug(id)) && !hides_nothing(&found) {
                 found.clear();
             }
             if found.is_empty() {
                 found = self.before_format_in_outage(failure, depth)?;
-            }
-            if failure.exit.is_some() && !found.iter().any(|id| is_bug(id)) {
-                found.extend(self.bugs_that_exit_first(failure));
+                if !found.iter().any(|id| is_bug(id)) {
+                    found.extend(bugs_that_exit_first(self, &run, failure));
+                }
             }
             found.retain(|cause| !all.contains(cause));
             all.extend(found);
         }
         Some(all)
-    }
-
-    /// The bugs that took effect and cause an exit for this reason. After they are fixed, a finding can cause the same exit.
-    fn bugs_that_exit_first(&self, failure: &Failure) -> Vec<&'static str> {
-        let Rehearsal { seed, hash, .. } = self.rehearsal;
-        let rows = KNOWN_FAILURES.iter().filter(|row| failure.is_of(row));
-        let mut ids: Vec<_> = rows.flat_map(|row| row.bugs).copied().collect();
-        ids.retain(|id| {
-            Quirk::named(id).is_ok_and(|bug| self.may_reach(bug))
-                && self.without(&[id], seed).rehearsal.hash != hash
-        });
-        ids
     }
 
     fn evidence(&self) -> Evidence {
@@ -278,5 +266,9 @@ impl Subject for Outcome {
 
     fn as_released(&self) -> Option<Evidence> {
         Some(self.released()?.evidence())
+    }
+
+    fn is_changed_by(&self, bug: &Quirk, _: &Evidence) -> bool {
+        self.without(&[bug.id], self.rehearsal.seed).rehearsal.hash != self.rehearsal.hash
     }
 }

@@ -163,3 +163,43 @@ fn a_finding_needs_its_circumstances_and_no_injected_bug() {
     subject.released = Some(run(&[], 9));
     assert!(subject.causes().is_empty());
 }
+
+/// A process that exits for a finding after 5 seconds, and at this time with KAFKA-19192.
+struct ExitsAt(Time);
+
+impl Subject for ExitsAt {
+    fn may_reach(&self, bug: &Quirk) -> bool {
+        bug.id == "KAFKA-19192"
+    }
+
+    fn loses_unsynced_tail(&self) -> bool {
+        false
+    }
+
+    fn mutants(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn rerun(&self, without: &[&str], _: Option<u64>) -> Option<Evidence> {
+        let mut run = run(&[ProcessExits], 9);
+        run.failures[0].0.exit = Some(ExitReason::LevelTooOld);
+        if without.is_empty() {
+            run.failures[0].1 = self.0;
+        }
+        Some(run)
+    }
+
+    fn circumstances(&self) -> BTreeSet<Circumstance> {
+        [Circumstance::OldFirstLevel].into()
+    }
+}
+
+#[test]
+fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
+    let causes = |seconds| {
+        let subject = ExitsAt(Time::from_secs(seconds));
+        causes(&subject, &subject.rerun(&[], None).unwrap()).remove(0)
+    };
+    assert_eq!(causes(1), ["first-level-too-old", "KAFKA-19192"]);
+    assert_eq!(causes(5), ["first-level-too-old"]);
+}
