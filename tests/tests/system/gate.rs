@@ -254,3 +254,15 @@ fn a_format_during_an_outage_does_not_excuse_an_injected_bug() {
     assert_eq!(explore(line).code, 0);
     assert_eq!(explore(&format!("{line} --with KAFKA-17030")).code, 1);
 }
+
+#[test]
+fn failed_upgrade_paths_are_listed_as_distinct_failures() {
+    let known = document("--profile upgrade --seeds 2211 --accept none");
+    assert_eq!(
+        causes(&known),
+        [&json!(["first-level-too-old", "KAFKA-19192"])]
+    );
+    assert_eq!(known["distinct"][0]["first_seeds"], json!([2211]));
+    let excused = document("--profile upgrade --seeds 2211");
+    assert_eq!(excused["distinct"], json!([]));
+}

@@ -82,7 +82,9 @@ fn print(
         document["skipped"] = verdict::document(&summary.skipped);
         document["failed_earlier"] = json!(earlier);
         document["passed"] = (exit == Exit::Held).into();
-        document["distinct"] = failures.iter().map(KeptFailure::document).collect();
+        if !is_upgrade {
+            document["distinct"] = failures.iter().map(KeptFailure::document).collect();
+        }
         document["coverage"] = coverage::document(summary, ledger.to_reach());
         if let Some(report) = traced {
             document["trace"] = json!(run::document::journal(&report.outcome));

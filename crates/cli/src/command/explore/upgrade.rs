@@ -15,7 +15,7 @@ use super::coverage::saturation;
 
 const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
     (PathEnd::AsAsked, "as requested"),
-    (PathEnd::Stated, "in another stated way"),
+    (PathEnd::Stated, "with another expected outcome"),
     (PathEnd::KnownCause, "for a known cause"),
     (PathEnd::Unknown, "for no known cause"),
 ];
@@ -93,6 +93,41 @@ pub(super) fn verdict(
     Ok(())
 }
 
+/// The distinct failures, the new ones first, with the keys of the other profiles. No folder is written for a path.
+fn distinct(summary: &Summary) -> Vec<Value> {
+    let entry = |failure: Value, (seeds, first_seed): (u64, u64), causes: &[String]| {
+        json!({
+            "id": failure["invariant"].as_str().unwrap_or("upgrade path"),
+            "place": "",
+            "seeds": seeds,
+            "symptom": failure["symptom"],
+            "first_seeds": [first_seed],
+            "folder": null,
+            "existed": false,
+            "commands": null,
+            "known_bugs": causes,
+        })
+    };
+    let new = summary
+        .new_paths
+        .each()
+        .map(|(failure, count)| entry(json!(failure), (count.times, count.first_seed), &[]));
+    // The shards of earlier versions do not say which paths have the same failure.
+    let single = summary.failures.iter().filter(|result| {
+        result.is_new()
+            && result
+                .path
+                .as_ref()
+                .is_some_and(|path| path.new_failure.is_none())
+    });
+    let single = single.map(|result| entry(Value::Null, (1, result.seed), &[]));
+    let known = summary
+        .failed_for
+        .each()
+        .map(|(causes, count)| entry(Value::Null, (count.times, count.first_seed), causes));
+    new.chain(single).chain(known).collect()
+}
+
 pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> Value {
     let table = table(summary);
     let outcomes = table.cells().map(|(beyond, ending, count)| {
@@ -116,8 +151,8 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> V
     json!({
         "profile": args.profile.name(),
         "beyond": args.beyond,
-    "with": args.quirks.planted,
-    "without": args.quirks.mended,
+        "with": args.quirks.planted,
+        "without": args.quirks.mended,
         "seeds": { "from": args.seeds.from, "to": args.seeds.to },
         "ran": summary.ran(),
         "interrupted": ended == Ended::Interrupted,
@@ -134,5 +169,6 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> V
         "reached": reached.collect::<Vec<Value>>(),
         "hash": format!("{:016x}", summary.hash()),
         "failures": failures.collect::<Vec<Value>>(),
+        "distinct": distinct(summary),
     })
 }
