@@ -122,7 +122,7 @@ impl Inventory {
             .iter()
             .filter(|log| log.is_configured && !log.is_corrupt());
         metadata.log_ends = sound.map(|log| (log.node, log.end)).collect();
-        let partitions = if has_broker {
+        let mut partitions = if has_broker {
             Partitions::read(metadata, &directories, segments)
         } else {
             Partitions::without_brokers(
@@ -136,6 +136,10 @@ impl Inventory {
         let mut expected = bootstrap::expected(&sources, &histories, &contents);
         for (history, contents) in histories.iter().zip(contents) {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));
+        }
+        partitions.not_given = registered_brokers(&expected);
+        for node in &plan.nodes {
+            partitions.not_given.remove(&node.config.node_id());
         }
         Inventory {
             damage: sources
@@ -189,12 +193,7 @@ impl Inventory {
 
     /// The brokers that the metadata has registered.
     pub fn brokers(&self) -> Vec<NodeId> {
-        let brokers = self.expected.iter().filter_map(|entry| match entry {
-            (Entity::Broker(id), Expected::Present) => Some(*id),
-            _ => None,
-        });
-        let brokers: BTreeSet<NodeId> = brokers.collect();
-        brokers.into_iter().collect()
+        registered_brokers(&self.expected).into_iter().collect()
     }
 
     /// Whether the metadata has partitions, and this node has no folder of any.
@@ -218,4 +217,12 @@ impl Inventory {
     pub(super) fn configured(&self) -> impl Iterator<Item = &Source> {
         self.sources.iter().filter(|source| source.is_configured)
     }
+}
+
+fn registered_brokers(expected: &[(Entity, Expected)]) -> BTreeSet<NodeId> {
+    let brokers = expected.iter().filter_map(|entry| match entry {
+        (Entity::Broker(id), Expected::Present) => Some(*id),
+        _ => None,
+    });
+    brokers.collect()
 }

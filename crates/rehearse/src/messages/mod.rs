@@ -30,6 +30,8 @@ pub struct Messages {
     pub losses: BTreeSet<MessageLoss>,
     /// The number of partitions without a leader, or with a replica whose log end or epochs are not given.
     pub unchecked: usize,
+    /// Whether a registered broker is not given. Its disks may hold messages of partitions that the given metadata lacks.
+    pub lacks_broker: bool,
 }
 
 /// A summary of [`Messages`], ordered from the best to the worst.
@@ -64,7 +66,7 @@ impl Messages {
         match self.losses.iter().map(|loss| loss.certain).max() {
             Some(true) => MessageState::Lost,
             Some(false) => MessageState::PossiblyLost,
-            None if self.unchecked > 0 => MessageState::Unchecked,
+            None if self.unchecked > 0 || self.lacks_broker => MessageState::Unchecked,
             None => MessageState::Kept,
         }
     }
@@ -73,6 +75,7 @@ impl Messages {
     pub(crate) fn add(&mut self, other: &Messages) {
         self.losses.extend(other.losses.iter().cloned());
         self.unchecked = self.unchecked.max(other.unchecked);
+        self.lacks_broker |= other.lacks_broker;
     }
 
     /// The number of partitions that lose records which a given directory still holds.

@@ -38,6 +38,8 @@ pub(crate) struct Partitions {
     pub(super) all: Vec<Partition>,
     /// The number of partitions, if no broker is given and so `all` is empty.
     pub(super) without_brokers: usize,
+    /// The registered brokers whose id no given configuration has.
+    pub(crate) not_given: BTreeSet<NodeId>,
     /// Brokers of which only the metadata was copied.
     pub(crate) not_copied: BTreeSet<NodeId>,
     /// The given node that has the disk of a broker, if its configuration has another `node.id`.

@@ -149,8 +149,11 @@ impl Replication {
     pub(crate) fn compare(&mut self, run: &Run) -> Messages {
         self.observe(run);
         let (image, serving) = (run.active_node().map(Node::image), serving(run));
+        // A recovery procedure can give a node its registered id back.
+        let is_absent = |id| !self.placement.brokers.contains_key(id);
         let mut messages = Messages {
             unchecked: self.given.without_brokers,
+            lacks_broker: self.given.not_given.iter().any(is_absent),
             ..Messages::default()
         };
         for (at, partition) in self.given.all.iter().enumerate() {
