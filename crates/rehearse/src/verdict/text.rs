@@ -72,11 +72,11 @@ impl fmt::Display for LostRange {
             (format!("offsets {from} to {to}"), "are", "them")
         };
         let holders = nodes(&self.held_by);
-        write!(
-            f,
-            "{holders}'s {offsets} of epoch {} {verb} gone: ",
-            self.epoch
-        )?;
+        let epoch = match self.epoch {
+            0 => String::new(),
+            epoch => format!(" of epoch {epoch}"),
+        };
+        write!(f, "{holders}'s {offsets}{epoch} {verb} gone: ")?;
         match self.leaders.as_slice() {
             [] => f.write_str("the log was truncated, and there is no leader"),
             leaders => {
