@@ -56,6 +56,8 @@ pub struct Procedure {
     pub trial: Trial,
     /// The brokers whose replicas are all gone.
     pub lost_brokers: Vec<NodeId>,
+    /// Whether the verdict has [`ProblemKind::AllLogsTorn`], which no procedure changes.
+    are_all_logs_torn: bool,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -108,6 +110,7 @@ impl<'a> Diagnosis<'a> {
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
+                are_all_logs_torn: verdict.has(|kind| matches!(kind, ProblemKind::AllLogsTorn(_))),
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -203,6 +206,11 @@ impl<'a> Diagnosis<'a> {
 }
 
 impl Procedure {
+    /// Whether no run lost anything, and the given logs can show that. Messages may be unchecked.
+    pub fn is_lossless(&self) -> bool {
+        !self.trial.has_losses() && !self.are_all_logs_torn
+    }
+
     /// Describes the leader after the procedure, and what the procedure keeps or loses.
     pub fn outcome(&self) -> String {
         let (trial, mut ranges) = (&self.trial, Vec::new());
@@ -218,6 +226,8 @@ impl Procedure {
         let mut parts = vec![leaders(trial)];
         if !lost.is_empty() {
             parts.push(format!("LOST: {}", lost.join("; ")));
+        } else if self.are_all_logs_torn {
+            parts.push("a loss cannot be ruled out, because no log is complete".to_owned());
         } else if trial.has_losses() {
             parts.push("the metadata is kept".to_owned());
         } else if (self.only_if.is_some() || !self.lost_brokers.is_empty())

@@ -125,7 +125,7 @@ fn procedure(one: &Procedure) -> ProcedureReport<'_> {
         only_if: one.only_if.as_deref(),
         then: trial(&one.trial),
         kind: one.kind.name(),
-        lossless: !one.trial.has_losses(),
+        lossless: one.is_lossless(),
         lost_brokers: numbers(&one.lost_brokers),
         commands: &one.commands,
     }

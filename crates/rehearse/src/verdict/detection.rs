@@ -30,6 +30,7 @@ pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
     let kinds = damage
         .cloned()
         .map(ProblemKind::Damage)
+        .chain(all_logs_torn(given, plan))
         .chain(exits)
         .chain(gathered(&check.faults).into_iter().map(ProblemKind::Fault))
         .chain(
@@ -48,6 +49,21 @@ pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
         .iter()
         .filter_map(|node| without_volume(given, plan, node));
     kinds.map(Problem::from).chain(volumes).collect()
+}
+
+/// The copy of a running node is expected to be torn.
+fn all_logs_torn(given: &Inputs, plan: &Plan) -> Option<ProblemKind> {
+    let is_torn = |id: &NodeId| {
+        let mut damage = given.inventory.damage().iter();
+        damage.any(|one| one.kind == DamageKind::TornTail && one.node == *id)
+    };
+    let ids: BTreeSet<NodeId> = plan
+        .nodes
+        .iter()
+        .map(|node| node.config.node_id())
+        .collect();
+    (!given.is_live && ids.len() > 1 && ids.iter().all(is_torn))
+        .then(|| ProblemKind::AllLogsTorn(ids.into_iter().collect()))
 }
 
 fn without_volume(given: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {

@@ -26,7 +26,7 @@ pub(crate) use self::text::message_losses;
 pub use self::text::{LostRange, unit};
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
-use crate::{DamageKind, MessageState, Messages, Plan, Timings};
+use crate::{MessageState, Messages, Plan, Timings};
 
 /// The overall result of the runs of one plan.
 #[derive(Clone, Debug)]
@@ -77,6 +77,9 @@ impl<'a> Verdict<'a> {
     /// Adds a problem if the requirement is not met.
     pub fn require(&mut self, requirement: Requirement) {
         use ProblemKind as Kind;
+        if self.has(|kind| matches!(kind, Kind::Unmet(known, _) if *known == requirement)) {
+            return;
+        }
         let breaks = |one: &&Problem| match (requirement, &one.kind) {
             (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
             (_, Kind::Unmet(..)) => false,
@@ -121,23 +124,12 @@ impl<'a> Verdict<'a> {
             ProblemKind::NoController | ProblemKind::NotCompared => {
                 problem.step == Some(self.plan.steps.len())
             }
-            ProblemKind::MajorityBehind(_) => true,
-            ProblemKind::Damage(_) => self.is_torn_everywhere(),
+            ProblemKind::MajorityBehind(_) | ProblemKind::AllLogsTorn(_) => true,
             ProblemKind::Fault(finding) => {
                 matches!(finding.cause, Cause::ReplicaBehind | Cause::OtherVoters)
             }
             _ => false,
         }
-    }
-
-    /// Whether several nodes are given, and each log ends in an incomplete batch. One crash explains one such log, but here the copies
-    /// may have been truncated, and no node shows what followed.
-    fn is_torn_everywhere(&self) -> bool {
-        let is_torn = |id| {
-            self.has(|kind| matches!(kind, ProblemKind::Damage(one) if one.kind == DamageKind::TornTail && one.node == id))
-        };
-        let mut ids = self.plan.nodes.iter().map(|node| node.config.node_id());
-        self.plan.nodes.len() > 1 && ids.all(is_torn)
     }
 
     pub fn status(&self) -> Status {
@@ -203,11 +195,7 @@ impl<'a> Verdict<'a> {
     /// The first line of `rehearse`.
     pub fn headline(&self) -> String {
         let times = text::times(self.timings.count(), self.timings);
-        let claim = if self.is_torn_everywhere() {
-            "a loss cannot be ruled out, because no log is complete"
-        } else {
-            kept(&self.messages)
-        };
+        let claim = kept(&self.messages);
         let well = format!("a controller is active at the end{times}, and {claim}");
         self.with_assumptions(match self.worst() {
             None => well,

@@ -43,6 +43,9 @@ pub enum ProblemKind {
         is_replaced: bool,
     },
     Damage(FileDamage),
+    /// Several nodes are given, and each log ends in an incomplete batch. One crash explains one such log, but here the copies may
+    /// have been truncated, and no node shows what followed.
+    AllLogsTorn(Vec<NodeId>),
     /// Given facts contradict each other, whatever the runs show.
     Fault(Finding),
     /// A finding that is harmful only if a run shows its effect.
@@ -114,6 +117,7 @@ impl ProblemKind {
             ProblemKind::Unmet(..) => ("unmet-requirement", Status::Failed, 3),
             ProblemKind::NoController => ("no-controller", Status::Unhealthy, 0),
             ProblemKind::MajorityBehind(_) => ("majority-behind", Status::Unhealthy, 0),
+            ProblemKind::AllLogsTorn(_) => ("all-logs-torn", Status::Unhealthy, 0),
             ProblemKind::NoMetadataVersion => ("no-metadata-version", Status::Unhealthy, 1),
             ProblemKind::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
             ProblemKind::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
@@ -264,6 +268,20 @@ fn without_volume(node: NodeId, step: usize) -> String {
     }
 }
 
+fn majority_behind(ids: &[NodeId]) -> String {
+    format!(
+        "loss is possible: {} can elect a leader without another node's records",
+        nodes(ids)
+    )
+}
+
+fn all_torn(ids: &[NodeId]) -> String {
+    format!(
+        "a loss cannot be ruled out: the logs of {} all end in an incomplete batch",
+        nodes(ids)
+    )
+}
+
 fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
     let who = if exit.is_container {
         "container"
@@ -298,6 +316,7 @@ impl Problem {
                 format!("the log of node {} ends in an incomplete batch", one.node)
             }
             Kind::Damage(one) => format!("DAMAGE in the files of node {}", one.node),
+            Kind::AllLogsTorn(ids) => all_torn(ids),
             Kind::EntryPoint(id, exit) => exits_early(*id, exit),
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
@@ -308,10 +327,7 @@ impl Problem {
             Kind::NoMetadataVersion => {
                 format!("the leader knows no metadata.version {when}{times}")
             }
-            Kind::MajorityBehind(ids) => format!(
-                "loss is possible: {} can elect a leader without another node's records",
-                nodes(ids)
-            ),
+            Kind::MajorityBehind(ids) => majority_behind(ids),
             Kind::RollStopped => format!("a rolling restart stops halfway{times}"),
             Kind::NodesDown(ids) => {
                 let verb = if ids.len() == 1 { "is" } else { "are" };

@@ -317,3 +317,62 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
         assert_says(&answer, code, &["incomplete batch"]);
     }
 }
+
+#[test]
+fn every_verdict_says_that_all_logs_are_torn() {
+    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
+    for node in 0..3 {
+        change(&files(&site.log(node), ".log")[0], |bytes| {
+            bytes.extend_from_within(..70);
+        });
+    }
+    let said = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
+    let run = |line: &str| site.run(&format!("{line} --on 3.9.2 --seeds 2"));
+    assert_says(&run("diagnose"), 1, &[said]);
+    assert_says(&run("rehearse"), 0, &[said]);
+    for name in ["healthy", "no-loss"] {
+        let line = format!("--require {name} is not met: {said}");
+        assert_says(&run(&format!("rehearse --require {name}")), 1, &[&line]);
+    }
+    assert_says(&run("rehearse --live-copies --require healthy"), 0, &[]);
+
+    fs::write(site.log(2).join("quorum-state"), "garbage").unwrap();
+    let diagnosis = site.json("diagnose --on 3.9.2 --seeds 2");
+    assert_eq!(diagnosis["procedures"][0]["lossless"], false, "{diagnosis}");
+}
+
+#[test]
+fn an_emptied_log_has_no_epoch() {
+    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
+    for segment in (0..3).flat_map(|node| files(&site.log(node), ".log")) {
+        change(&segment, Vec::clear);
+    }
+    let answer = site.run("rehearse --on 3.9.2 --seeds 1");
+    assert_says(&answer, 1, &["LOSS", " gone: "]);
+    assert!(!answer.out.contains("epoch 0"), "{}", answer.out);
+}
+
+#[test]
+fn messages_are_unchecked_without_a_registered_broker() {
+    let mut site = Site::case("two-voters");
+    site.shell("rm -r ./*");
+    site.configs.clear();
+    for (id, role, listener) in [(1, "controller", "CONTROLLER"), (2, "broker", "PLAINTEXT")] {
+        let text = format!(
+            "process.roles={role}\nnode.id={id}\nlisteners={listener}://host-{id}:9093\nlog.dirs=data-{id}\n\
+             controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@host-1:9093\n"
+        );
+        fs::write(site.path(&format!("{id}.properties")), text).unwrap();
+    }
+    site.adopt("");
+    let keep = site.path("kept").display().to_string();
+    let line = "rehearse --on 3.9.2 --seeds 1";
+    let first = site.run_with(line, &site.configs, &["--new-cluster", "--keep", &keep]);
+    assert_says(&first, 0, &["nothing is lost"]);
+    let kept = site.shell("find \"$PWD/kept\" -name server.properties | sort");
+    site.configs = kept.lines().map(str::to_owned).collect();
+    let line = format!("{line} --require messages");
+    assert_says(&site.run(&line), 0, &["nothing is lost"]);
+    let answer = site.run_with(&line, &site.configs[..1], &[]);
+    assert_says(&answer, 1, &["messages were not checked", "broker 2"]);
+}

@@ -4,9 +4,9 @@ use std::io;
 
 use engine::describe::{counted, visible};
 use rehearse::diagnose::{Cause, NodeFacts};
-use rehearse::level_name;
 use rehearse::recovery::{Diagnosis, Instruction, Procedure};
 use rehearse::verdict::{ProblemKind, Status};
+use rehearse::{MessageState, level_name};
 
 use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, lines_of};
 use crate::command::rehearse::{descriptions, text, tool_outputs};
@@ -220,7 +220,10 @@ fn title(procedure: &Procedure) -> String {
 fn tone(procedure: &Procedure) -> Tone {
     if procedure.trial.has_losses() {
         Tone::Bad
-    } else if procedure.only_if.is_some() || procedure.trial.messages.unchecked > 0 {
+    } else if procedure.only_if.is_some()
+        || !procedure.is_lossless()
+        || procedure.trial.messages.state() != MessageState::Kept
+    {
         Tone::Warning
     } else {
         Tone::Good
