@@ -32,7 +32,7 @@ impl Finding {
             cause,
             subject: None,
             about: (None, ""),
-            sentence: sentence.into(),
+            sentence: with_short_zero_runs(sentence.into()),
             evidence: None,
             ways_out: Vec::new(),
         }
@@ -75,6 +75,16 @@ impl Finding {
         self.ways_out.extend(procedures);
         self
     }
+}
+
+/// A power loss can leave a file full of zero bytes. An error message quotes them, and each is printed as six characters.
+fn with_short_zero_runs(mut text: String) -> String {
+    while let Some(start) = text.find("\0\0\0") {
+        let rest = text[start..].trim_start_matches('\0');
+        let rest = rest.strip_prefix('…').unwrap_or(rest);
+        text = format!("{}\0\0…{rest}", &text[..start]);
+    }
+    text
 }
 
 impl fmt::Display for Finding {

@@ -79,3 +79,24 @@ fn the_number_of_jobs_changes_nothing() {
     assert_says(&with(1), 1, &["LOSS"]);
     assert_eq!(with(1), with(3));
 }
+
+#[test]
+fn an_unmet_requirement_is_named_once() {
+    let site = Site::with_brokers("path-002");
+    let answer = site.run("rehearse --on 3.9.2 --seeds 1 --roll-brokers 4.4.0 --require available --require available");
+    assert_says(&answer, 1, &["--require available is not met", "why: "]);
+    assert_eq!(
+        answer.out.matches("is not met").count(),
+        1,
+        "{}",
+        answer.out
+    );
+}
+
+#[test]
+fn a_cause_quotes_few_zero_bytes() {
+    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
+    std::fs::write(site.log(0).join("leader-epoch-checkpoint"), [0; 200]).unwrap();
+    let answer = site.run("diagnose --on 3.9.2 --seeds 1");
+    assert_says(&answer, 1, &["found `\\u0000\\u0000…`"]);
+}

@@ -160,6 +160,14 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
                     visible(&invariants::standard_wording(&violation.what)),
                 ));
             }
+            // The headline already names the requirement.
+            ProblemKind::Unmet(_, why)
+                if verdict
+                    .worst()
+                    .is_some_and(|worst| worst.kind == problem.kind) =>
+            {
+                lines.push(line(Tone::Bad, format!("why: {}", visible(why))));
+            }
             ProblemKind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
             kind if is_fault(kind) => lines
                 .extend(lines_of(problem).map(|one| line(one.tone, format!("why: {}", one.text)))),
