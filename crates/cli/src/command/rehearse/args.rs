@@ -18,7 +18,7 @@ use rehearse::verdict;
 const MAX_SEEDS: u64 = 10_000;
 
 const AFTER_HELP: &str = "\
-A phase ends when the nodes that run are registered and quiet, or after 12 s of simulated time; a broker gets one more session \
+A step ends when the nodes that run are registered and quiet, or after 12 s of simulated time; a broker gets one more session \
 timeout. The rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
 has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
 Exit status: 0 the rehearsal ran; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage \
@@ -159,7 +159,7 @@ pub struct ReportArgs {
     /// Print one JSON document instead of text
     #[arg(long)]
     json: bool,
-    /// Print a JUnit report: a test suite with a case for each phase
+    /// Print a JUnit report: a test suite with a case for each step
     #[arg(long)]
     junit: bool,
     /// Print Markdown, for a pull request
@@ -182,16 +182,16 @@ impl ReportArgs {
 /// A condition that `--require` checks in every run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum Requirement {
-    /// A controller is active at the end of every phase, and no rolling restart stopped halfway
+    /// A controller is active at the end of every step, and no rolling restart stopped halfway
     Active,
     /// A controller is active at the end, and has everything that the given directories hold
     NoLoss,
-    /// After every phase the cluster can roll back to the earlier releases
+    /// After every step the cluster can roll back to the earlier releases
     #[value(name = "rollback", alias = "way-back")]
     WayBack,
-    /// After every phase all nodes run and follow an active controller, every broker is unfenced, and no request is refused
+    /// After every step all nodes run and follow an active controller, every broker is unfenced, and no request is refused
     Healthy,
-    /// No partition is ever offline or below min.insync.replicas
+    /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection
     Available,
     /// The same as no-loss, and the messages of every partition were checked
     Messages,

@@ -111,7 +111,7 @@ fn one_release_each(assignments: &[Assignment]) -> Result<(), Diagnosis> {
                 None => "all nodes".to_owned(),
             };
             let what = format!(
-                "two releases for {whose} in one phase: {} and {}",
+                "two releases for {whose} in one step: {} and {}",
                 other.release, one.release
             );
             return Err(Diagnosis::new(what)
