@@ -207,7 +207,7 @@ impl Invariants {
         let skips = [
             (Skip::Replay, !self.logs.is_complete()),
             (Skip::ExactEffect, checked < sent),
-            (Skip::FencedLeader, self.checkers.partitions.has_excused),
+            (Skip::FencedLeader, self.checkers.partitions.excused > 0),
         ];
         remarks
             .skipped

@@ -23,8 +23,8 @@ pub(super) struct Partitions {
     keeps_leaders: bool,
     /// The brokers that were replaced in this way, until they are unfenced.
     replaced: BTreeSet<i32>,
-    /// Whether a state was accepted only because of these two behaviours.
-    pub(super) has_excused: bool,
+    /// The number of states that were accepted only because of these two behaviours.
+    pub(super) excused: usize,
     last: Option<(i64, MetadataImage)>,
 }
 
@@ -95,7 +95,7 @@ impl Partitions {
         self.replaced
             .extend(was_unfenced.iter().filter(is_replaced));
         self.replaced.retain(|id| !is_unfenced.contains(id));
-        self.has_excused |= !self.replaced.is_empty();
+        self.excused += self.replaced.len();
         is_unfenced.extend(&self.replaced);
         let fenced: Vec<&i32> = was_unfenced.difference(&is_unfenced).collect();
         for topic in now.topics().iter() {
@@ -113,7 +113,7 @@ impl Partitions {
                     && new.leader_recovery_state == RECOVERING
                     && new.isr == [new.leader];
                 let wrong = wrong_state(new, &is_unfenced);
-                self.has_excused |= is_excused && wrong.is_some();
+                self.excused += usize::from(is_excused && wrong.is_some());
                 if let Some(what) = wrong
                     .filter(|_| !is_excused)
                     .or_else(|| wrong_change(old?, new))
