@@ -14,6 +14,10 @@ use bytes::Bytes;
 use records::{NodeId, TaggedFields};
 use releases::Rules;
 
+mod reply;
+
+pub use reply::reply;
+
 /// Why a message was lost: it could not be encoded or decoded. This is a bug of the model.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]

@@ -100,6 +100,6 @@ macro_rules! with_controller_apis {
         }
     };
 }
-pub(super) use with_controller_apis;
+pub(crate) use with_controller_apis;
 
 with_controller_apis!(controller_apis);

@@ -1,0 +1,267 @@
+//! The responses about topics, configs, ACLs, quotas and credentials. They have no error code for the whole request.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::fmt::Debug;
+
+use records::feature::Line;
+use releases::Release;
+use releases::admin::AdminRules;
+use releases::topic_configs::TopicConfig;
+
+use super::content::{Read, same_parts, unexpected, unused};
+use super::status::{Answer, Failure, Status, repeated, status};
+use crate::controller::{
+    Acl, AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterScramCredentials,
+    ConfigResource, ConfigSource, ConfiguredTopic, ControllerResponse, CreatePartitions,
+    CreateTopics, CreatedTopic, EffectiveConfig, Outcomes, QuotaEntity, SetConfigs,
+    TopicProperties,
+};
+use crate::message::Errors;
+use crate::wire::controller_rpc::{
+    AlterClientQuotasResponse, AlterUserScramCredentialsResponse, CreateAclsResponse,
+    CreatePartitionsResponse, CreateTopicsResponse, CreatedConfig, CreatedTopicForm,
+    DeleteAclsMatchingAcl, DeleteAclsResponse, DeleteTopicsResponse,
+    IncrementalAlterConfigsResponse,
+};
+
+/// The controller refuses a whole request that would write too many records.
+const TOO_LARGE: Option<Errors> = Some(Errors::POLICY_VIOLATION);
+/// The first version of `CREATE_TOPICS` whose response has the numbers of partitions and replicas.
+const FIRST_WITH_COUNTS: i16 = 5;
+
+/// The results in the order of the response, unless the whole request has failed.
+fn outcomes<'a, K: Debug + Ord + 'a>(
+    asked: impl IntoIterator<Item = &'a K>,
+    parts: Vec<(K, Status)>,
+    refusal: Option<Errors>,
+) -> Result<Outcomes<K>, Failure> {
+    let asked: Vec<&K> = asked.into_iter().collect();
+    same_parts(asked, parts.iter().map(|(key, _)| key))?;
+    repeated(parts.iter().map(|(_, status)| status), refusal)?;
+    let read = |(key, status): (K, Status)| Ok((key, status.of_part()?));
+    parts.into_iter().map(read).collect()
+}
+
+/// Orders results by these names. Kafka gives only one result for a name that a request repeats.
+fn in_order<'a, T>(
+    names: impl IntoIterator<Item = &'a String>,
+    results: impl IntoIterator<Item = (String, T)>,
+) -> Read<Vec<(String, T)>> {
+    let mut by_name: BTreeMap<String, VecDeque<T>> = BTreeMap::new();
+    for (name, result) in results {
+        by_name.entry(name).or_default().push_back(result);
+    }
+    let take = |name: &String| Some((name.clone(), by_name.get_mut(name)?.pop_front()?));
+    let ordered = names.into_iter().filter_map(take).collect();
+    match by_name.iter().find(|(_, rest)| !rest.is_empty()) {
+        Some((name, _)) => Err(unexpected("results", "one result for each topic", name)),
+        None => Ok(ordered),
+    }
+}
+
+pub(super) fn created_topics(
+    asked: &CreateTopics,
+    form: &CreateTopicsResponse,
+    version: i16,
+) -> Answer {
+    let names = || asked.topics.iter().map(|it| &it.topic.name);
+    let parts = form.topics.iter().map(|it| (it.name.clone(), status!(it)));
+    let results = outcomes(names(), parts.collect(), TOO_LARGE)?;
+    let mut by_name: BTreeMap<&String, Vec<&ConfiguredTopic>> = BTreeMap::new();
+    for topic in &asked.topics {
+        by_name.entry(&topic.topic.name).or_default().push(topic);
+    }
+    let mut created = Vec::new();
+    for ((name, outcome), topic) in results.into_iter().zip(&form.topics) {
+        let outcome = match outcome {
+            Ok(()) => Ok(properties(by_name[&name][0], topic, version)?),
+            Err(error) => Err(error),
+        };
+        created.push((name, outcome));
+    }
+    // The model puts the names that the request repeats at the end.
+    let unique = names().filter(|name| by_name[name].len() == 1);
+    let twice = by_name.iter().filter(|(_, all)| all.len() > 1);
+    let ordered = in_order(unique.chain(twice.map(|(name, _)| *name)), created)?;
+    let topics = ordered
+        .into_iter()
+        .map(|(name, outcome)| CreatedTopic { name, outcome });
+    Ok(ControllerResponse::TopicsCreated(topics.collect()))
+}
+
+fn properties(
+    asked: &ConfiguredTopic,
+    form: &CreatedTopicForm,
+    version: i16,
+) -> Read<TopicProperties> {
+    unused("topics.topicConfigErrorCode", form.topic_config_error_code)?;
+    let (partitions, factor) = match asked.assignments.first() {
+        _ if version >= FIRST_WITH_COUNTS => (form.num_partitions, form.replication_factor.into()),
+        Some((_, replicas)) => (asked.assignments.len() as i32, replicas.len() as i32),
+        None => (asked.topic.partitions, asked.topic.replication_factor),
+    };
+    let count = |field, count: i32| {
+        usize::try_from(count).map_err(|_| unexpected(field, "a known number", count))
+    };
+    let configs = form.configs.iter().flatten().map(effective_config);
+    let mut configs = configs.collect::<Read<Vec<_>>>()?;
+    configs.sort_by_key(|config| config.name);
+    Ok(TopicProperties {
+        id: form.topic_id,
+        partitions: count("topics.numPartitions", partitions)?,
+        replication_factor: count("topics.replicationFactor", factor)?,
+        configs,
+    })
+}
+
+fn effective_config(form: &CreatedConfig) -> Read<EffectiveConfig> {
+    unused("topics.configs.readOnly", form.read_only)?;
+    unused("topics.configs.isSensitive", form.is_sensitive)?;
+    let known = Line::ALL
+        .iter()
+        .find_map(|line| TopicConfig::named(*line, &form.name))
+        .ok_or_else(|| unexpected("topics.configs.name", "a known topic config", &form.name))?;
+    let source = match form.config_source {
+        1 => ConfigSource::Topic,
+        2 => ConfigSource::Node,
+        3 => ConfigSource::Cluster,
+        4 => ConfigSource::File,
+        5 => ConfigSource::Default,
+        other => return Err(unexpected("topics.configs.configSource", "1 to 5", other)),
+    };
+    Ok(EffectiveConfig {
+        name: known.name,
+        value: form.value.clone(),
+        source,
+    })
+}
+
+/// Kafka shuffles these results (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`).
+pub(super) fn deleted_topics(names: &[String], form: &DeleteTopicsResponse) -> Answer {
+    let parts = form.responses.iter().map(|it| match &it.name {
+        Some(name) => Ok((name.clone(), status!(it))),
+        None => Err(unexpected("responses.name", "a name", &it.name)),
+    });
+    let results = outcomes(names, parts.collect::<Read<_>>()?, None)?;
+    Ok(ControllerResponse::TopicsDeleted(in_order(names, results)?))
+}
+
+pub(super) fn created_partitions(
+    asked: &CreatePartitions,
+    form: &CreatePartitionsResponse,
+) -> Answer {
+    let names = asked.topics.iter().map(|it| &it.topic);
+    let parts = form.results.iter().map(|it| (it.name.clone(), status!(it)));
+    outcomes(names, parts.collect(), TOO_LARGE).map(ControllerResponse::PartitionsCreated)
+}
+
+fn resource_outcomes(
+    asked: &[&ConfigResource],
+    form: &IncrementalAlterConfigsResponse,
+    refusal: Option<Errors>,
+) -> Result<Outcomes<ConfigResource>, Failure> {
+    let parts = form.responses.iter().map(|it| {
+        let mut kinds = asked.iter().map(|resource| resource.kind);
+        let kind = kinds.find(|kind| *kind as i8 == it.resource_type);
+        let kind = kind.ok_or_else(|| {
+            let expected = "a type from the request";
+            unexpected("responses.resourceType", expected, it.resource_type)
+        })?;
+        let name = it.resource_name.clone();
+        Ok((ConfigResource { kind, name }, status!(it)))
+    });
+    outcomes(asked.iter().copied(), parts.collect::<Read<_>>()?, refusal)
+}
+
+pub(super) fn set_configs(asked: &SetConfigs, form: &IncrementalAlterConfigsResponse) -> Answer {
+    let results = resource_outcomes(&[&asked.resource], form, None)?;
+    let [(resource, outcome)] = <[_; 1]>::try_from(results)
+        .map_err(|all| unexpected("responses", "one result", all.len()))?;
+    Ok(ControllerResponse::Configs { resource, outcome })
+}
+
+pub(super) fn altered_configs(
+    asked: &AlterConfigs,
+    form: &IncrementalAlterConfigsResponse,
+) -> Answer {
+    let resources: Vec<_> = asked.resources.iter().map(|(it, _)| it).collect();
+    resource_outcomes(&resources, form, TOO_LARGE).map(ControllerResponse::ConfigsAltered)
+}
+
+/// The results for ACLs and filters have no key but their position.
+fn by_position(
+    count: usize,
+    parts: impl Iterator<Item = Status>,
+    refusal: Option<Errors>,
+) -> Result<Outcomes<usize>, Failure> {
+    let positions: Vec<usize> = (0..count).collect();
+    outcomes(&positions, parts.enumerate().collect(), refusal)
+}
+
+pub(super) fn created_acls(asked: &[AclBinding], form: &CreateAclsResponse) -> Answer {
+    let parts = form.results.iter().map(|it| status!(it));
+    let results = by_position(asked.len(), parts, TOO_LARGE)?;
+    let results = results.into_iter().map(|(_, outcome)| outcome);
+    Ok(ControllerResponse::AclsCreated(results.collect()))
+}
+
+pub(super) fn deleted_acls(asked: &[AclFilter], form: &DeleteAclsResponse) -> Answer {
+    // A valid filter gets this code only if the whole request matches too many ACLs.
+    let too_many = asked.iter().any(is_valid);
+    let too_many = too_many.then_some(Errors::INVALID_REQUEST);
+    let parts = form.filter_results.iter().map(|it| status!(it));
+    let results = by_position(asked.len(), parts, too_many)?;
+    let read = results.into_iter().map(|(position, outcome)| {
+        let matching = &form.filter_results[position].matching_acls;
+        Ok(match outcome {
+            Ok(()) => Ok(matching.iter().map(deleted_acl).collect::<Read<_>>()?),
+            Err(error) => {
+                unused("filterResults.matchingAcls", matching.len())?;
+                Err(error)
+            }
+        })
+    });
+    Ok(ControllerResponse::AclsDeleted(read.collect::<Read<_>>()?))
+}
+
+/// Whether every release knows the codes of a filter. [`Acl`] lists them.
+fn is_valid(filter: &AclFilter) -> bool {
+    let knows_operation =
+        |release| (1..=AdminRules::of(release).highest_operation).contains(&filter.operation);
+    (1..=7).contains(&filter.resource_type)
+        && (1..=4).contains(&filter.pattern_type)
+        && (1..=3).contains(&filter.permission_type)
+        && Release::ALL.into_iter().all(knows_operation)
+}
+
+fn deleted_acl(it: &DeleteAclsMatchingAcl) -> Read<AclBinding> {
+    unused("filterResults.matchingAcls.errorCode", it.error_code)?;
+    let (principal, host) = (it.principal.clone(), it.host.clone());
+    Ok(Acl::new(
+        (it.resource_type, it.resource_name.clone(), it.pattern_type),
+        (principal, host, it.operation, it.permission_type),
+    ))
+}
+
+pub(super) fn altered_quotas(
+    asked: &AlterClientQuotas,
+    form: &AlterClientQuotasResponse,
+) -> Answer {
+    let parts = form.entries.iter().map(|entry| {
+        let names = entry.entity.iter();
+        let entity = names.map(|it| (it.entity_type.clone(), it.entity_name.clone()));
+        (entity.collect::<QuotaEntity>(), status!(entry))
+    });
+    let entities = asked.entries.iter().map(|(entity, _)| entity);
+    outcomes(entities, parts.collect(), TOO_LARGE).map(ControllerResponse::ClientQuotasAltered)
+}
+
+pub(super) fn altered_credentials(
+    asked: &AlterScramCredentials,
+    form: &AlterUserScramCredentialsResponse,
+) -> Answer {
+    let deleted = asked.deletions.iter().map(|(user, _)| user);
+    let users = deleted.chain(asked.upsertions.iter().map(|it| &it.user));
+    let parts = form.results.iter().map(|it| (it.user.clone(), status!(it)));
+    outcomes(users, parts.collect(), None).map(ControllerResponse::ScramCredentialsAltered)
+}

@@ -1,0 +1,115 @@
+//! From error codes and messages to typed errors.
+
+use super::content::{Read, unexpected};
+use crate::api_error::{ApiError, ErrorCode};
+use crate::controller::{ControllerResponse, RequestError};
+use crate::message::Errors;
+use crate::wire::DecodeError;
+
+/// Why a response gives no [`ControllerResponse`].
+pub(super) enum Failure {
+    /// The whole request has failed.
+    Request(Status),
+    Content(DecodeError),
+}
+
+impl From<DecodeError> for Failure {
+    fn from(error: DecodeError) -> Self {
+        Failure::Content(error)
+    }
+}
+
+pub(super) type Answer = Result<ControllerResponse, Failure>;
+
+/// The fields `errorCode` and `errorMessage`.
+#[derive(Clone)]
+pub(super) struct Status {
+    pub(super) code: Errors,
+    message: Option<String>,
+}
+
+/// The [`Status`] of a form that has both fields.
+macro_rules! status {
+    ($form:expr) => {
+        $crate::transit::reply::status::Status::new($form.error_code, $form.error_message.clone())
+    };
+}
+
+pub(super) use status;
+
+impl Status {
+    pub(super) fn new(code: Errors, message: Option<String>) -> Self {
+        Status { code, message }
+    }
+
+    /// Reads the status of the whole request.
+    pub(super) fn of_request(self) -> Result<(), Failure> {
+        match self.code {
+            Errors::NONE => Ok(()),
+            _ => Err(Failure::Request(self)),
+        }
+    }
+
+    /// Reads the status of one part of a request.
+    pub(super) fn of_part(self) -> Read<Result<(), ApiError>> {
+        match self.code {
+            Errors::NONE => Ok(Ok(())),
+            _ => self.api_error().map(Err),
+        }
+    }
+
+    /// The variants with fields that are not on the wire become [`RequestError::Refused`], which has the same code.
+    pub(super) fn request_error(self) -> Read<RequestError> {
+        Ok(match self.code {
+            Errors::NOT_CONTROLLER => RequestError::NotController { active: None },
+            Errors::REQUEST_TIMED_OUT => RequestError::TimedOut,
+            Errors::UNKNOWN_SERVER_ERROR => RequestError::Unknown(self.reason()),
+            Errors::INVALID_REGISTRATION => RequestError::InvalidRegistration {
+                reason: self.reason(),
+            },
+            _ => RequestError::Refused(self.api_error()?),
+        })
+    }
+
+    /// Many responses have no message. The name of the code then keeps the text of the error from being empty.
+    pub(super) fn reason(self) -> String {
+        let message = self.message.filter(|text| !text.is_empty());
+        message.unwrap_or_else(|| self.code.name().to_owned())
+    }
+
+    fn api_error(self) -> Read<ApiError> {
+        let code = self.code;
+        let reason = self.reason();
+        match ErrorCode::ALL.iter().find(|it| it.code() == code.0) {
+            Some(error) => Ok(ApiError::new(*error, reason)),
+            None => Err(unexpected(
+                "errorCode",
+                "an error that the model has in this place",
+                format_args!("{code} ({}): {reason}", code.0),
+            )),
+        }
+    }
+}
+
+/// Finds the failure of a whole request in a response that can only repeat it in each part. `refusal` is a code that the
+/// controller gives to the whole of this request, besides those that any request can get.
+///
+/// The bytes are the same if each part has its own `UNKNOWN_SERVER_ERROR`. That is read as a failure of the request too, which
+/// claims less: the changes may have happened.
+pub(super) fn repeated<'a>(
+    parts: impl IntoIterator<Item = &'a Status>,
+    refusal: Option<Errors>,
+) -> Result<(), Failure> {
+    let mut parts = parts.into_iter();
+    let Some(first) = parts.next() else {
+        return Ok(());
+    };
+    let is_general = matches!(
+        first.code,
+        Errors::NOT_CONTROLLER | Errors::REQUEST_TIMED_OUT | Errors::UNKNOWN_SERVER_ERROR
+    );
+    if (is_general || refusal == Some(first.code)) && parts.all(|it| it.code == first.code) {
+        return Err(Failure::Request(first.clone()));
+    }
+    Ok(())
+}
