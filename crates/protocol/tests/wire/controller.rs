@@ -39,7 +39,7 @@ fn library(api: ControllerApi, side: Side) -> Option<Again> {
     }
 }
 
-fn requests() -> Vec<ControllerRequest> {
+pub(crate) fn requests() -> Vec<ControllerRequest> {
     let (id, name) = (Uuid::from_bytes([7; 16]), || "orders".to_owned());
     let in_sync = InSync {
         partition: 1,
@@ -124,7 +124,7 @@ fn requests() -> Vec<ControllerRequest> {
 }
 
 /// One request for each variant that [`requests`] lacks.
-fn content_requests() -> Vec<ControllerRequest> {
+pub(crate) fn content_requests() -> Vec<ControllerRequest> {
     let text = |text: &str| text.to_owned();
     let checked = Execution::ValidateOnly;
     let mut topic = ConfiguredTopic::new(NewTopic {

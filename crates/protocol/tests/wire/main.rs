@@ -10,6 +10,8 @@ mod hostile;
 mod json;
 mod library;
 mod recorded;
+mod replies;
+mod reply_errors;
 mod round_trips;
 mod schemas;
 mod sent;

@@ -1,0 +1,406 @@
+//! A response becomes the payload from which it was made, in every API and version.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use proptest::prelude::*;
+use proptest::test_runner::TestRunner;
+use protocol::api_error::{ApiError, ErrorCode};
+use protocol::controller::*;
+use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors};
+use protocol::payload::{Payload, ToldFeatures};
+use protocol::transit::{WireFault, reply, response_frame, untyped};
+use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
+use protocol::wire::frame::SIZE_BYTES;
+use protocol::wire::{self, Api, Message, Side};
+use records::feature::Line;
+use records::wire::{Described as _, Layout};
+use records::{NodeId, Uuid};
+use releases::controller_api_versions;
+
+use crate::controller::{content_requests, requests};
+use crate::{recorded, strategies};
+
+pub(crate) type Outcome = Result<ControllerResponse, RequestError>;
+
+pub(crate) const ID: Uuid = Uuid::from_bytes([7; 16]);
+
+/// The correlation id differs from the number of the request, as on a connection that counts for itself.
+pub(crate) fn frame(version: i16, message: Message) -> Bytes {
+    let frame = response_frame(version, 99, message).unwrap();
+    frame.slice(SIZE_BYTES..)
+}
+
+pub(crate) fn read(
+    request: &ControllerRequest,
+    version: i16,
+    response: ControllerMessage,
+) -> Result<Outcome, WireFault> {
+    let (number, api) = (5, response.kind().api);
+    let request = Box::new(request.clone());
+    let frame = frame(version, Message::Controller(response));
+    let request = Payload::Controller { number, request };
+    match reply(&request, api, version, &frame)? {
+        Payload::ControllerReply { number: 5, outcome } => Ok(outcome),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// The reason is the one that a response without a message gives, so that it survives every version.
+pub(crate) fn refused<T>(error: ErrorCode) -> Result<T, ApiError> {
+    Err(ApiError::new(error, error.name()))
+}
+
+/// Each kind of request in each version of its API, with its form.
+pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
+    let mut cases = Vec::new();
+    for request in [requests(), content_requests()].concat() {
+        let api = ControllerApi::of(&request).unwrap();
+        let newest = *controller_api_versions(Line::V4_4, api as i16)
+            .unwrap()
+            .end();
+        for version in 0..=newest {
+            let request = for_version(request.clone(), version);
+            let form = ControllerMessage::of_request(&request, version);
+            cases.push((request, version, form.unwrap()));
+        }
+    }
+    cases
+}
+
+/// Removes the options that an old version lacks.
+fn for_version(mut request: ControllerRequest, version: i16) -> ControllerRequest {
+    use ControllerRequest as Asked;
+    match (&mut request, version) {
+        (Asked::CreateConfiguredTopics(it), 0) => it.execution = Execution::Apply,
+        (Asked::ElectLeaders(it), 0) => it.kind = ElectionKind::Preferred,
+        (Asked::Reassign(it), 0) => it.replication_factor = FactorChange::Allowed,
+        (Asked::BrokerHeartbeat(it), 0) => it.offline_log_dirs.clear(),
+        (Asked::CreateAcls(it), 0) => it[0].pattern_type = 3,
+        (Asked::DeleteAcls(it), 0) => it[0].pattern_type = 3,
+        (Asked::UpdateFeatures(it), 0) => {
+            it.execution = Execution::Apply;
+            it.updates[0].upgrade_type = UpgradeType::Upgrade;
+        }
+        (Asked::AlterPartition(it), 0 | 1) => {
+            it.form = AlterPartitionForm::ByName;
+            "orders".clone_into(&mut it.topics[0].name);
+            it.topics[0].partitions[0].recovery_state = 0;
+        }
+        _ => {}
+    }
+    request
+}
+
+fn created(version: i16, partitions: usize) -> TopicProperties {
+    let sources = [
+        ("cleanup.policy", ConfigSource::Topic),
+        ("flush.ms", ConfigSource::Node),
+        ("retention.bytes", ConfigSource::Cluster),
+        ("retention.ms", ConfigSource::File),
+        ("segment.ms", ConfigSource::Default),
+    ];
+    let configs = sources.map(|(name, source)| EffectiveConfig {
+        name,
+        value: Some("1".to_owned()),
+        source,
+    });
+    TopicProperties {
+        id: if version < 7 { Uuid::ZERO } else { ID },
+        partitions,
+        replication_factor: 2,
+        configs: configs.into_iter().filter(|_| version >= 5).collect(),
+    }
+}
+
+/// A response of the model in which each part has the outcome `part`.
+pub(crate) fn result(
+    request: &ControllerRequest,
+    version: i16,
+    part: &Result<(), ApiError>,
+) -> ControllerResponse {
+    use ControllerRequest as Asked;
+    use ControllerResponse as Done;
+    let (name, part) = (|| "orders".to_owned(), || part.clone());
+    let named = |names: [&str; 2]| names.map(|it| (it.to_owned(), part())).to_vec();
+    let partitions = |all: [i32; 2]| {
+        let one = |partition| PartitionOutcome {
+            partition,
+            outcome: part(),
+        };
+        all.map(one).to_vec()
+    };
+    let topic = |partitions| {
+        let (name, outcome) = (name(), part().map(|()| created(version, partitions)));
+        Done::TopicsCreated(vec![CreatedTopic { name, outcome }])
+    };
+    match request {
+        Asked::CreateTopics(_) => topic(3),
+        Asked::CreateConfiguredTopics(_) => topic(1),
+        Asked::DeleteTopics(_) => Done::TopicsDeleted(vec![(name(), part())]),
+        Asked::CreatePartitions(_) => Done::PartitionsCreated(named(["b", "a"])),
+        Asked::AlterScramCredentials(_) => Done::ScramCredentialsAltered(named(["b", "a"])),
+        Asked::SetConfigs(it) => Done::Configs {
+            resource: it.resource.clone(),
+            outcome: part(),
+        },
+        Asked::AlterConfigs(it) => Done::ConfigsAltered(vec![(it.resources[0].0.clone(), part())]),
+        Asked::AlterClientQuotas(it) => {
+            Done::ClientQuotasAltered(vec![(it.entries[0].0.clone(), part())])
+        }
+        Asked::CreateAcls(_) => Done::AclsCreated(vec![part()]),
+        Asked::DeleteAcls(_) => {
+            let acl = Acl::new((2, name(), 3), ("User:b".to_owned(), "*".to_owned(), 5, 2));
+            Done::AclsDeleted(vec![part().map(|()| vec![acl])])
+        }
+        Asked::ElectLeaders(_) => Done::LeadersElected(vec![(name(), partitions([0, 2]))]),
+        Asked::Reassign(it) => Done::Reassigned {
+            replication_factor: it.replication_factor,
+            topics: vec![(name(), partitions([0, 1]))],
+        },
+        Asked::AssignReplicas(_) => {
+            Done::ReplicasAssigned(vec![(ID, vec![(ID, partitions([1, 2]))])])
+        }
+        Asked::AlterPartition(_) => {
+            let outcome = part().map(|()| PartitionStanding {
+                leader: 11,
+                leader_epoch: 2,
+                isr: vec![11, 12],
+                recovery_state: i8::from(version > 0),
+                partition_epoch: 4,
+            });
+            Done::PartitionsAltered(vec![(
+                ID,
+                vec![PartitionOutcome {
+                    partition: 1,
+                    outcome,
+                }],
+            )])
+        }
+        Asked::UpdateFeatures(_) if version < 2 => {
+            Done::Features([(name(), part().map_err(RequestError::Refused))].into())
+        }
+        _ => result_without_parts(request),
+    }
+}
+
+fn result_without_parts(request: &ControllerRequest) -> ControllerResponse {
+    use ControllerRequest as Asked;
+    use ControllerResponse as Done;
+    match request {
+        Asked::UpdateFeatures(_) => Done::FeaturesUpdated,
+        Asked::RegisterBroker(_) => Done::BrokerRegistered { epoch: 17 },
+        Asked::AllocateProducerIds { .. } => Done::ProducerIds {
+            first: 2000,
+            count: 1000,
+        },
+        Asked::BrokerHeartbeat(_) => Done::Heartbeat(HeartbeatReply {
+            is_caught_up: true,
+            is_fenced: false,
+            in_controlled_shutdown: true,
+            should_shut_down: false,
+        }),
+        _ => Done::Done,
+    }
+}
+
+#[test]
+fn every_result_survives_its_frame() {
+    for (request, version, form) in cases() {
+        for part in [Ok(()), refused(ErrorCode::InvalidConfig)] {
+            let result = result(&request, version, &part);
+            let read = read(&request, version, form.response(&result).unwrap());
+            assert_eq!(read, Ok(Ok(result)), "{} {version}", request.name());
+        }
+    }
+}
+
+#[test]
+fn a_broker_that_may_stop_or_wants_to_serve_is_in_no_controlled_shutdown() {
+    let is_heartbeat = |it: &_| matches!(it, ControllerRequest::BrokerHeartbeat(_));
+    for (wish, stops) in [(BrokerWish::Serve, false), (BrokerWish::ShutDown, true)] {
+        let mut request = requests().into_iter().find(is_heartbeat).unwrap();
+        if let ControllerRequest::BrokerHeartbeat(it) = &mut request {
+            it.wish = wish;
+        }
+        let result = ControllerResponse::Heartbeat(HeartbeatReply {
+            is_caught_up: false,
+            is_fenced: stops,
+            in_controlled_shutdown: false,
+            should_shut_down: stops,
+        });
+        let form = ControllerMessage::of_request(&request, 1).unwrap();
+        assert_eq!(
+            read(&request, 1, form.response(&result).unwrap()),
+            Ok(Ok(result))
+        );
+    }
+}
+
+#[test]
+fn topics_are_in_the_order_of_the_request() {
+    let names = ["c", "a", "b"].map(str::to_owned);
+    let new = |name| NewTopic {
+        name,
+        partitions: 3,
+        replication_factor: 2,
+    };
+    let deleted = |order: [usize; 3]| {
+        let outcomes = [Ok(()), refused(ErrorCode::UnknownTopicOrPartition), Ok(())];
+        let all = order.map(|at| (names[at].clone(), outcomes[at].clone()));
+        ControllerResponse::TopicsDeleted(all.to_vec())
+    };
+    let made = |order: [usize; 3]| {
+        let all = order.map(|at| CreatedTopic {
+            name: names[at].clone(),
+            outcome: Ok(created(6, at)),
+        });
+        ControllerResponse::TopicsCreated(all.to_vec())
+    };
+    let check = |request: ControllerRequest, sent, expected| {
+        let form = ControllerMessage::of_request(&request, 6).unwrap();
+        assert_eq!(
+            read(&request, 6, form.response(&sent).unwrap()),
+            Ok(Ok(expected))
+        );
+    };
+    let delete = |order: &[usize]| {
+        ControllerRequest::DeleteTopics(order.iter().map(|at| names[*at].clone()).collect())
+    };
+    let create = |order: &[usize]| {
+        ControllerRequest::CreateTopics(order.iter().map(|at| new(names[*at].clone())).collect())
+    };
+    check(delete(&[0, 1, 2]), deleted([2, 0, 1]), deleted([0, 1, 2]));
+    check(create(&[0, 1, 2]), made([2, 0, 1]), made([0, 1, 2]));
+    // Kafka answers once for a repeated name, and the model does so for new topics.
+    check(
+        delete(&[0, 1, 0, 2]),
+        deleted([2, 0, 1]),
+        deleted([0, 1, 2]),
+    );
+    check(delete(&[0, 1, 0]), deleted([0, 1, 0]), deleted([0, 1, 0]));
+    check(create(&[0, 1, 0, 2]), made([2, 0, 1]), made([1, 2, 0]));
+}
+
+#[test]
+fn a_feature_update_has_its_own_reply() {
+    for (request, version, form) in cases() {
+        let ControllerRequest::UpdateFeatures(update) = request.clone() else {
+            continue;
+        };
+        let (number, result) = (3, result(&request, version, &Ok(())));
+        let frame = frame(
+            version,
+            Message::Controller(form.response(&result).unwrap()),
+        );
+        let request = Payload::UpdateFeatures { number, update };
+        let outcome = Ok(result);
+        assert_eq!(
+            reply(&request, form.kind().api, version, &frame),
+            Ok(Payload::UpdateFeaturesReply { number, outcome })
+        );
+    }
+}
+
+#[test]
+fn a_registration_keeps_its_outcome() {
+    let registration = Box::new(ControllerRegistration {
+        controller_id: NodeId(1),
+        incarnation_id: ID,
+        zk_migration_ready: false,
+        endpoints: Vec::new(),
+        features: Vec::new(),
+    });
+    let number = 4;
+    let request = Payload::Registration {
+        number,
+        registration,
+    };
+    for outcome in [
+        Ok(ControllerResponse::Done),
+        Err(RequestError::NotController { active: None }),
+        Err(RequestError::TimedOut),
+        Err(ApiError::new(ErrorCode::UnsupportedVersion, "too old").into()),
+    ] {
+        let sent = Payload::RegistrationReply { number, outcome };
+        let frame = frame(0, untyped(&sent).unwrap().1);
+        assert_eq!(
+            reply(&request, Api::ControllerRegistration, 0, &frame),
+            Ok(sent)
+        );
+    }
+}
+
+pub(crate) fn told(form: &ApiVersionsResponseForm, version: i16) -> Result<Payload, WireFault> {
+    let mut bytes = 99_i32.to_be_bytes().to_vec();
+    form.write_fields(Layout::of(version, 3), &mut bytes)
+        .unwrap();
+    let request = Payload::AskForFeatures { number: 2 };
+    reply(&request, ApiKey::ApiVersions.into(), version, &bytes.into())
+}
+
+#[test]
+fn features_are_told_without_kraft_version() {
+    let kept = BTreeMap::from([("metadata.version".to_owned(), 21)]);
+    for version in 0..=5 {
+        for epoch in [None, Some(0), Some(12)] {
+            let levels = kept
+                .clone()
+                .into_iter()
+                .chain([("kraft.version".to_owned(), 1)]);
+            let form = ApiVersionsResponseForm::new(Errors::NONE, [(18, 0..=5)]);
+            let features = match version {
+                0..3 => ToldFeatures::default(),
+                _ => ToldFeatures {
+                    epoch,
+                    levels: kept.clone(),
+                },
+            };
+            assert_eq!(
+                told(&form.finalized(epoch, levels), version),
+                Ok(Payload::Features {
+                    number: 2,
+                    features
+                })
+            );
+        }
+    }
+}
+
+#[test]
+fn the_raft_responses_that_kafka_wrote_get_the_number_of_the_request() {
+    let (mut runner, mut apis) = (TestRunner::deterministic(), Vec::new());
+    for recorded in recorded::all() {
+        let (kind, version) = (recorded.kind, recorded.version);
+        let (Api::Raft(api), Side::Response, Ok((header, bytes, _))) =
+            (kind.api, kind.side, &recorded.written)
+        else {
+            continue;
+        };
+        let asked = strategies::message(kind.api.request()).new_tree(&mut runner);
+        let (read, unknown) = wire::decode_keeping(kind, version, bytes).unwrap();
+        let (Message::Request(request), Message::Response(response)) =
+            (asked.unwrap().current(), read)
+        else {
+            panic!("{}", recorded.place());
+        };
+        let correlation_id = 1234;
+        let request = Payload::RaftRequest {
+            correlation_id,
+            request,
+        };
+        let frame = [&header[..], &bytes[..]].concat().into();
+        let expected = Payload::RaftResponse {
+            correlation_id,
+            response,
+        };
+        assert_eq!(
+            reply(&request, kind.api, version, &frame).ok(),
+            unknown.is_empty().then_some(expected),
+            "{}",
+            recorded.place()
+        );
+        apis.push(api);
+    }
+    assert!(ApiKey::ALL.iter().all(|api| apis.contains(api)));
+}

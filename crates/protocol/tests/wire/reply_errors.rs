@@ -1,0 +1,367 @@
+//! Responses with errors, and responses that the typed values cannot express.
+
+use std::fmt::Debug;
+
+use protocol::api_error::{ApiError, ErrorCode};
+use protocol::controller::*;
+use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors, Request, Response};
+use protocol::payload::{Payload, error_code};
+use protocol::transit::{WireFault, reply};
+use protocol::wire::controller_rpc::*;
+use protocol::wire::frame::{Frame, ResponseHeader, SIZE_BYTES};
+use protocol::wire::{Api, Message};
+use records::NodeId;
+
+use crate::replies::{Outcome, cases, frame, read, refused, result, told};
+
+/// The first request of an API, in the newest version.
+fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
+    let all = cases().into_iter();
+    let of_api = all.filter(|(request, ..)| ControllerApi::of(request) == Some(api));
+    of_api.min_by_key(|(_, version, _)| -version).unwrap()
+}
+
+fn failed(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
+    let (request, version, form) = case(api);
+    read(
+        &request,
+        version,
+        form.error_response(code, Some("why")).unwrap(),
+    )
+}
+
+#[track_caller]
+fn assert_fault(read: Result<impl Debug, WireFault>, text: &str) {
+    let fault = read.unwrap_err().to_string();
+    assert!(fault.contains(text), "{fault}");
+}
+
+/// Kafka repeats the code in each partition, which is the only place for it in version 0 of `ELECT_LEADERS`.
+fn failure(
+    (request, version, form): &(ControllerRequest, i16, ControllerMessage),
+    code: Errors,
+) -> ControllerMessage {
+    if !matches!((request, version), (ControllerRequest::ElectLeaders(_), 0)) {
+        return form.error_response(code, Some("why")).unwrap();
+    }
+    let mut response = form.response(&result(request, 0, &Ok(()))).unwrap();
+    if let ControllerMessage::ElectLeadersResponse(it) = &mut response {
+        for partition in &mut it.replica_election_results[0].partition_result {
+            partition.error_code = code;
+        }
+    }
+    response
+}
+
+#[test]
+fn a_code_is_kept_or_is_a_fault() {
+    for case in cases() {
+        let (request, version, _) = &case;
+        let codes = Errors::ALL.iter().copied().chain([Errors(999)]);
+        for code in codes.filter(|code| *code != Errors::NONE) {
+            let place = format!("{} {version} {code}", request.name());
+            let kept = match read(request, *version, failure(&case, code)) {
+                Ok(Err(error)) => error_code(&error),
+                Ok(Ok(response)) => response.first_error().expect(&place).error.into(),
+                Err(fault) => {
+                    assert!(
+                        ErrorCode::ALL.iter().all(|it| it.code() != code.0),
+                        "{place}"
+                    );
+                    assert!(
+                        fault.to_string().contains(&format!("({})", code.0)),
+                        "{fault}"
+                    );
+                    continue;
+                }
+            };
+            assert_eq!(kept, code, "{place}");
+        }
+    }
+}
+
+#[test]
+fn any_request_can_fail_as_a_whole() {
+    for case in cases() {
+        let error = |code| {
+            read(&case.0, case.1, failure(&case, code))
+                .unwrap()
+                .unwrap_err()
+        };
+        assert_eq!(
+            error(Errors::NOT_CONTROLLER),
+            RequestError::NotController { active: None }
+        );
+        assert_eq!(error(Errors::REQUEST_TIMED_OUT), RequestError::TimedOut);
+        assert!(matches!(
+            error(Errors::UNKNOWN_SERVER_ERROR),
+            RequestError::Unknown(_)
+        ));
+    }
+}
+
+#[test]
+fn a_request_that_is_too_large_fails_as_a_whole() {
+    use ControllerRequest as Asked;
+    for case in cases() {
+        let has_limit = !matches!(
+            case.0,
+            Asked::DeleteTopics(_)
+                | Asked::SetConfigs(_)
+                | Asked::DeleteAcls(_)
+                | Asked::AlterScramCredentials(_)
+        );
+        let outcome = read(&case.0, case.1, failure(&case, Errors::POLICY_VIOLATION));
+        assert_eq!(outcome.unwrap().is_err(), has_limit, "{}", case.0.name());
+    }
+}
+
+#[test]
+fn errors_have_the_variant_of_the_model_and_the_message() {
+    use ControllerApi as Of;
+    let refusal = |code| RequestError::Refused(ApiError::new(code, "why"));
+    let stale = refused::<()>(ErrorCode::StaleBrokerEpoch).unwrap_err();
+    let (reason, controller) = ("INVALID_REGISTRATION".to_owned(), NodeId(3));
+    for (api, error) in [
+        (Of::CreateTopics, RequestError::Unknown("why".to_owned())),
+        (Of::UpdateFeatures, refusal(ErrorCode::InvalidUpdateVersion)),
+        (Of::DeleteAcls, refusal(ErrorCode::InvalidRequest)),
+        (Of::BrokerHeartbeat, stale.into()),
+        (
+            Of::BrokerRegistration,
+            RequestError::InvalidRegistration { reason },
+        ),
+        (
+            Of::UnregisterController,
+            RequestError::ControllerIdNotRegistered { controller },
+        ),
+        (
+            Of::UnregisterController,
+            RequestError::InvalidRequest {
+                reason: "why".to_owned(),
+            },
+        ),
+    ] {
+        assert_eq!(failed(api, error_code(&error)), Ok(Err(error)));
+    }
+    let outcome = failed(Of::CreateTopics, Errors::TOPIC_ALREADY_EXISTS);
+    assert_eq!(
+        outcome.unwrap().unwrap().first_error().unwrap().reason,
+        "why"
+    );
+}
+
+#[test]
+fn the_errors_of_parts_stay_with_them() {
+    let check = |request: &ControllerRequest, version, result: ControllerResponse| {
+        let form = ControllerMessage::of_request(request, version).unwrap();
+        assert_eq!(
+            read(request, version, form.response(&result).unwrap()),
+            Ok(Ok(result))
+        );
+    };
+    let (request, version, _) = case(ControllerApi::CreatePartitions);
+    let parts = [("a", refused(ErrorCode::UnknownServerError)), ("b", Ok(()))];
+    let parts = parts.map(|(name, it)| (name.to_owned(), it)).to_vec();
+    check(
+        &request,
+        version,
+        ControllerResponse::PartitionsCreated(parts),
+    );
+
+    // A leader with a newer epoch than the controller's gets this code for its partition.
+    let (request, version, _) = case(ControllerApi::AlterPartition);
+    check(
+        &request,
+        version,
+        result(&request, version, &refused(ErrorCode::NotController)),
+    );
+
+    let invalid = Acl::new((0, None, 3), (None, None, 1, 1));
+    let result = ControllerResponse::AclsDeleted(vec![refused(ErrorCode::InvalidRequest)]);
+    check(&ControllerRequest::DeleteAcls(vec![invalid]), 3, result);
+}
+
+/// Changes a successful response of an API, and expects a fault with this text.
+macro_rules! assert_changed_is_fault {
+    ($api:ident, $response:ident, |$it:ident| $change:expr, $text:literal) => {{
+        let (request, version, form) = case(ControllerApi::$api);
+        let mut response = form.response(&result(&request, version, &Ok(()))).unwrap();
+        if let ControllerMessage::$response($it) = &mut response {
+            $change;
+        }
+        assert_fault(read(&request, version, response), $text);
+    }};
+}
+
+#[test]
+fn a_missing_or_foreign_result_is_a_fault() {
+    assert_changed_is_fault!(
+        DeleteTopics,
+        DeleteTopicsResponse,
+        |it| it.responses.clear(),
+        "none for \"orders\""
+    );
+    assert_changed_is_fault!(
+        DeleteTopics,
+        DeleteTopicsResponse,
+        |it| it.responses.push(it.responses[0].clone()),
+        "one result"
+    );
+    assert_changed_is_fault!(
+        CreateTopics,
+        CreateTopicsResponse,
+        |it| it.topics.push(CreatedTopicForm::default()),
+        "only parts"
+    );
+    assert_changed_is_fault!(
+        CreateAcls,
+        CreateAclsResponse,
+        |it| it.results.clear(),
+        "none for 0"
+    );
+    assert_changed_is_fault!(
+        ElectLeaders,
+        ElectLeadersResponse,
+        |it| it.replica_election_results[0].partition_result.pop(),
+        "none for"
+    );
+    assert_changed_is_fault!(
+        AssignReplicasToDirs,
+        AssignReplicasToDirsResponse,
+        |it| it.directories.clear(),
+        "none for"
+    );
+    let (request, ..) = case(ControllerApi::UpdateFeatures);
+    let empty = ControllerMessage::UpdateFeaturesResponse(UpdateFeaturesResponse::default());
+    assert_fault(read(&request, 1, empty), "none for");
+}
+
+#[test]
+fn content_without_a_place_is_a_fault() {
+    fn config(it: &mut CreateTopicsResponse) -> &mut CreatedConfig {
+        &mut it.topics[0].configs.as_mut().unwrap()[0]
+    }
+    assert_changed_is_fault!(
+        CreateTopics,
+        CreateTopicsResponse,
+        |it| config(it).name.push('x'),
+        "CreateTopicsResponse.topics.configs.name"
+    );
+    assert_changed_is_fault!(
+        CreateTopics,
+        CreateTopicsResponse,
+        |it| config(it).config_source = 6,
+        "configSource"
+    );
+    assert_changed_is_fault!(
+        CreateTopics,
+        CreateTopicsResponse,
+        |it| config(it).read_only = true,
+        "readOnly"
+    );
+    assert_changed_is_fault!(
+        CreateTopics,
+        CreateTopicsResponse,
+        |it| config(it).is_sensitive = true,
+        "isSensitive"
+    );
+    assert_changed_is_fault!(
+        CreateTopics,
+        CreateTopicsResponse,
+        |it| it.topics[0].num_partitions = -1,
+        "numPartitions"
+    );
+    assert_changed_is_fault!(
+        CreateTopics,
+        CreateTopicsResponse,
+        |it| it.topics[0].topic_config_error_code = Errors(29),
+        "topicConfigErrorCode"
+    );
+    assert_changed_is_fault!(
+        DeleteTopics,
+        DeleteTopicsResponse,
+        |it| it.responses[0].name = None,
+        "a name"
+    );
+    assert_changed_is_fault!(
+        DeleteAcls,
+        DeleteAclsResponse,
+        |it| it.filter_results[0].matching_acls[0].error_code = Errors(-1),
+        "matchingAcls"
+    );
+    assert_changed_is_fault!(
+        CreatePartitions,
+        CreatePartitionsResponse,
+        |it| it.results[0].error_code = Errors(7),
+        "REQUEST_TIMED_OUT"
+    );
+    assert_changed_is_fault!(
+        BrokerHeartbeat,
+        BrokerHeartbeatResponse,
+        |it| it.throttle_time_ms = 5,
+        "throttleTimeMs"
+    );
+}
+
+#[test]
+fn features_with_an_error_or_a_range_are_a_fault() {
+    let form = ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []);
+    assert_fault(told(&form, 4), "INVALID_REQUEST");
+    let form = ApiVersionsResponseForm::new(Errors::NONE, []);
+    let mut form = form.finalized(Some(1), [("a".to_owned(), 2)]);
+    form.finalized_features[0].min_version_level = 1;
+    assert_fault(told(&form, 4), "one level");
+}
+
+#[test]
+fn unknown_tagged_fields_are_a_fault() {
+    let (request, version, form) = case(ControllerApi::DeleteTopics);
+    let response = form.response(&result(&request, version, &Ok(()))).unwrap();
+    let (api, bytes) = (
+        form.kind().api,
+        frame(version, Message::Controller(response)),
+    );
+    let request = Payload::Controller {
+        number: 1,
+        request: Box::new(request),
+    };
+    for within in ["header", "", "responses[0]"] {
+        let mut frame = Frame::<ResponseHeader>::decode(api, version, &bytes).unwrap();
+        match within {
+            "header" => frame.header.unknown_tagged_fields.push(9, "x".into()),
+            _ => frame.unknown_tagged_fields.push(within, 9, "x".into()),
+        }
+        let frame = frame.encode(version).unwrap().slice(SIZE_BYTES..);
+        let text = format!("{within}.taggedFields: expected a known tag, found 9");
+        assert_fault(reply(&request, api, version, &frame), &text);
+    }
+    for length in 0..bytes.len() {
+        assert!(reply(&request, api, version, &bytes.slice(..length)).is_err());
+    }
+}
+
+#[test]
+fn the_response_of_another_api_is_a_fault() {
+    let (_, version, form) = case(ControllerApi::UnregisterBroker);
+    let response = form.response(&ControllerResponse::Done).unwrap();
+    let other = ControllerRequest::UnregisterController(NodeId(3));
+    assert_fault(read(&other, version, response), "unregisterController");
+
+    let vote = frame(
+        0,
+        Message::Response(Response::failed(ApiKey::Vote, Errors::INVALID_REQUEST)),
+    );
+    for request in [
+        Payload::RaftRequest {
+            correlation_id: 1,
+            request: Request::DescribeQuorum,
+        },
+        Payload::AskForFeatures { number: 1 },
+    ] {
+        assert_fault(
+            reply(&request, Api::Raft(ApiKey::Vote), 0, &vote),
+            request.kind(),
+        );
+    }
+}
