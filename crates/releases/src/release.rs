@@ -5,6 +5,7 @@ use std::fmt;
 use records::feature::Line;
 
 mod custom;
+mod jars;
 mod unknown;
 
 pub use custom::CustomRelease;
@@ -228,6 +229,7 @@ impl Release {
                 "kip-1170: KIP-1170 as first drafted, over 4.4 in what the drafts leave open"
                     .to_owned()
             }
+            Release::Custom(_) if self.is_jars() => format!("{self}: Kafka's own classes"),
             Release::Custom(custom) => format!(
                 "{self}: {} with other rules; no release of Kafka",
                 custom.base

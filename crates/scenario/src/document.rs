@@ -3,6 +3,7 @@
 use std::fmt;
 
 use determinism::Digest;
+use releases::Release;
 
 use super::command::Command;
 use super::token::word_or_quoted;
@@ -78,6 +79,21 @@ impl Scenario {
         let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
         Scenario {
             lines: new.into_iter().chain(rest).collect(),
+        }
+    }
+
+    /// The same scenario, in which each of these releases of jars stands for its name.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_jars(&self, jars: &[Release]) -> Self {
+        let default = jars.first().map(|_| &Release::V4_4_0);
+        let new = jars
+            .iter()
+            .chain(default)
+            .map(|one| Command::Declaration(Declaration::Release(*one)));
+        let new = new.map(|one| ScenarioLine::Statement(Statement::made(one)));
+        Scenario {
+            lines: new.chain(self.lines.iter().cloned()).collect(),
         }
     }
 

@@ -3,6 +3,7 @@
 use std::cmp::Ordering;
 
 use super::Release;
+use super::jars::Jars;
 use crate::RuleChange;
 use crate::interned::Interned;
 
@@ -13,11 +14,28 @@ pub struct CustomRelease {
     /// Sorted, with each rule at most once.
     changes: Vec<RuleChange>,
     pub(super) name: String,
+    pub(super) jars: Option<Jars>,
+}
+
+impl CustomRelease {
+    pub(super) fn interned(
+        base: Release,
+        changes: Vec<RuleChange>,
+        name: String,
+        jars: Option<Jars>,
+    ) -> Release {
+        static ALL: Interned<CustomRelease> = Interned::new();
+        Release::Custom(ALL.get(CustomRelease {
+            base,
+            changes,
+            name,
+            jars,
+        }))
+    }
 }
 
 impl Release {
     pub(crate) fn with_rule(self, change: RuleChange) -> Release {
-        static ALL: Interned<CustomRelease> = Interned::new();
         let (base, mut changes) = (self.base(), self.changes().to_vec());
         changes.retain(|other| !other.is_of_same_rule(change));
         changes.push(change);
@@ -25,11 +43,7 @@ impl Release {
         let name = changes
             .iter()
             .fold(base.to_string(), |name, one| format!("{name}+{one}"));
-        Release::Custom(ALL.get(CustomRelease {
-            base,
-            changes,
-            name,
-        }))
+        CustomRelease::interned(base, changes, name, None)
     }
 
     /// The one of [`Release::ALL`] that it is, or whose rules it changes.
@@ -53,7 +67,14 @@ impl Release {
 /// A custom release comes after its base, and before the next release.
 impl Ord for Release {
     fn cmp(&self, other: &Self) -> Ordering {
-        (self.index(), self.changes()).cmp(&(other.index(), other.changes()))
+        let key = |one: Release| {
+            (
+                one.index(),
+                one.changes(),
+                one.jars().map(|jars| (one.name(), jars)),
+            )
+        };
+        key(*self).cmp(&key(*other))
     }
 }
 

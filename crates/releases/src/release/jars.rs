@@ -1,0 +1,117 @@
+//! Releases whose controllers are Kafka's own classes. Their rules are those of the base, and describe what is expected of them.
+
+use std::any::Any;
+use std::fmt;
+use std::panic::RefUnwindSafe;
+
+use super::Release;
+use super::custom::CustomRelease;
+
+/// What runs the jars. It is opaque here, because its interface needs the crates that depend on this one.
+type Runner = dyn Any + Send + Sync + RefUnwindSafe;
+
+/// The jars of a release. A name alone gives no runner, so that a scenario file can never choose code to execute.
+#[derive(Clone, Copy)]
+pub(super) struct Jars(Option<&'static Runner>);
+
+impl Jars {
+    fn identity(self) -> Option<usize> {
+        self.0.map(|runner| std::ptr::from_ref(runner).addr())
+    }
+}
+
+impl PartialEq for Jars {
+    fn eq(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
+    }
+}
+
+impl Eq for Jars {}
+
+impl Ord for Jars {
+    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+        self.identity().cmp(&other.identity())
+    }
+}
+
+impl PartialOrd for Jars {
+    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl std::hash::Hash for Jars {
+    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+        self.0.is_some().hash(state);
+    }
+}
+
+impl fmt::Debug for Jars {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.0.is_some() { "bound" } else { "unbound" })
+    }
+}
+
+#[doc(hidden)]
+impl Release {
+    /// `BASE+jars` for the first set of jars in a run, and `BASE+jars2` for the second. It cannot run until it is [bound](Self::bound_to).
+    #[must_use]
+    pub fn of_jars(self, number: u8) -> Release {
+        let name = match number {
+            1 => format!("{}+jars", self.base()),
+            _ => format!("{}+jars{number}", self.base()),
+        };
+        CustomRelease::interned(self.base(), Vec::new(), name, Some(Jars(None)))
+    }
+
+    /// A release with the same name, which `runner` runs.
+    #[must_use]
+    pub fn bound_to(self, runner: &'static Runner) -> Release {
+        let jars = Some(Jars(Some(runner)));
+        CustomRelease::interned(self.base(), Vec::new(), self.name().to_owned(), jars)
+    }
+
+    /// Whether its controllers are Kafka's classes, and not the model.
+    pub fn is_jars(self) -> bool {
+        self.jars().is_some()
+    }
+
+    /// The value that [`Self::bound_to`] has received.
+    pub fn runner(self) -> Option<&'static dyn Any> {
+        Some(self.jars()?.0?)
+    }
+
+    pub(super) fn jars(self) -> Option<Jars> {
+        match self {
+            Release::Custom(custom) => custom.jars,
+            _ => None,
+        }
+    }
+
+    /// Reads what [`Self::of_jars`] appends to the name.
+    pub(crate) fn with_jars_suffix(self, suffix: &str) -> Option<Release> {
+        let number = match suffix.strip_prefix("jars")? {
+            "" => 1,
+            digits => digits.parse().ok().filter(|number| *number > 1)?,
+        };
+        Some(self.of_jars(number))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_reads_back_without_its_runner() {
+        static RUNNERS: [u8; 2] = [1, 2];
+        let named = Release::V4_0_2.of_jars(2);
+        let bound = named.bound_to(&RUNNERS[0]);
+        assert_eq!(bound.name().parse(), Ok(named));
+        assert!(named.is_jars() && named.runner().is_none());
+        assert_eq!(bound.runner().unwrap().downcast_ref(), Some(&1_u8));
+        assert_ne!(bound, named.bound_to(&RUNNERS[1]));
+        assert_ne!(Release::V4_0_2.bound_to(&RUNNERS[0]), Release::V4_0_2);
+        assert!("4.0.2+jars0".parse::<Release>().is_err());
+    }
+}
