@@ -17,6 +17,12 @@ fn splitmix64(state: &mut u64) -> u64 {
 }
 
 impl Rng {
+    /// The state of xoshiro256++, from which another implementation can continue this stream.
+    #[doc(hidden)]
+    pub fn state(&self) -> [u64; 4] {
+        self.state
+    }
+
     /// The main stream of a run with this seed.
     pub fn from_seed(seed: u64) -> Self {
         let mut s = seed;

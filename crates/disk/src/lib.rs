@@ -257,6 +257,10 @@ pub trait Disk {
     fn reads_may_fail(&self) -> bool {
         false
     }
+    /// Whether a change can fail although it is valid. If not, a process in another program need not wait for each result.
+    fn writes_may_fail(&self) -> bool {
+        true
+    }
     /// Size of a file in bytes; `None` if the file does not exist.
     fn size(&mut self, path: &str) -> Result<Option<u64>>;
     /// Makes a file read-only (mode 0400, as Kafka does for a complete checkpoint). After that, it can be read,

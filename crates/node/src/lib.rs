@@ -9,7 +9,8 @@
 //! running process with its [`Thread`]s; `view` contains its getters), [`SeamWatcher`] (observes the calls between
 //! raft and its listeners), [`Payload`] (the messages; `asker` stores the senders that wait for a response),
 //! `registrar` and `controller_channel` (the registration of a controller), `snapshots` (when metadata is written;
-//! `metadata` combines it with the loader), [`Ended`] (why a process has ended).
+//! `metadata` combines it with the loader), [`Ended`] (why a process has ended), [`NodeView`] (what
+//! observers see of a `Node`, or of Kafka's own classes: `external`).
 //!
 //! A single controller, from its formatted directory to its activation:
 //!
@@ -56,6 +57,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod any_node;
 mod asker;
 mod broker;
 mod callback;
@@ -67,11 +69,14 @@ mod directories_tests;
 mod ended;
 mod exception;
 mod exit_reason;
+#[doc(hidden)]
+pub mod external;
 mod handled;
 mod inputs;
 mod legacy_file;
 mod metadata;
 mod node;
+mod node_view;
 mod parts;
 mod process;
 mod registrar;
@@ -82,6 +87,8 @@ mod start;
 mod thread;
 mod view;
 
+#[doc(hidden)]
+pub use any_node::AnyNode;
 pub use broker::{Broker, BrokerFault, BrokerState, IsrExpansions, broker_features};
 pub use callback::{Callback, Listener};
 pub use config::{Advertised, NodeConfig, Reach};
@@ -90,6 +97,7 @@ pub use ended::Ended;
 pub use exit_reason::ExitReason;
 pub use handled::HandledRequest;
 pub use node::{Lifecycle, Node, RaftEvent};
+pub use node_view::{LoaderView, NodeView};
 pub use parts::Parts;
 pub use process::Process;
 pub use protocol::payload::{

@@ -1,6 +1,5 @@
 use std::sync::{Arc, LazyLock};
 
-use config::AutoJoin;
 use determinism::Digest;
 use image::{Loader, MetadataImage};
 use listener::LeaderAndEpoch;
@@ -164,10 +163,7 @@ impl Node {
 
     /// Whether the node is an observer that will add itself to the voters.
     pub fn waits_to_join(&self) -> bool {
-        let configured = self.config.server().quorum.auto_join == AutoJoin::Enabled;
-        configured
-            && self.rules.raft.auto_join == releases::raft::AutoJoin::Configurable
-            && !self.replica.is_voter()
+        crate::NodeView::Model(self).waits_to_join()
     }
 
     /// Adds the state of the process to a digest. It contains enough to notice that two runs differ, and is cheap

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use config::preflight::{self, AclMatch, Cause, LoadedMetadata, Problem};
 use image::MetadataImage;
-use node::{Destination, Node};
+use node::{Destination, NodeView};
 use raft::message::Errors;
 use records::metadata::AccessControlEntryRecord;
 
@@ -28,7 +28,7 @@ impl World {
             .map(|machine| (machine.config().server(), machine.rules()));
         let loaded = self
             .machines()
-            .find_map(|machine| Loaded::of(machine.node()?));
+            .find_map(|machine| Loaded::of(machine.process()?));
         let mut problems = preflight::problems_with(
             &nodes.collect::<Vec<_>>(),
             loaded.as_ref().map(Loaded::as_dyn),
@@ -44,8 +44,8 @@ impl World {
         let started = self.machines().filter(|machine| {
             machine.starts() > 0
                 && machine
-                    .last_node()
-                    .is_none_or(|node| node.replica().log_kraft_version() == 0)
+                    .last_process()
+                    .is_none_or(|node| node.log_kraft_version() == 0)
         });
         let lists = started.map(|machine| {
             let voters = machine.config().server().quorum_voters.iter();
@@ -63,8 +63,8 @@ impl World {
         if !self.may_reject {
             return None;
         }
-        let sender = self.machine(direction.from)?.node()?.config().server();
-        let receiver = self.machine(direction.to)?.node()?;
+        let sender = self.machine(direction.from)?.process()?.config().server();
+        let receiver = self.machine(direction.to)?.process()?;
         let port = match destination {
             Destination::Address { address, .. } => Some(address.port),
             _ => sender.quorum_voter(direction.to).map(|voter| voter.port),
@@ -86,9 +86,9 @@ impl World {
 struct Loaded<'a>(&'a MetadataImage);
 
 impl<'a> Loaded<'a> {
-    fn of(node: &'a Node) -> Option<Self> {
-        let loader = node.loader().filter(|loader| !loader.is_catching_up())?;
-        Some(Loaded(loader.image()))
+    fn of(node: NodeView<'a>) -> Option<Self> {
+        let loader = node.loader().filter(|loader| !loader.is_catching_up)?;
+        Some(Loaded(loader.image))
     }
 
     fn as_dyn(&self) -> &dyn LoadedMetadata {

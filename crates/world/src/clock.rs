@@ -1,6 +1,7 @@
 use std::sync::Arc;
 
 use determinism::Time;
+use node::Process as _;
 use raft::WallClock;
 use records::NodeId;
 

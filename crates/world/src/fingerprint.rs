@@ -68,6 +68,7 @@ impl Machine {
             partition_dir: _,
             started: _,
             // Of an ended process, only the reason of its exit has an effect.
+            refusal: _,
             last: _,
         } = self;
         disk.fingerprint(into);

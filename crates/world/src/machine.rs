@@ -3,7 +3,9 @@ use std::sync::Arc;
 
 use determinism::Time;
 use disk::path;
-use node::{Ended, ExitReason, Node, NodeConfig, Process, Reach, StartRefusal, Thread};
+use node::{
+    AnyNode, Ended, ExitReason, Node, NodeConfig, NodeView, Process, Reach, StartRefusal, Thread,
+};
 use raft::{Address, WallClock};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
@@ -64,15 +66,15 @@ impl fmt::Display for Down {
 #[derive(Clone, Debug)]
 pub(super) enum ProcessState {
     Down(Down),
-    Up(Box<Node>),
-    Paused(Box<Node>),
+    Up(AnyNode),
+    Paused(AnyNode),
 }
 
 impl ProcessState {
     /// The process, if it runs and is not paused. The world drives it only through this interface.
     pub(super) fn running(&mut self) -> Option<&mut impl Process> {
         match self {
-            ProcessState::Up(node) => Some(&mut **node),
+            ProcessState::Up(node) => Some(node),
             ProcessState::Paused(_) | ProcessState::Down(_) => None,
         }
     }
@@ -93,7 +95,9 @@ pub struct Machine {
     pub(super) disk: SimDisk,
     pub(super) process: ProcessState,
     /// The last process, if it has ended. Its final state can still be inspected.
-    pub(super) last: Option<Box<Node>>,
+    pub(super) last: Option<AnyNode>,
+    /// The reason and the exception with which an external process has refused to start.
+    pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
     /// Why the process will halt.
     pub(super) halting: Option<Ended>,
     /// Threads with a fatal fault.
@@ -130,9 +134,9 @@ impl Machine {
     /// Why the process exited by itself, hangs or did not start.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self.down()? {
-            Down::Refused(refusal) => Some(refusal.into()),
+            Down::Refused(refusal) => Some(self.refusal.map_or_else(|| refusal.into(), |it| it.0)),
             Down::Ended(Ended::Hangs { .. }) => Some(ExitReason::EndlessLoop),
-            Down::Ended(Ended::Fault { .. }) => self.last_node()?.exit_reason(),
+            Down::Ended(Ended::Fault { .. }) => self.last_process()?.exit_reason(),
             _ => None,
         }
     }
@@ -141,8 +145,8 @@ impl Machine {
     /// start. `None` also if Kafka throws nothing, or if the fault stands for several exceptions.
     pub fn exit_exception(&self) -> Option<&'static str> {
         match self.down()? {
-            Down::Refused(refusal) => refusal.exception(),
-            Down::Ended(Ended::Fault { .. }) => self.last_node()?.exit_exception(),
+            Down::Refused(refusal) => self.refusal.map_or_else(|| refusal.exception(), |it| it.1),
+            Down::Ended(Ended::Fault { .. }) => self.last_process()?.exit_exception(),
             _ => None,
         }
     }
@@ -172,6 +176,7 @@ impl Machine {
             disk: SimDisk::new(),
             process: ProcessState::Down(Down::NeverStarted),
             last: None,
+            refusal: None,
             found_unsynced_log: false,
             lost_unsynced_log: false,
             halting: None,
@@ -217,8 +222,8 @@ impl Machine {
 
     /// How a connection to `address` would reach the process, according to the configuration of its start.
     pub(super) fn reached_at(&self, address: &Address) -> Reach {
-        self.node()
-            .map_or(&*self.config, Node::config)
+        self.process()
+            .map_or(&*self.config, NodeView::config)
             .reached_at(address)
     }
 
@@ -237,16 +242,29 @@ impl Machine {
     }
 
     /// The running process, which may be paused.
-    pub fn node(&self) -> Option<&Node> {
+    #[inline]
+    pub fn process(&self) -> Option<NodeView<'_>> {
         match &self.process {
-            ProcessState::Up(node) | ProcessState::Paused(node) => Some(node),
+            ProcessState::Up(node) | ProcessState::Paused(node) => Some(node.view()),
             ProcessState::Down(_) => None,
         }
     }
 
     /// The running process, or else the last one.
+    #[inline]
+    pub fn last_process(&self) -> Option<NodeView<'_>> {
+        self.process()
+            .or_else(|| self.last.as_ref().map(AnyNode::view))
+    }
+
+    /// The internals of the running process; `None` also if it is Kafka's own classes.
+    pub fn node(&self) -> Option<&Node> {
+        self.process()?.model()
+    }
+
+    /// The internals of the running process, or else of the last one.
     pub fn last_node(&self) -> Option<&Node> {
-        self.node().or(self.last.as_deref())
+        self.last_process()?.model()
     }
 
     /// Whether the process is paused.

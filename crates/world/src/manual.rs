@@ -68,7 +68,7 @@ impl World {
         let ProcessState::Up(node) = &mut machine.process else {
             return None;
         };
-        let answer = act(node, self.now, &mut machine.disk);
+        let answer = act(node.model_mut()?, self.now, &mut machine.disk);
         self.after(at);
         Some(answer)
     }

@@ -1,6 +1,8 @@
 use determinism::{Rng, Time};
+use node::external::ExternalNode;
 use node::{
-    Connection, Ended, Node, NodeRng, NodeStart, Parts, Process as _, RequestId, StartError, Thread,
+    AnyNode, Connection, Ended, Node, NodeRng, NodeStart, Parts, Process as _, RequestId,
+    StartError, Thread,
 };
 use raft::message::Errors;
 use records::NodeId;
@@ -32,7 +34,7 @@ impl World {
         let scope = self.scope(at);
         let (now, root, detail) = (self.now, self.root.clone(), self.sights.detail);
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
-        if machine.node().is_some() {
+        if machine.process().is_some() {
             return;
         }
         machine.disk.recover();
@@ -54,8 +56,23 @@ impl World {
             wall_clock: machine.wall_clock,
         };
         machine.started = (start.config.clone(), start.rules.clone());
-        machine.process = match Node::start(start, now, &mut machine.disk) {
-            Ok(node) => ProcessState::Up(Box::new(node)),
+        (machine.last, machine.refusal) = (None, None);
+        let started = if ExternalNode::is_needed(&start.config, &start.rules) {
+            let started = ExternalNode::start(start, now, &mut machine.disk);
+            started
+                .map(Box::new)
+                .map(AnyNode::External)
+                .map_err(|refusal| {
+                    machine.refusal = Some((refusal.reason, refusal.exception));
+                    refusal.error
+                })
+        } else {
+            Node::start(start, now, &mut machine.disk)
+                .map(Box::new)
+                .map(AnyNode::Model)
+        };
+        machine.process = match started {
+            Ok(node) => ProcessState::Up(node),
             Err(StartError::Crashed) => ProcessState::Down(Down::Ended(Ended::CrashedAtDisk)),
             Err(StartError::Refused(refusal)) => ProcessState::Down(Down::Refused(refusal)),
             Err(StartError::Hangs(reason)) => ProcessState::Down(Down::Ended(Ended::Hangs {
@@ -63,7 +80,6 @@ impl World {
                 reason,
             })),
         };
-        machine.last = None;
         machine.forget_faults();
         self.lag = machine.disk.take_lag();
         self.alarms.forget(at);
@@ -159,7 +175,9 @@ impl World {
         let down = ProcessState::Down(Down::NeverStarted);
         machine.process = match std::mem::replace(&mut machine.process, down) {
             ProcessState::Paused(mut node) => {
-                node.resume(now);
+                if let Some(model) = node.model_mut() {
+                    model.resume(now);
+                }
                 machine.resumed_at = now;
                 ProcessState::Up(node)
             }

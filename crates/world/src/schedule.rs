@@ -101,7 +101,7 @@ impl World {
             }
             Event::StopLimit { machine, ticket } => {
                 let stopping = &self.machines[usize::from(machine)];
-                if stopping.starts == ticket && stopping.node().is_some() {
+                if stopping.starts == ticket && stopping.process().is_some() {
                     self.crash(stopping.id);
                 }
             }
@@ -190,7 +190,7 @@ impl World {
         }
         match outcome {
             Ok(()) => {
-                if let Some(node) = machine.node() {
+                if let Some(node) = machine.process() {
                     node.digest(&mut self.digest);
                 }
                 self.alarms.delay(at, thread, self.lag);
@@ -304,7 +304,7 @@ impl World {
                 payload.digest(&mut self.digest);
                 let carried = match self.wire {
                     Wire::Off => Ok(payload),
-                    Wire::On => transit::through_bytes(payload, &sender, node.rules()),
+                    Wire::On => transit::through_bytes(payload, &sender, node.view().rules()),
                 };
                 let payload = match carried {
                     Ok(payload) => payload,

@@ -202,6 +202,12 @@ impl Disk for SimDisk {
         Ok(self.as_read(bytes))
     }
 
+    fn writes_may_fail(&self) -> bool {
+        self.has_faults()
+            || self.crash_at_operation.is_some()
+            || self.disk_state != DiskState::Works
+    }
+
     fn reads_may_fail(&self) -> bool {
         self.has_faults()
     }

@@ -1,0 +1,93 @@
+//! [`AnyNode`]: a process of either kind.
+
+use determinism::Time;
+use disk::Disk;
+use raft::WallClock;
+use raft::message::Errors;
+
+use crate::external::ExternalNode;
+use crate::{
+    Destination, Ended, Lifecycle, Node, NodeView, Payload, Process, RaftEvent, RequestId,
+    SeamWatcher, Sender, Thread,
+};
+
+/// A modelled process, or Kafka's own classes.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub enum AnyNode {
+    Model(Box<Node>),
+    External(Box<ExternalNode>),
+}
+
+macro_rules! either {
+    ($any:expr, $node:ident => $call:expr) => {
+        match $any {
+            AnyNode::Model($node) => $call,
+            AnyNode::External($node) => $call,
+        }
+    };
+}
+
+impl AnyNode {
+    /// What an observer can see of the process.
+    #[inline]
+    pub fn view(&self) -> NodeView<'_> {
+        match self {
+            AnyNode::Model(node) => NodeView::Model(node),
+            AnyNode::External(node) => NodeView::External(node),
+        }
+    }
+
+    /// The process, if it is modelled.
+    pub fn model_mut(&mut self) -> Option<&mut Node> {
+        match self {
+            AnyNode::Model(node) => Some(node),
+            AnyNode::External(_) => None,
+        }
+    }
+}
+
+impl Process for AnyNode {
+    #[inline]
+    fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
+        either!(self, node => node.deliver(now, sender, payload));
+    }
+
+    fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
+        either!(self, node => node.request_failed(now, request, error));
+    }
+
+    fn begin_stop(&mut self, now: Time) {
+        either!(self, node => node.begin_stop(now));
+    }
+
+    fn set_clock(&mut self, now: Time, clock: WallClock) {
+        either!(self, node => node.set_clock(now, clock));
+    }
+
+    #[inline]
+    fn next_at(&self, thread: Thread) -> Time {
+        either!(self, node => node.next_at(thread))
+    }
+
+    fn run(
+        &mut self,
+        thread: Thread,
+        event: RaftEvent,
+        now: Time,
+        disk: &mut impl Disk,
+        watcher: &mut impl SeamWatcher,
+    ) -> Result<(), Ended> {
+        either!(self, node => node.run(thread, event, now, disk, watcher))
+    }
+
+    #[inline]
+    fn poll_send(&mut self) -> Option<(Destination, Payload)> {
+        either!(self, node => node.poll_send())
+    }
+
+    #[inline]
+    fn lifecycle(&self) -> Lifecycle {
+        either!(self, node => node.lifecycle())
+    }
+}

@@ -1,0 +1,211 @@
+//! The interface between the world and whatever executes an external process.
+
+use std::collections::BTreeMap;
+use std::panic::RefUnwindSafe;
+
+use bytes::Bytes;
+use determinism::Time;
+use disk::Disk;
+use listener::LeaderAndEpoch;
+use quorum_controller::Endpoint;
+use raft::message::Errors;
+use raft::{Address, Role, VoterNode};
+use records::{OffsetAndEpoch, ReplicaKey, Uuid};
+use releases::Release;
+
+use crate::{Callback, Listener, Thread};
+
+/// Executes the tool and the processes of one build of Kafka. Every change of their files is also made on `disk`.
+pub trait Driver: Send + Sync + RefUnwindSafe {
+    /// Runs `kafka-storage format`. A refusal is a fault among the outputs.
+    fn format(
+        &'static self,
+        format: &Format<'_>,
+        disk: &mut dyn Disk,
+    ) -> Result<Vec<Output>, DriverError>;
+    /// Starts a process. If it refuses, the outputs have a fault and no state.
+    fn start(
+        &'static self,
+        start: &Start<'_>,
+        disk: &mut dyn Disk,
+    ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError>;
+    /// Records that a run could not be simulated. From then on, no result with this driver means anything.
+    fn fail(&self, error: DriverError);
+    /// The first error that [`Self::fail`] has received.
+    fn failure(&self) -> Option<DriverError>;
+}
+
+/// A started process. Dropping it frees the process.
+pub trait Handle: Send {
+    /// Passes in the inputs of a thread, and runs its next event if one is due.
+    fn step(&mut self, step: &Step, disk: &mut dyn Disk) -> Result<Vec<Output>, DriverError>;
+}
+
+/// What [`Release::bound_to`] takes.
+pub struct Runner(pub &'static dyn Driver);
+
+impl Runner {
+    /// The driver of a release of jars, if it has one.
+    pub fn of(release: Release) -> Option<&'static dyn Driver> {
+        Some(release.runner()?.downcast_ref::<Runner>()?.0)
+    }
+}
+
+/// Why a run with an external process says nothing about Kafka.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct DriverError(pub String);
+
+/// The clocks and the randomness of one command.
+#[derive(Clone, Copy, Debug)]
+pub struct Moment {
+    pub now: Time,
+    pub wall_ms: i64,
+    /// The seed for ids and jitter.
+    pub seed: u64,
+}
+
+/// A call of the storage tool.
+#[derive(Clone, Debug)]
+pub struct Format<'a> {
+    pub moment: Moment,
+    pub properties: &'a BTreeMap<String, String>,
+    /// The directories that the properties name.
+    pub directories: Vec<String>,
+    /// The options other than the configuration file.
+    pub arguments: Vec<String>,
+}
+
+/// The start of a process.
+#[derive(Clone, Debug)]
+pub struct Start<'a> {
+    pub moment: Moment,
+    pub properties: &'a BTreeMap<String, String>,
+    /// The directories that the properties name.
+    pub directories: Vec<String>,
+    /// The state of the generator from which a modelled node would draw its election timeouts.
+    pub raft_rng: [u64; 4],
+    /// The newest version of each API that the process may send, by API key.
+    pub versions: Vec<(i16, i16)>,
+    /// The advertised controller listeners.
+    pub endpoints: Vec<Endpoint>,
+}
+
+/// One event of a thread.
+#[derive(Clone, Debug)]
+pub struct Step {
+    pub moment: Moment,
+    pub thread: Thread,
+    pub input: Option<Input>,
+}
+
+/// Something that has reached a process. Frames are without their size.
+#[derive(Clone, Debug)]
+pub enum Input {
+    Request {
+        token: u64,
+        frame: Bytes,
+    },
+    /// The response to a request of raft, or the error of its network client.
+    Response {
+        correlation_id: i32,
+        frame: Result<Bytes, Errors>,
+    },
+    /// `None` is a timeout.
+    RegistrationResponse(Option<Bytes>),
+    Stop,
+}
+
+/// Something that a process has done. Frames are without their size.
+#[derive(Clone, Debug)]
+pub enum Output {
+    /// A request of raft. The id is negative for a bootstrap server.
+    Request {
+        id: i32,
+        address: Address,
+        frame: Bytes,
+    },
+    /// An empty frame closes the connection.
+    Response {
+        token: u64,
+        frame: Bytes,
+    },
+    Registration(Bytes),
+    Callback(Listener, Callback),
+    /// Raft has taken this request from its queue.
+    Taken(u64),
+    Voters(Vec<VoterNode>),
+    /// The leader epoch cache: each epoch with its start offset.
+    Epochs(Vec<(i32, i64)>),
+    /// The loader's image, as the encoded records of a snapshot.
+    Image {
+        records: Vec<Bytes>,
+        /// Without one, the records have a made-up metadata.version, because a snapshot needs it.
+        has_version: bool,
+        /// Whether a snapshot can express all of the image.
+        is_complete: bool,
+    },
+    Activated(Activated),
+    Fault(Fault),
+    State(State),
+    /// The simulated disk has let the process crash.
+    Crashed,
+    /// A clean shutdown is complete.
+    Stopped,
+}
+
+/// What a controller has appended when it became active.
+#[derive(Clone, Debug)]
+pub struct Activated {
+    pub epoch: i32,
+    /// Whether raft has replaced the bootstrap records with which the process started.
+    pub uses_zero_checkpoint: bool,
+    pub bootstrap_records: usize,
+    pub open_transaction: Option<i64>,
+    pub records: Vec<Bytes>,
+}
+
+/// A call of a fault handler, an uncaught exception, or a step without an end.
+#[derive(Clone, Debug)]
+pub struct Fault {
+    pub severity: Severity,
+    /// The simple class name of the root cause.
+    pub exception: Option<&'static str>,
+    /// The class and the method of Kafka that threw it.
+    pub place: String,
+    pub message: String,
+}
+
+/// What becomes of a process after a fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Severity {
+    Logged,
+    Fatal,
+    Endless,
+}
+
+/// The small values that any step can change.
+#[derive(Clone, Debug)]
+pub struct State {
+    /// In the order of [`Thread::ALL`].
+    pub next_at: [Time; Thread::ALL.len()],
+    pub directory_id: Uuid,
+    pub role: Role,
+    pub leader: LeaderAndEpoch,
+    pub voted: Option<ReplicaKey>,
+    pub high_watermark: Option<i64>,
+    pub log_start: i64,
+    pub log_end: i64,
+    pub snapshot: Option<OffsetAndEpoch>,
+    pub voters_offset: Option<i64>,
+    /// With an upgrade that the leader has accepted and not yet written.
+    pub kraft_version: i16,
+    pub log_kraft_version: i16,
+    /// The last offset in the loader's image.
+    pub loaded: i64,
+    pub is_catching_up: bool,
+    pub loader_leader: LeaderAndEpoch,
+    pub is_registered: bool,
+    pub claim_epoch: Option<i32>,
+    pub next_write_offset: Option<i64>,
+}

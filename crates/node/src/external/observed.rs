@@ -1,0 +1,202 @@
+//! [`Observed`]: what an external process has reported about itself, in the types of the model.
+
+use bytes::Bytes;
+use config::ServerConfig;
+use determinism::Time;
+use disk::{Disk, path};
+use image::{Delta, Dialect, MetadataImage};
+use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
+use raft::VoterSet;
+use records::OffsetAndEpoch;
+use records::feature::{METADATA_VERSION, MetadataVersion};
+use records::metadata::{MetadataRecord, VersionedRecord};
+use releases::Rules;
+use releases::bootstrap::DefaultSource;
+
+use super::driver::{Activated, DriverError, Fault, Severity, State};
+use crate::{Callback, Ended, ExitReason, Listener, Thread};
+
+/// The methods of Kafka that refuse a feature level.
+const LEVEL_CHECKS: [&str; 3] = [
+    "FeatureControlManager.replay",
+    "FeaturesDelta.replay",
+    "MetadataVersion.fromFeatureLevel",
+];
+
+#[derive(Clone, Debug)]
+pub(crate) struct Observed {
+    pub(crate) state: State,
+    pub(crate) voters: VoterSet,
+    pub(crate) epochs: Vec<(i32, i64)>,
+    pub(crate) image: MetadataImage,
+    pub(crate) is_image_complete: bool,
+    pub(crate) fetched_snapshot: Option<OffsetAndEpoch>,
+    pub(crate) heard: Vec<(Listener, Callback)>,
+    pub(crate) activations: Vec<Activation>,
+    /// Kafka's messages for all faults.
+    pub(crate) warnings: Vec<String>,
+    /// The last fault that the controller has survived.
+    pub(crate) controller_fault: Option<String>,
+    /// The first fatal fault, with its exception.
+    pub(crate) exit: Option<(ExitReason, Option<&'static str>)>,
+    /// The path of `bootstrap.checkpoint`, if the process has found it at its start.
+    legacy_file: Option<String>,
+}
+
+fn has_file(disk: &mut dyn Disk, directory: &str, name: &str) -> bool {
+    let entries = disk.list(directory).unwrap_or_default();
+    entries.iter().any(|entry| entry.name == name)
+}
+
+impl Observed {
+    pub(super) fn new(state: State, server: &ServerConfig, disk: &mut dyn Disk) -> Self {
+        let (directory, name) = (&server.metadata_log_dir, raft_log::legacy::FILE_NAME);
+        Observed {
+            state,
+            voters: VoterSet::empty(),
+            epochs: Vec::new(),
+            image: MetadataImage::empty(),
+            is_image_complete: true,
+            fetched_snapshot: None,
+            heard: Vec::new(),
+            activations: Vec::new(),
+            warnings: Vec::new(),
+            controller_fault: None,
+            exit: None,
+            legacy_file: has_file(disk, directory, name).then(|| path::join(directory, name)),
+        }
+    }
+
+    pub(super) fn load(
+        &mut self,
+        records: &[Bytes],
+        has_version: bool,
+        rules: &Rules,
+    ) -> Result<(), DriverError> {
+        let (mut image, dialect) = (MetadataImage::empty(), Dialect::of(rules));
+        for record in decoded(records)? {
+            if has_version || version_of(&record).is_none() {
+                let applied = image.apply(&record, &dialect, &mut Delta::default());
+                applied.map_err(|error| {
+                    DriverError(format!("kraftsim cannot load the node's metadata: {error}"))
+                })?;
+            }
+        }
+        self.image = image;
+        Ok(())
+    }
+
+    pub(super) fn activated(
+        &mut self,
+        at: Time,
+        activated: &Activated,
+        rules: &Rules,
+    ) -> Result<(), DriverError> {
+        let records = decoded(&activated.records)?;
+        let is_bootstrap = records
+            .iter()
+            .any(|one| matches!(one.record, MetadataRecord::FeatureLevel(_)));
+        let version = records.iter().rev().find_map(version_of);
+        let version = version.or(self.image.features().metadata_version());
+        let name = version.and_then(|version| rules.features.metadata_version(version));
+        let name = name.map_or_else(String::new, |info| info.name.to_owned());
+        let source = match (&self.legacy_file, rules.bootstrap.default_source) {
+            _ if activated.uses_zero_checkpoint => BootstrapSource::ZeroCheckpoint,
+            (Some(path), _) => BootstrapSource::LegacyFile(path.clone()),
+            (None, DefaultSource::NewestProduction) => BootstrapSource::Default,
+            (None, DefaultSource::Configured) => BootstrapSource::Configured(name.clone()),
+        };
+        let has_transaction = records
+            .iter()
+            .any(|one| matches!(one.record, MetadataRecord::BeginTransaction(_)));
+        let aborts = records
+            .iter()
+            .any(|one| matches!(one.record, MetadataRecord::AbortTransaction(_)));
+        self.activations.push(Activation {
+            at,
+            epoch: activated.epoch,
+            log: if is_bootstrap {
+                LogContent::Empty
+            } else {
+                LogContent::NotEmpty
+            },
+            source: is_bootstrap.then_some(source),
+            bootstrap_records: if is_bootstrap {
+                activated.bootstrap_records
+            } else {
+                0
+            },
+            records,
+            shape: if has_transaction {
+                Shape::MayBeSplit
+            } else {
+                Shape::Atomic
+            },
+            aborted_transaction: activated.open_transaction.filter(|_| aborts),
+            metadata_version: name,
+            message: String::new(),
+        });
+        Ok(())
+    }
+
+    pub(super) fn fault(&mut self, thread: Thread, fault: Fault) -> Result<(), Ended> {
+        let exit = exit_of(Some(thread), &fault);
+        if exit.is_none() && thread == Thread::Controller {
+            self.controller_fault = Some(fault.summary());
+        }
+        if fault.severity != Severity::Endless {
+            self.warnings
+                .push(format!("Kafka logs {}: {}", fault.summary(), fault.message));
+        }
+        exit.map_or(Ok(()), |(ended, reason)| {
+            self.exit.get_or_insert((reason, fault.exception));
+            Err(ended)
+        })
+    }
+}
+
+impl Fault {
+    /// The exception and its place. The message is left out, because it has ids that differ between runs of the same failure.
+    pub(super) fn summary(&self) -> String {
+        format!("{} in {}", self.exception.unwrap_or("a fault"), self.place)
+    }
+}
+
+/// How a fault ends its process; `None` if it does not. There is no thread during the start.
+pub(super) fn exit_of(thread: Option<Thread>, fault: &Fault) -> Option<(Ended, ExitReason)> {
+    let reason = match (fault.severity, thread) {
+        (Severity::Logged, _) => return None,
+        (Severity::Endless, _) => {
+            let (thread, reason) = (thread.unwrap_or(Thread::Raft), fault.message.clone());
+            return Some((Ended::Hangs { thread, reason }, ExitReason::EndlessLoop));
+        }
+        _ if fault.exception == Some("IOException") => ExitReason::DiskError,
+        _ if LEVEL_CHECKS.contains(&fault.place.as_str()) => ExitReason::LevelTooNew,
+        (_, None | Some(Thread::Raft)) => ExitReason::Raft,
+        (_, Some(Thread::Loader)) => ExitReason::Replay,
+        _ => ExitReason::Controller,
+    };
+    let ended = Ended::Fault {
+        thread: thread.unwrap_or(Thread::Raft),
+        reason: fault.summary(),
+    };
+    Some((ended, reason))
+}
+
+fn version_of(record: &VersionedRecord) -> Option<MetadataVersion> {
+    match &record.record {
+        MetadataRecord::FeatureLevel(it) if it.name == METADATA_VERSION => {
+            Some(MetadataVersion(it.feature_level))
+        }
+        _ => None,
+    }
+}
+
+fn decoded(records: &[Bytes]) -> Result<Vec<VersionedRecord>, DriverError> {
+    let each = records.iter().map(|bytes| VersionedRecord::decode(bytes));
+    each.collect::<Result<_, _>>().map_err(|error| {
+        DriverError(format!(
+            "the node has a record that kraftsim cannot decode: {error}"
+        ))
+    })
+}

@@ -1,0 +1,322 @@
+//! [`ExternalNode`]: queues the inputs of an external process, and turns the events of the world into its steps.
+
+use std::collections::VecDeque;
+use std::fmt;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use config::ProcessRole;
+use determinism::{Rng, Time};
+use disk::Disk;
+use protocol::wire::{Api, version_between};
+use raft::WallClock;
+use raft::message::Errors;
+use releases::Rules;
+
+use super::driver::{Driver, DriverError, Handle, Input, Moment, Output, Runner, Start, Step};
+use super::observed::{Observed, exit_of};
+use super::traffic::Traffic;
+use crate::config::endpoint_of;
+use crate::{
+    Destination, Ended, ExitReason, Lifecycle, NodeConfig, NodeStart, Payload, Process, RaftEvent,
+    RequestId, SeamWatcher, Sender, StartError, StartRefusal, Thread,
+};
+
+/// A controller that a [`Driver`] executes. The steps of a clone would interfere with those of the original, so only one of them
+/// may continue.
+#[derive(Clone)]
+pub struct ExternalNode {
+    pub(crate) config: Arc<NodeConfig>,
+    pub(crate) rules: Arc<Rules>,
+    pub(crate) observed: Observed,
+    pub(crate) traffic: Traffic,
+    pub(crate) lifecycle: Lifecycle,
+    driver: &'static dyn Driver,
+    /// With the number of steps that the process has made.
+    handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
+    steps: u64,
+    /// What waits for each thread.
+    inputs: [VecDeque<Input>; Thread::ALL.len()],
+    clock: WallClock,
+    seeds: Rng,
+}
+
+/// Why an external process did not start.
+#[derive(Clone, Debug)]
+pub struct Refusal {
+    pub error: StartError,
+    pub reason: ExitReason,
+    /// The simple class name of the root cause.
+    pub exception: Option<&'static str>,
+}
+
+impl Refusal {
+    fn undriven(error: &DriverError) -> Box<Self> {
+        Box::new(Refusal {
+            error: StartRefusal::Config(error.to_string()).into(),
+            reason: ExitReason::Configuration,
+            exception: None,
+        })
+    }
+}
+
+impl ExternalNode {
+    /// Whether a process with this input is external. A node that is only a broker stays modelled.
+    pub fn is_needed(config: &NodeConfig, rules: &Rules) -> bool {
+        rules.release.is_jars() && config.server().has_role(ProcessRole::Controller)
+    }
+
+    /// Starts a process of a release of jars.
+    pub fn start(start: NodeStart, now: Time, disk: &mut dyn Disk) -> Result<Self, Box<Refusal>> {
+        let Some(driver) = Runner::of(start.rules.release) else {
+            let what = format!("no jars are given for {}", start.rules.release);
+            return Err(Refusal::undriven(&DriverError(what)));
+        };
+        Self::start_with(driver, start, now, disk).unwrap_or_else(|error| {
+            let refusal = Refusal::undriven(&error);
+            driver.fail(error);
+            Err(refusal)
+        })
+    }
+
+    fn start_with(
+        driver: &'static dyn Driver,
+        start: NodeStart,
+        now: Time,
+        disk: &mut dyn Disk,
+    ) -> Result<Result<Self, Box<Refusal>>, DriverError> {
+        let (config, rules) = (start.config, start.rules);
+        let (server, mut seeds) = (config.server(), start.chance.process.fork("external"));
+        let listeners =
+            server.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
+        let newest = |api: Api| Some((api.code(), version_between(api, &rules, &rules)?));
+        let command = Start {
+            moment: Moment {
+                now,
+                wall_ms: start.wall_clock.millis(now),
+                seed: seeds.next_u64(),
+            },
+            properties: &server.lines,
+            directories: server.all_directories(),
+            raft_rng: start.chance.process.fork("raft").state(),
+            versions: Api::all().filter_map(newest).collect(),
+            endpoints: listeners.into_iter().map(endpoint_of).collect(),
+        };
+        let (handle, outputs) = driver.start(&command, disk)?;
+        let state = outputs.iter().find_map(|output| match output {
+            Output::State(state) => Some(state.clone()),
+            _ => None,
+        });
+        let Some(state) = state else {
+            return refusal(&outputs).map(Err);
+        };
+        let mut node = ExternalNode {
+            observed: Observed::new(state, server, disk),
+            traffic: Traffic::new(server, disk),
+            config: config.clone(),
+            rules,
+            lifecycle: Lifecycle::Running,
+            driver,
+            handle: Arc::new(Mutex::new((0, handle))),
+            steps: 0,
+            inputs: Default::default(),
+            clock: start.wall_clock,
+            seeds,
+        };
+        Ok(match node.take(now, Thread::Raft, outputs.clone())? {
+            Ok(()) => Ok(node),
+            Err(_) => Err(refusal(&outputs)?),
+        })
+    }
+
+    fn step(
+        &mut self,
+        thread: Thread,
+        now: Time,
+        disk: &mut dyn Disk,
+    ) -> Result<Result<(), Ended>, DriverError> {
+        if thread == Thread::Registration {
+            let leader = self.observed.state.leader.leader;
+            let leader = leader.filter(|id| self.observed.voters.voter(*id).is_some());
+            let timeout = self.traffic.poll_registration(now, leader);
+            self.inputs[thread as usize].extend(timeout);
+        }
+        let input = self.inputs[thread as usize].pop_front();
+        if input.is_none() && self.observed.state.next_at[thread as usize] > now {
+            return Ok(Ok(()));
+        }
+        let brings_snapshot = input
+            .as_ref()
+            .is_some_and(|input| self.traffic.brings_snapshot(input));
+        let moment = Moment {
+            now,
+            wall_ms: self.clock.millis(now),
+            seed: self.seeds.next_u64(),
+        };
+        let outputs = {
+            let mut shared = self.handle.lock().unwrap_or_else(PoisonError::into_inner);
+            if shared.0 != self.steps {
+                return Err(DriverError(
+                    "a world with a real node cannot be cloned".to_owned(),
+                ));
+            }
+            self.steps += 1;
+            shared.0 = self.steps;
+            shared.1.step(
+                &Step {
+                    moment,
+                    thread,
+                    input,
+                },
+                disk,
+            )?
+        };
+        let before = self.observed.state.snapshot;
+        let outcome = self.take(now, thread, outputs)?;
+        if brings_snapshot && self.observed.state.snapshot != before {
+            self.observed.fetched_snapshot = self.observed.state.snapshot;
+        }
+        Ok(outcome)
+    }
+
+    fn take(
+        &mut self,
+        now: Time,
+        thread: Thread,
+        outputs: Vec<Output>,
+    ) -> Result<Result<(), Ended>, DriverError> {
+        let mut outcome = Ok(());
+        for output in outputs {
+            match output {
+                Output::Request { id, address, frame } => self.traffic.sent(id, address, &frame)?,
+                Output::Response { token, frame } => self.traffic.responded(token, &frame)?,
+                Output::Registration(frame) => self.traffic.registers(now, &frame)?,
+                Output::Taken(token) => self.traffic.taken(token),
+                Output::Callback(listener, callback) => {
+                    self.observed.heard.push((listener, callback))
+                }
+                Output::Voters(nodes) => self.observed.voters = raft::VoterSet::from_record(nodes),
+                Output::Epochs(epochs) => self.observed.epochs = epochs,
+                Output::Image {
+                    records,
+                    has_version,
+                    is_complete,
+                } => {
+                    self.observed.load(&records, has_version, &self.rules)?;
+                    self.observed.is_image_complete = is_complete;
+                }
+                Output::Activated(activated) => {
+                    self.observed.activated(now, &activated, &self.rules)?
+                }
+                Output::Fault(fault) => outcome = outcome.and(self.observed.fault(thread, fault)),
+                Output::State(state) => self.observed.state = state,
+                Output::Crashed => outcome = Err(Ended::CrashedAtDisk),
+                Output::Stopped => self.lifecycle = Lifecycle::Stopped,
+            }
+        }
+        Ok(outcome)
+    }
+
+    fn queue(&mut self, input: Result<Option<(Thread, Input)>, DriverError>) {
+        match input {
+            Ok(Some((thread, input))) => self.inputs[thread as usize].push_back(input),
+            Ok(None) => {}
+            Err(error) => self.driver.fail(error),
+        }
+    }
+}
+
+/// The reason for a start that has failed.
+fn refusal(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
+    let mut faults = outputs.iter().filter_map(|output| match output {
+        Output::Crashed => Some(Refusal {
+            error: StartError::Crashed,
+            reason: ExitReason::DiskError,
+            exception: None,
+        }),
+        Output::Fault(fault) => {
+            let (ended, reason) = exit_of(None, fault)?;
+            let error = match ended {
+                Ended::Hangs { reason, .. } => StartError::Hangs(reason),
+                _ => StartRefusal::Config(format!("{}: {}", fault.summary(), fault.message)).into(),
+            };
+            let exception = fault.exception;
+            Some(Refusal {
+                error,
+                reason,
+                exception,
+            })
+        }
+        _ => None,
+    });
+    let missing = || DriverError("a process has neither started nor refused".to_owned());
+    faults.next().map(Box::new).ok_or_else(missing)
+}
+
+impl Process for ExternalNode {
+    fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
+        let input = self.traffic.arrives(now, sender, payload, &self.rules);
+        self.queue(input);
+    }
+
+    fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
+        let input = self.traffic.failed(now, request, error);
+        self.queue(Ok(input));
+    }
+
+    fn begin_stop(&mut self, _: Time) {
+        if self.lifecycle == Lifecycle::Running {
+            self.lifecycle = Lifecycle::Stopping;
+            self.inputs[Thread::Raft as usize].push_front(Input::Stop);
+        }
+    }
+
+    fn set_clock(&mut self, _: Time, clock: WallClock) {
+        self.clock = clock;
+    }
+
+    fn next_at(&self, thread: Thread) -> Time {
+        let own = self.observed.state.next_at[thread as usize];
+        match thread {
+            _ if !self.inputs[thread as usize].is_empty() => Time::ZERO,
+            Thread::Registration => own.min(self.traffic.registration_at()),
+            _ => own,
+        }
+    }
+
+    fn run(
+        &mut self,
+        thread: Thread,
+        _: RaftEvent,
+        now: Time,
+        disk: &mut impl Disk,
+        _: &mut impl SeamWatcher,
+    ) -> Result<(), Ended> {
+        self.observed.heard.clear();
+        self.traffic.handled = None;
+        self.step(thread, now, disk).unwrap_or_else(|error| {
+            let reason = error.to_string();
+            self.observed
+                .exit
+                .get_or_insert((ExitReason::Configuration, None));
+            self.driver.fail(error);
+            Err(Ended::Fault { thread, reason })
+        })
+    }
+
+    fn poll_send(&mut self) -> Option<(Destination, Payload)> {
+        self.traffic.outbox.pop_front()
+    }
+
+    fn lifecycle(&self) -> Lifecycle {
+        self.lifecycle
+    }
+}
+
+impl fmt::Debug for ExternalNode {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut out = f.debug_struct("ExternalNode");
+        out.field("steps", &self.steps)
+            .field("state", &self.observed.state)
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,390 @@
+//! [`Traffic`]: the open requests of an external process. The world carries typed payloads, and the process reads and writes Kafka's bytes.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use bytes::Bytes;
+use config::ServerConfig;
+use config::meta_properties::{self, MetaProperties};
+use determinism::Time;
+use disk::{Disk, path};
+use protocol::transit;
+use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
+use protocol::wire::frame::{Frame, RequestHeader, SIZE_BYTES};
+use protocol::wire::{Api, Message, version_between};
+use quorum_controller::{ControllerRegistration, ControllerRequest, RequestError};
+use raft::Address;
+use raft::message::{ApiKey, Errors, Request, Response};
+use records::NodeId;
+use releases::Rules;
+
+use super::driver::{DriverError, Input};
+use crate::asker::{Asker, ControllerAsker};
+use crate::controller_channel::{Polled, RETRY_TIMEOUT, RequestChannel};
+use crate::{Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
+
+/// An input with the thread that takes it.
+type Queued = Option<(Thread, Input)>;
+
+/// A request of another process that waits for its response.
+#[derive(Clone, Debug)]
+struct Received {
+    from: Destination,
+    request: Payload,
+    api: Api,
+    version: i16,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Traffic {
+    pub(super) outbox: VecDeque<(Destination, Payload)>,
+    /// The request that raft has taken in the last step, with its token.
+    pub(crate) handled: Option<(u64, HandledRequest)>,
+    pub(crate) request_versions: Vec<(ApiKey, i16)>,
+    cluster_id: String,
+    /// Raft's requests by correlation id: the receiver and the header.
+    sent: BTreeMap<i32, ((i32, Address), RequestHeader)>,
+    /// The correlation id of the last `FETCH_SNAPSHOT` request.
+    snapshot_request: Option<i32>,
+    received: BTreeMap<u64, Received>,
+    next_token: u64,
+    registration: RequestChannel<ControllerRegistration>,
+    registration_version: i16,
+}
+
+fn undecodable(error: impl std::fmt::Display) -> DriverError {
+    DriverError(format!(
+        "kraftsim cannot carry a message of the node: {error}"
+    ))
+}
+
+fn without_size(frame: Result<Bytes, protocol::wire::EncodeError>) -> Result<Bytes, DriverError> {
+    frame
+        .map(|frame| frame.slice(SIZE_BYTES..))
+        .map_err(undecodable)
+}
+
+/// Decodes a request. A field that kraftsim does not know would be lost on the way, and so change what Kafka does.
+fn request(frame: &Bytes) -> Result<(RequestHeader, Payload), DriverError> {
+    let frame = Frame::<RequestHeader>::decode(frame).map_err(undecodable)?;
+    if frame.unknown_tagged_fields != protocol::wire::UnknownTaggedFields::none() {
+        let api = frame.header.api.name();
+        return Err(undecodable(format!(
+            "its {api} request has an unknown tagged field"
+        )));
+    }
+    let payload =
+        transit::typed(frame.header.correlation_id, frame.message).map_err(undecodable)?;
+    Ok((frame.header, payload))
+}
+
+impl Traffic {
+    pub(super) fn new(server: &ServerConfig, disk: &mut dyn Disk) -> Self {
+        let name = meta_properties::FILE_NAME;
+        let file = disk.read(&path::join(&server.metadata_log_dir, name));
+        let meta = file
+            .ok()
+            .and_then(|file| MetaProperties::parse(name, &file).ok());
+        Traffic {
+            outbox: VecDeque::new(),
+            handled: None,
+            request_versions: Vec::new(),
+            cluster_id: meta.and_then(|meta| meta.cluster_id).unwrap_or_default(),
+            sent: BTreeMap::new(),
+            snapshot_request: None,
+            received: BTreeMap::new(),
+            next_token: 0,
+            registration: RequestChannel::new(RETRY_TIMEOUT),
+            registration_version: 0,
+        }
+    }
+
+    pub(super) fn arrives(
+        &mut self,
+        now: Time,
+        sender: Sender<'_>,
+        payload: Payload,
+        rules: &Rules,
+    ) -> Result<Queued, DriverError> {
+        match &payload {
+            Payload::RaftResponse {
+                correlation_id,
+                response,
+            } => {
+                let Some((_, header)) = self.sent.remove(correlation_id) else {
+                    return Ok(None);
+                };
+                let (correlation_id, message) =
+                    (*correlation_id, Message::Response(response.clone()));
+                let frame = Ok(without_size(transit::response_frame(
+                    header.version,
+                    correlation_id,
+                    message,
+                ))?);
+                Ok(Some((
+                    Thread::Raft,
+                    Input::Response {
+                        correlation_id,
+                        frame,
+                    },
+                )))
+            }
+            Payload::RegistrationReply { number, outcome } => {
+                let is_final = self.registration.answered(now, *number, Some(outcome));
+                let Some((_, message)) = transit::untyped(&payload).filter(|_| is_final) else {
+                    return Ok(None);
+                };
+                let frame = without_size(transit::response_frame(
+                    self.registration_version,
+                    0,
+                    message,
+                ))?;
+                Ok(Some((
+                    Thread::Registration,
+                    Input::RegistrationResponse(Some(frame)),
+                )))
+            }
+            _ if payload.request_id().is_none() => Ok(None),
+            _ => self.request_arrives(sender, payload, rules),
+        }
+    }
+
+    fn request_arrives(
+        &mut self,
+        sender: Sender<'_>,
+        request: Payload,
+        rules: &Rules,
+    ) -> Result<Queued, DriverError> {
+        let Some((api, version, message)) = self.form(&request, sender.versions, rules)? else {
+            self.outbox.extend(unsupported(sender, &request));
+            return Ok(None);
+        };
+        let (correlation_id, thread) = match &request {
+            Payload::RaftRequest {
+                correlation_id,
+                request,
+            } => {
+                if !self.request_versions.contains(&(request.api(), version)) {
+                    self.request_versions.push((request.api(), version));
+                }
+                (*correlation_id, Thread::Raft)
+            }
+            _ => (0, Thread::Controller),
+        };
+        let frame = without_size(transit::request_frame(
+            api,
+            version,
+            correlation_id,
+            message,
+        ))?;
+        let Sender {
+            node, connection, ..
+        } = sender;
+        let (token, from) = (self.next_token, Destination::Answer { node, connection });
+        self.next_token += 1;
+        self.received.insert(
+            token,
+            Received {
+                from,
+                request,
+                api,
+                version,
+            },
+        );
+        Ok(Some((thread, Input::Request { token, frame })))
+    }
+
+    /// A request in the version that its sender would negotiate; `None` if there is none that can express it.
+    fn form(
+        &self,
+        request: &Payload,
+        versions: Versions<'_>,
+        rules: &Rules,
+    ) -> Result<Option<(Api, i16, Message)>, DriverError> {
+        let newest = |api| version_between(api, rules, rules);
+        let to_controller = match request {
+            Payload::RaftRequest { request, .. } => {
+                let api = request.api();
+                let version = newest(api.into()).map(|_| match versions {
+                    Versions::Newest(theirs) => api.common_version(&rules.raft, theirs),
+                    Versions::Exactly(version) => version,
+                });
+                let message = |version| {
+                    request
+                        .clone()
+                        .at_version(version)
+                        .ok()
+                        .map(Message::Request)
+                };
+                return Ok(
+                    version.and_then(|version| Some((api.into(), version, message(version)?)))
+                );
+            }
+            Payload::Controller { request, .. } => (**request).clone(),
+            Payload::UpdateFeatures { update, .. } => {
+                ControllerRequest::UpdateFeatures(update.clone())
+            }
+            other => {
+                let message = transit::untyped(other)
+                    .map_or(Message::Request(Request::ApiVersions), |(_, message)| {
+                        message
+                    });
+                let api = message.kind().api;
+                return Ok(newest(api).map(|version| (api, version, message)));
+            }
+        };
+        let no_rpc = || {
+            DriverError(format!(
+                "a real node has no RPC for {}",
+                to_controller.name()
+            ))
+        };
+        let api = ControllerApi::of(&to_controller).ok_or_else(no_rpc)?.into();
+        Ok(newest(api).and_then(|version| {
+            let mut message = ControllerMessage::of_request(&to_controller, version)?;
+            if let ControllerMessage::BrokerRegistrationRequest(registration) = &mut message {
+                registration.cluster_id.clone_from(&self.cluster_id);
+            }
+            Some((api, version, Message::Controller(message)))
+        }))
+    }
+
+    pub(super) fn failed(&mut self, now: Time, request: RequestId, error: Errors) -> Queued {
+        match request {
+            RequestId::Raft(correlation_id) => {
+                self.sent.remove(&correlation_id)?;
+                let frame = Err(error);
+                Some((
+                    Thread::Raft,
+                    Input::Response {
+                        correlation_id,
+                        frame,
+                    },
+                ))
+            }
+            RequestId::Registration(number) => {
+                self.registration.answered(now, number, None);
+                None
+            }
+            RequestId::Features(_) | RequestId::Controller(_) => None,
+        }
+    }
+
+    pub(super) fn brings_snapshot(&self, input: &Input) -> bool {
+        matches!(input, Input::Response { correlation_id, .. } if self.snapshot_request == Some(*correlation_id))
+    }
+
+    pub(super) fn sent(
+        &mut self,
+        id: i32,
+        address: Address,
+        frame: &Bytes,
+    ) -> Result<(), DriverError> {
+        let (header, payload) = request(frame)?;
+        if header.api == ApiKey::FetchSnapshot.into() {
+            self.snapshot_request = Some(header.correlation_id);
+        }
+        // As in the model, the channel has one request at a time for each node, and gives up an earlier one.
+        let to = (id, address.clone());
+        self.sent.retain(|_, (other, _)| *other != to);
+        self.sent.insert(header.correlation_id, (to, header));
+        let expected = (id >= 0).then_some(NodeId(id));
+        self.outbox
+            .push_back((Destination::Address { address, expected }, payload));
+        Ok(())
+    }
+
+    pub(super) fn taken(&mut self, token: u64) {
+        if let Some(Payload::RaftRequest { request, .. }) =
+            self.received.get(&token).map(|one| &one.request)
+        {
+            self.handled =
+                HandledRequest::of(request, &self.cluster_id).map(|handled| (token, handled));
+        }
+    }
+
+    pub(super) fn responded(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {
+        let Some(Received {
+            from,
+            request,
+            api,
+            version,
+        }) = self.received.remove(&token)
+        else {
+            return Ok(());
+        };
+        if frame.is_empty() {
+            return Err(undecodable(format!(
+                "it closes the connection of a {} request",
+                api.name()
+            )));
+        }
+        let reply = transit::reply(&request, api, version, frame).map_err(undecodable)?;
+        if let (Payload::RaftResponse { response, .. }, Some((_, handled))) =
+            (&reply, self.handled.as_mut().filter(|it| it.0 == token))
+        {
+            handled.responded(response);
+        }
+        self.outbox.push_back((from, reply));
+        Ok(())
+    }
+
+    pub(super) fn registers(&mut self, now: Time, frame: &Bytes) -> Result<(), DriverError> {
+        let (header, Payload::Registration { registration, .. }) = request(frame)? else {
+            return Err(undecodable(
+                "its registration manager sends another request",
+            ));
+        };
+        self.registration_version = header.version;
+        self.registration.enqueue(now, *registration);
+        Ok(())
+    }
+
+    pub(super) fn registration_at(&self) -> Time {
+        self.registration.next_at().unwrap_or(Time::MAX)
+    }
+
+    /// Sends the registration if that is due. The result tells the process of a timeout.
+    pub(super) fn poll_registration(&mut self, now: Time, leader: Option<NodeId>) -> Option<Input> {
+        match self.registration.poll(now, leader) {
+            Polled::Nothing => None,
+            Polled::TimedOut => Some(Input::RegistrationResponse(None)),
+            Polled::Send(to, number, registration) => {
+                let registration = Box::new(registration);
+                self.outbox.push_back((
+                    Destination::Node(to),
+                    Payload::Registration {
+                        number,
+                        registration,
+                    },
+                ));
+                None
+            }
+        }
+    }
+}
+
+/// The response that the sender's network client makes if it finds no version for a request.
+fn unsupported(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Payload)> {
+    let Sender {
+        node, connection, ..
+    } = sender;
+    if let Payload::RaftRequest {
+        correlation_id,
+        request,
+    } = request
+    {
+        let asker = Asker {
+            node,
+            connection,
+            correlation_id: *correlation_id,
+        };
+        return Some(asker.answer(Response::failed(request.api(), Errors::UNSUPPORTED_VERSION)));
+    }
+    let reason = "the node has no version of this request that can express it";
+    let error = protocol::api_error::ApiError::new(
+        quorum_controller::ErrorCode::UnsupportedVersion,
+        reason,
+    );
+    ControllerAsker::new(node, connection, request.request_id()?)
+        .answer(Err(RequestError::Refused(error)))
+}

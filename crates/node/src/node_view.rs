@@ -1,0 +1,270 @@
+//! [`NodeView`]: what observers can see of a process of either kind.
+
+use determinism::{Digest, Time};
+use image::MetadataImage;
+use listener::{LeaderAndEpoch, RaftClient as _};
+use quorum_controller::{Activation, Controller};
+use raft::message::ApiKey;
+use raft::{Role, VoterSet};
+use records::feature::Capability;
+use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
+use releases::Rules;
+
+use crate::external::ExternalNode;
+use crate::{
+    Broker, Callback, ExitReason, HandledRequest, Lifecycle, Listener, Node, NodeConfig,
+    Process as _, RegistrationState, Thread,
+};
+
+/// A process, whether it is modelled or Kafka's own classes. What only the model can show needs [`Self::model`].
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum NodeView<'a> {
+    Model(&'a Node),
+    External(&'a ExternalNode),
+}
+
+/// The metadata loader of a process.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct LoaderView<'a> {
+    pub image: &'a MetadataImage,
+    /// The last offset in the image.
+    pub offset: i64,
+    pub is_catching_up: bool,
+    /// The leader that raft has told the loader.
+    pub leader: LeaderAndEpoch,
+    /// False if the loader has skipped a record, or if an external one could not report all of its image.
+    pub is_complete: bool,
+}
+
+/// Each getter with its expression for a modelled and for an external node.
+macro_rules! getters {
+    ($($(#[$doc:meta])* $name:ident -> $result:ty { $node:ident => $model:expr, $external:expr })*) => {
+        impl<'a> NodeView<'a> {
+            $($(#[$doc])*
+            #[inline]
+            pub fn $name(self) -> $result {
+                match self {
+                    NodeView::Model($node) => $model,
+                    NodeView::External($node) => $external,
+                }
+            })*
+        }
+    };
+}
+
+getters! {
+    /// The configuration with which the process started.
+    config -> &'a NodeConfig { node => node.config(), &node.config }
+    /// The rules of the process's release. For jars, they say what is expected.
+    rules -> &'a Rules { node => node.rules(), &node.rules }
+    lifecycle -> Lifecycle { node => node.lifecycle(), node.lifecycle }
+    role -> Role { node => node.replica().role(), node.observed.state.role }
+    /// The leader and the epoch that raft knows.
+    leader_and_epoch -> LeaderAndEpoch { node => node.leader_and_epoch(), node.observed.state.leader }
+    /// The replica that received the vote of this epoch, if the role remembers it.
+    voted_key -> Option<ReplicaKey> { node => node.replica().voted_key(), node.observed.state.voted }
+    directory_id -> Uuid { node => node.replica().config().directory_id, node.observed.state.directory_id }
+    high_watermark -> Option<i64> { node => node.replica().high_watermark(), node.observed.state.high_watermark }
+    log_start_offset -> i64 { node => node.replica().log().start_offset(), node.observed.state.log_start }
+    log_end_offset -> i64 { node => node.replica().log_end_offset(), node.observed.state.log_end }
+    /// The newest voter set, committed or not.
+    voters -> &'a VoterSet { node => node.replica().voters(), &node.observed.voters }
+    /// The offset of that voter set; `None` for static voters.
+    voters_offset -> Option<i64> { node => node.replica().voters_offset(), node.observed.state.voters_offset }
+    /// With an upgrade that the leader has accepted and not yet written.
+    kraft_version -> i16 { node => node.replica().kraft_version(), node.observed.state.kraft_version }
+    /// The newest kraft.version of the log, committed or not.
+    log_kraft_version -> i16 { node => node.replica().log_kraft_version(), node.observed.state.log_kraft_version }
+    /// The last snapshot that the process has fetched from a leader.
+    fetched_snapshot -> Option<OffsetAndEpoch> { node => node.replica().fetched_snapshot(), node.observed.fetched_snapshot }
+    /// The metadata of the loader; the empty image if the process has no loader.
+    image -> &'a MetadataImage { node => node.image(), &node.observed.image }
+    /// The epoch in which the controller has claimed the leadership, unless it has renounced.
+    claim_epoch -> Option<i32> { node => node.controller()?.claim_epoch(), node.observed.state.claim_epoch }
+    /// The offset of the next record of an active controller.
+    next_write_offset -> Option<i64> { node => node.controller()?.offsets().next_write_offset(), node.observed.state.next_write_offset }
+    /// The decisions of all activations in this process, in order.
+    activations -> &'a [Activation] { node => node.activations(), &node.observed.activations }
+    /// What the controller has logged as a warning; for an external process, every fault.
+    warnings -> &'a [String] { node => node.controller().map_or(&[], Controller::warnings), &node.observed.warnings }
+    /// The last fault that the controller has survived.
+    controller_fault -> Option<&'a str> { node => Some(&node.controller()?.faults().last()?.text), node.observed.controller_fault.as_deref() }
+    /// The listener events of the last run, in order.
+    heard -> &'a [(Listener, Callback)] { node => node.heard(), &node.observed.heard }
+    /// The request that raft has handled in the last run.
+    handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.traffic.handled.as_ref().map(|(_, request)| request) }
+    /// The versions in which requests of raft have reached this process, each once.
+    request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.traffic.request_versions }
+    /// The kind of the first fatal fault.
+    exit_reason -> Option<ExitReason> { node => node.exit_reason(), Some(node.observed.exit?.0) }
+    /// The simple class name of the root cause of that fault, if it is known.
+    exit_exception -> Option<&'static str> { node => node.exit_exception(), node.observed.exit?.1 }
+}
+
+impl<'a> From<&'a Node> for NodeView<'a> {
+    fn from(node: &'a Node) -> Self {
+        NodeView::Model(node)
+    }
+}
+
+impl<'a> NodeView<'a> {
+    /// The process with all its internals, unless it is external.
+    #[inline]
+    pub fn model(self) -> Option<&'a Node> {
+        match self {
+            NodeView::Model(node) => Some(node),
+            NodeView::External(_) => None,
+        }
+    }
+
+    #[inline]
+    pub fn id(self) -> NodeId {
+        self.config().node_id()
+    }
+
+    #[inline]
+    pub fn epoch(self) -> i32 {
+        self.leader_and_epoch().epoch
+    }
+
+    #[inline]
+    pub fn leader(self) -> Option<NodeId> {
+        self.leader_and_epoch().leader
+    }
+
+    /// Whether the controller has claimed the leadership. Its activation may still be to come.
+    #[inline]
+    pub fn is_active(self) -> bool {
+        self.claim_epoch().is_some()
+    }
+
+    /// False for a node that is only a broker.
+    pub fn has_controller(self) -> bool {
+        self.model().is_none_or(|node| node.controller().is_some())
+    }
+
+    /// The broker, if the process has one. Brokers are always modelled.
+    #[inline]
+    pub fn broker(self) -> Option<&'a Broker> {
+        self.model()?.broker()
+    }
+
+    /// The time at which a thread has work; `Time::MAX` means never.
+    #[inline]
+    pub fn next_at(self, thread: Thread) -> Time {
+        match self {
+            NodeView::Model(node) => node.next_at(thread),
+            NodeView::External(node) => node.next_at(thread),
+        }
+    }
+
+    /// The metadata loader, if the process has one.
+    #[inline]
+    pub fn loader(self) -> Option<LoaderView<'a>> {
+        Some(match self {
+            NodeView::Model(node) => {
+                let loader = node.loader()?;
+                LoaderView {
+                    image: loader.image(),
+                    offset: loader.provenance().last_contained_offset,
+                    is_catching_up: loader.is_catching_up(),
+                    leader: loader.leader_and_epoch(),
+                    is_complete: loader.faults().is_empty(),
+                }
+            }
+            NodeView::External(node) => LoaderView {
+                image: &node.observed.image,
+                offset: node.observed.state.loaded,
+                is_catching_up: node.observed.state.is_catching_up,
+                leader: node.observed.state.loader_leader,
+                is_complete: node.observed.is_image_complete,
+            },
+        })
+    }
+
+    /// The newest metadata that can be seen: those of a modelled controller, or else those of the loader.
+    pub fn newest_image(self) -> &'a MetadataImage {
+        let controller = self.model().and_then(Node::controller);
+        controller.map_or(self.image(), Controller::image)
+    }
+
+    /// The epoch of an offset according to the leader epoch cache.
+    pub fn cached_epoch_at(self, offset: i64) -> Option<i32> {
+        match self {
+            NodeView::Model(node) => node.replica().log().epochs().epoch_at(offset),
+            NodeView::External(node) => {
+                let mut epochs = node.observed.epochs.iter();
+                epochs
+                    .rfind(|(_, start)| *start <= offset)
+                    .map(|(epoch, _)| *epoch)
+            }
+        }
+    }
+
+    /// The end of the log with its last epoch; `None` if the log itself does not know that.
+    pub fn log_end(self) -> Option<OffsetAndEpoch> {
+        match self {
+            NodeView::Model(node) => node.replica().log().end().ok(),
+            NodeView::External(node) => {
+                let state = &node.observed.state;
+                let epoch = self.cached_epoch_at(state.log_end - 1);
+                let epoch = epoch.or(state.snapshot.map(|id| id.epoch));
+                Some(OffsetAndEpoch::new(state.log_end, epoch.unwrap_or(0)))
+            }
+        }
+    }
+
+    /// Whether the registration of the controller is still to come.
+    pub fn registration_state(self) -> RegistrationState {
+        match self {
+            NodeView::Model(node) => node.registration_state(),
+            NodeView::External(node) => {
+                let (version, features) = (
+                    self.image().features().metadata_version(),
+                    self.rules().features,
+                );
+                let is_too_old = version
+                    .is_some_and(|it| !features.supports(it, Capability::ControllerRegistration));
+                if node.observed.state.is_registered || is_too_old || self.voters().is_empty() {
+                    RegistrationState::Settled
+                } else {
+                    RegistrationState::Pending
+                }
+            }
+        }
+    }
+
+    /// Whether the node is an observer that will add itself to the voters.
+    pub fn waits_to_join(self) -> bool {
+        self.config().server().quorum.auto_join == config::AutoJoin::Enabled
+            && self.rules().raft.auto_join == releases::raft::AutoJoin::Configurable
+            && !self
+                .voters()
+                .is_voter(ReplicaKey::new(self.id(), self.directory_id()))
+    }
+
+    /// Adds the state of the process to a digest. It contains enough to notice that two runs differ.
+    #[inline]
+    pub fn digest(self, digest: &mut Digest) {
+        match self {
+            NodeView::Model(node) => node.digest(digest),
+            NodeView::External(node) => {
+                let state = &node.observed.state;
+                let (epoch, high_watermark) =
+                    (self.epoch().into(), state.high_watermark.unwrap_or(-1));
+                for value in [
+                    epoch,
+                    state.role as i64,
+                    state.log_end,
+                    high_watermark,
+                    state.loaded,
+                ] {
+                    digest.write_i64(value);
+                }
+                digest.write_u64(self.image().hash());
+            }
+        }
+    }
+}
