@@ -2,7 +2,7 @@
 
 use config::ServerConfig;
 use determinism::Time;
-use node::{ExitReason, Node};
+use node::{ExitReason, NodeView};
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
 use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
@@ -30,7 +30,7 @@ pub enum Inspection<'a> {
     /// A running process after one of its events.
     Event {
         now: Time,
-        node: &'a Node,
+        node: NodeView<'a>,
         /// The epoch in which its controller was active before the event.
         claimed: Option<i32>,
         /// Its latest durable snapshot.
@@ -40,13 +40,13 @@ pub enum Inspection<'a> {
     },
     /// A process without a disk fault, once in each [`PERIOD`] in which it is not paused.
     Periodic {
-        node: &'a Node,
+        node: NodeView<'a>,
         /// The ids of the voters in its files, sorted.
         stored_voters: &'a [i32],
     },
     /// Raft has taken a request from its queue.
     RaftRequest {
-        node: &'a Node,
+        node: NodeView<'a>,
         /// Its epoch before that.
         epoch: i32,
         was_leader: bool,

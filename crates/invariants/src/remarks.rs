@@ -34,6 +34,8 @@ pub enum Skip {
     StableLeader,
     Liveness,
     Audit,
+    RealNode,
+    RealFault,
 }
 
 impl Skip {
@@ -49,6 +51,8 @@ impl Skip {
         Skip::StableLeader,
         Skip::Liveness,
         Skip::Audit,
+        Skip::RealNode,
+        Skip::RealFault,
     ];
 
     /// Why the check does not apply.
@@ -78,6 +82,13 @@ impl Skip {
             Skip::Audit => {
                 "An upgrade path is audited only if it is supported and finishes as requested."
             }
+            Skip::RealNode => {
+                "A real node does not show what CB-2, CB-3, LIN-3 and SNAP-6 need. On it, CB-1 checks only the moment of a leader change, \
+                 SNAP-3 not the controller's own state, and DUR-1 not the sync of a small file before its rename."
+            }
+            Skip::RealFault => {
+                "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model."
+            }
         }
     }
 
@@ -94,6 +105,8 @@ impl Skip {
             Skip::StableLeader => "LDR-3/no-pre-vote",
             Skip::Liveness => "LIVE-1/outside-fault-model",
             Skip::Audit => "SNAP-3/no-audit",
+            Skip::RealNode => "CB-2/real-node",
+            Skip::RealFault => "EXIT-1/real-node-faults",
         }
     }
 }

@@ -109,7 +109,7 @@ pub(super) fn snapshot_file(machine: &Machine, id: OffsetAndEpoch) -> Bytes {
 }
 
 /// The metadata records of a snapshot file, up to the first error.
-fn data_records(file: &Bytes) -> impl Iterator<Item = VersionedRecord> + use<> {
+pub(crate) fn data_records(file: &Bytes) -> impl Iterator<Item = VersionedRecord> + use<> {
     data_values(file).filter_map(|value| VersionedRecord::decode(&value).ok())
 }
 

@@ -29,11 +29,13 @@ impl<'a> Audit<'a> {
     }
 
     pub(super) fn machine(&mut self, machine: &Machine) {
-        let Some(node) = machine.node() else { return };
-        if let Some(loader) = node.loader().filter(|it| it.faults().is_empty()) {
-            let image = loader.image();
+        let Some(node) = machine.process() else {
+            return;
+        };
+        if let Some(loader) = node.loader().filter(|it| it.is_complete) {
+            let image = loader.image;
             let known = KnownUpTo {
-                offset: loader.provenance().last_contained_offset,
+                offset: loader.offset,
                 hash: image.hash(),
                 image,
                 rules: node.rules(),
@@ -43,8 +45,11 @@ impl<'a> Audit<'a> {
                 self.notes.inspect(self.now, node.id(), &seen);
             }
         }
-        let snapshots = node.replica().log().snapshot_ids();
-        for id in snapshots.filter(|id| id.offset > 0) {
+        let snapshots: Vec<_> = match node.model() {
+            Some(node) => node.replica().log().snapshot_ids().collect(),
+            None => super::expected_bootstrap::snapshots(machine).collect(),
+        };
+        for id in snapshots.into_iter().filter(|id| id.offset > 0) {
             let (file, mut digest) = (snapshot_file(machine, id), Digest::new());
             digest.write_bytes(&file);
             if file.is_empty() || !self.notes.audited.insert(digest.value()) {

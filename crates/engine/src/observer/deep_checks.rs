@@ -4,7 +4,7 @@
 use determinism::Time;
 use image::MetadataImage;
 use listener::BrokenContract;
-use node::{Callback, Listener, Node};
+use node::{Callback, Listener, NodeView};
 use records::{NodeId, OffsetAndEpoch};
 use releases::controller::CheckpointState;
 use releases::listener::LeaderPromise;
@@ -20,22 +20,26 @@ use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Vo
 
 impl MachineObserver<'_> {
     /// Compares the in-memory state of a running process with its files, if either changed.
-    pub(super) fn election_states(&mut self, seen: &mut Seen, node: &Node, disk_changed: bool) {
+    pub(super) fn election_states(
+        &mut self,
+        seen: &mut Seen,
+        node: NodeView<'_>,
+        disk_changed: bool,
+    ) {
         let Some(stored) = &seen.stored else { return };
         // A process with a fatal fault may have stopped in the middle of a change.
-        if self.machine.node().is_none() || self.machine.is_halting() {
+        if self.machine.process().is_none() || self.machine.is_halting() {
             return;
         }
-        let replica = node.replica();
         let remembers = match self.machine.started_rules().raft.vote_memory {
             VoteMemory::KeptForEpoch => true,
-            VoteMemory::ForgottenWithLeader => replica.leader().is_none(),
+            VoteMemory::ForgottenWithLeader => node.leader().is_none(),
         };
         let memory = ElectionState {
-            epoch: replica.epoch(),
-            leader: replica.leader(),
-            voted: replica.voted_key().filter(|_| remembers),
-            log_end: replica.log_end_offset(),
+            epoch: node.epoch(),
+            leader: node.leader(),
+            voted: node.voted_key().filter(|_| remembers),
+            log_end: node.log_end_offset(),
         };
         let before = seen.deep.election_states.as_ref();
         if !disk_changed && before.is_some_and(|(known, _)| *known == memory) {
@@ -53,14 +57,13 @@ impl MachineObserver<'_> {
     }
 
     /// Periodically reports how long a leader has gone without fetches from a majority.
-    pub(super) fn leadership(&mut self, seen: &mut Seen, node: &Node) {
-        let replica = node.replica();
+    pub(super) fn leadership(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let machine = self.machine;
         let works = !machine.is_paused() && !machine.is_halting() && !machine.is_busy(self.now);
-        if replica.role() != raft::Role::Leader || !works || self.machine.node().is_none() {
+        if node.role() != raft::Role::Leader || !works || self.machine.process().is_none() {
             return;
         }
-        let (now, epoch, voters) = (self.now, replica.epoch(), seen.voters.offset());
+        let (now, epoch, voters) = (self.now, node.epoch(), seen.voters.offset());
         let before = seen.deep.leading;
         let same = before.filter(|one| one.epoch == epoch && one.voters == voters);
         if same.is_some_and(|one| now < one.next_check) {
@@ -112,9 +115,9 @@ impl MachineObserver<'_> {
     }
 
     /// Checks after a disk change whether the written data is durable, and detects new snapshots.
-    pub(super) fn files(&mut self, seen: &mut Seen, node: &Node) {
+    pub(super) fn files(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         // A process that halts after a disk error acknowledges nothing any more.
-        let alive = self.machine.node().is_some() && !self.machine.is_halting();
+        let alive = self.machine.process().is_some() && !self.machine.is_halting();
         let (log_is_durable, election_is_durable) = (
             seen.listing.is_log_durable(),
             seen.listing.is_election_durable(),
@@ -138,16 +141,12 @@ impl MachineObserver<'_> {
     }
 
     /// Reports the log start offset and the latest durable snapshot, if either changed.
-    pub(super) fn log_begin(&mut self, seen: &mut Seen, node: &Node) {
+    pub(super) fn log_begin(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let begins = LogBegin {
-            start: node
-                .replica()
-                .log()
-                .start_offset()
-                .max(seen.deep.first_segment),
+            start: node.log_start_offset().max(seen.deep.first_segment),
             latest: seen.deep.durable_snapshot,
         };
-        if self.machine.node().is_some() && seen.deep.begins != Some(begins) {
+        if self.machine.process().is_some() && seen.deep.begins != Some(begins) {
             self.check(Observed::LogBegins(begins));
             seen.deep.begins = Some(begins);
         }
@@ -185,7 +184,7 @@ impl MachineObserver<'_> {
     }
 
     /// Reports each request version the first time that it is received.
-    pub(super) fn request_versions(&mut self, seen: &mut Seen, node: &Node) {
+    pub(super) fn request_versions(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         while let Some(&(api, version)) = node.request_versions().get(seen.deep.request_versions) {
             seen.deep.request_versions += 1;
             let receiver = self.machine.started_rules();
@@ -216,18 +215,17 @@ impl MachineObserver<'_> {
     }
 
     /// Checks whether the high watermark of a leader moved, and which nodes have the committed records.
-    pub(super) fn commits(&mut self, seen: &mut Seen, node: &Node) {
-        let replica = node.replica();
-        let Some(offset) = replica
+    pub(super) fn commits(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+        let Some(offset) = node
             .high_watermark()
-            .filter(|_| replica.role() == raft::Role::Leader)
+            .filter(|_| node.role() == raft::Role::Leader)
         else {
             return;
         };
         // A leader uses a new voter set before it is synced, so a power loss at that moment can remove the set that
         // formed the majority.
         let has_lost_its_end =
-            self.machine.node().is_none() && seen.log.end_offset() < replica.log_end_offset();
+            self.machine.process().is_none() && seen.log.end_offset() < node.log_end_offset();
         if seen.deep.committed == Some(offset) || has_lost_its_end {
             return;
         }
@@ -251,16 +249,16 @@ impl MachineObserver<'_> {
     }
 
     /// Reports changes to the metadata of the loader and of the controller.
-    pub(super) fn metadata(&mut self, seen: &mut Seen, node: &Node) {
+    pub(super) fn metadata(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         // A broker's loader skips a record that its release cannot apply, and the broker logs a warning.
-        if let Some(loader) = node.loader().filter(|loader| loader.faults().is_empty()) {
-            let image = loader.provenance().last_contained_offset;
+        if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
+            let image = loader.offset;
             if image != seen.deep.image {
                 seen.deep.image = image;
-                self.report_image(Observed::Image, image, loader.image(), node);
+                self.report_image(Observed::Image, image, loader.image, node);
             }
         }
-        let Some(controller) = node.controller() else {
+        let Some(controller) = node.model().and_then(node::Node::controller) else {
             return;
         };
         let offsets = controller.offsets();
@@ -278,7 +276,7 @@ impl MachineObserver<'_> {
     }
 
     /// Reports the process, the state and the metadata of a broker.
-    pub(super) fn broker(&mut self, seen: &mut Seen, node: &Node) {
+    pub(super) fn broker(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let Some(broker) = node.broker() else { return };
         if seen.broker_state.is_none() {
             self.check(Observed::BrokerStarted {
@@ -295,9 +293,7 @@ impl MachineObserver<'_> {
             self.note(JournalEvent::Warned(warning.clone()));
         }
         if let Some((image, offset)) = broker.metadata()
-            && node
-                .loader()
-                .is_some_and(|loader| loader.faults().is_empty())
+            && node.loader().is_some_and(|loader| loader.is_complete)
             && seen.broker_offset.replace(offset) != Some(offset)
         {
             self.report_image(Observed::BrokerImage, offset, image, node);
@@ -309,7 +305,7 @@ impl MachineObserver<'_> {
         what: fn(KnownUpTo<'b>) -> Observed<'b>,
         offset: i64,
         image: &'b MetadataImage,
-        node: &'b Node,
+        node: NodeView<'b>,
     ) {
         self.check(what(KnownUpTo {
             offset,

@@ -25,14 +25,17 @@ use world::Machine;
 const ZK_NONE: i8 = 0;
 const ZK_PRE_MIGRATION: i8 = 2;
 
-/// The latest complete snapshot on disk.
-pub(super) fn latest_snapshot(machine: &Machine) -> Option<OffsetAndEpoch> {
+/// The complete snapshots on disk.
+pub(super) fn snapshots(machine: &Machine) -> impl Iterator<Item = OffsetAndEpoch> {
     let names = machine.disk().files_in(machine.partition_dir());
     let found = names.filter_map(|file| parse_name(file.name).ok().flatten());
     found
         .filter(|one| one.state == SnapshotState::Frozen)
         .map(|one| one.id)
-        .max()
+}
+
+pub(super) fn latest_snapshot(machine: &Machine) -> Option<OffsetAndEpoch> {
+    snapshots(machine).max()
 }
 
 /// The records of the newer bootstrap file of a disk. `None` if the node has run before.

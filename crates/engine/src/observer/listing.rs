@@ -35,7 +35,7 @@ impl Listing {
         // The paths of the disk are normalized, and a configured one may not be.
         let is_plain = !folder.contains('.') && !folder.contains("//");
         let Some(paths) = since
-            .filter(|_| is_plain && machine.node().is_some())
+            .filter(|_| is_plain && machine.process().is_some())
             .and_then(|since| disk.changed_paths(since))
         else {
             let before = std::mem::replace(self, Listing::of(machine));

@@ -3,7 +3,7 @@
 use determinism::Time;
 use disk::path;
 use invariants::Observed;
-use node::{Callback, Listener, Node, Thread};
+use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
 use releases::Behaviours as _;
@@ -60,12 +60,19 @@ impl MachineObserver<'_> {
                 ..Seen::default()
             };
             self.check(Observed::Started);
+            if self
+                .machine
+                .last_process()
+                .is_some_and(|node| node.model().is_none())
+            {
+                self.notes.invariants.skip(invariants::Skip::RealNode);
+            }
             if self.machine.has_role(config::ProcessRole::Controller) {
                 self.notes
                     .bootstraps
                     .started(self.id, || expected_bootstrap::formatted(self.machine));
             }
-            if self.machine.node().is_some() {
+            if self.machine.process().is_some() {
                 let release = self.machine.rules().release;
                 self.note_data(
                     JournalEvent::Started(release.to_string()),
@@ -78,12 +85,12 @@ impl MachineObserver<'_> {
             }
         }
         // The last actions of a process are still visible after it has exited.
-        if (seen.up || self.machine.node().is_some())
-            && let Some(node) = self.machine.last_node()
+        if (seen.up || self.machine.process().is_some())
+            && let Some(node) = self.machine.last_process()
         {
             self.node(seen, node);
         }
-        let up = self.machine.node().is_some();
+        let up = self.machine.process().is_some();
         if seen.up
             && !up
             && let Some(down) = self.machine.down()
@@ -95,14 +102,14 @@ impl MachineObserver<'_> {
         seen.up = up;
     }
 
-    fn node(&mut self, seen: &mut Seen, node: &Node) {
+    fn node(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         // Most events change no file. After a process exits, the disk may have more or fewer files than it wrote.
         let operations = Some(self.machine.disk().operations());
-        let disk_changed = operations != seen.operations || self.machine.node().is_none();
+        let disk_changed = operations != seen.operations || self.machine.process().is_none();
         let since = std::mem::replace(&mut seen.operations, operations);
         // Most changes are durable appends to the log.
         let appended = since
-            .filter(|_| disk_changed && seen.deep.is_durable && self.machine.node().is_some())
+            .filter(|_| disk_changed && seen.deep.is_durable && self.machine.process().is_some())
             .and_then(|since| seen.log.read_appended(self.machine.disk(), since));
         if disk_changed && appended.is_none() {
             self.election(seen);
@@ -110,7 +117,7 @@ impl MachineObserver<'_> {
         if seen.role.is_none() {
             // The log of a new process existed before the process took up a role.
             self.log(seen);
-            let directory = node.replica().config().directory_id;
+            let directory = node.directory_id();
             self.notes.directories.insert(self.id, directory);
         }
         if self.notes.causes.is_some() {
@@ -124,14 +131,16 @@ impl MachineObserver<'_> {
             self.log(seen);
             self.files(seen, node);
         }
-        let fetched = node.replica().fetched_snapshot();
+        let fetched = node.fetched_snapshot();
         if let Some(id) =
             fetched.filter(|_| std::mem::replace(&mut seen.fetched_snapshot, fetched) != fetched)
         {
             self.note(JournalEvent::SnapshotLoaded(id));
         }
         if disk_changed
-            && node.has_deleted_legacy_file()
+            && node
+                .model()
+                .is_some_and(node::Node::has_deleted_legacy_file)
             && !std::mem::replace(&mut seen.deep.has_deleted_legacy_file, true)
         {
             self.note(JournalEvent::LegacyFileDeleted);
@@ -154,7 +163,7 @@ impl MachineObserver<'_> {
         self.bootstrap(seen);
     }
 
-    fn callbacks(&mut self, seen: &mut Seen, node: &Node) {
+    fn callbacks(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let mut broken = None;
         for (listener, callback) in node.heard() {
             broken = broken.or(self.listener(seen, *listener, *callback));
@@ -173,7 +182,8 @@ impl MachineObserver<'_> {
             }
         }
         if let Some(violation) = node
-            .contract_violation()
+            .model()
+            .and_then(node::Node::contract_violation)
             .or(broken)
             .filter(|_| !seen.broken)
         {
@@ -244,8 +254,8 @@ impl MachineObserver<'_> {
         }
     }
 
-    fn raft(&mut self, seen: &mut Seen, node: &Node) {
-        let (epoch, role) = (node.epoch(), node.replica().role());
+    fn raft(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+        let (epoch, role) = (node.epoch(), node.role());
         let changed = seen.epoch != Some(epoch) || seen.role != Some(role);
         if seen.epoch != Some(epoch) {
             self.check(Observed::Epoch(epoch));
@@ -265,11 +275,8 @@ impl MachineObserver<'_> {
         (seen.epoch, seen.role) = (Some(epoch), Some(role));
     }
 
-    fn controller(&mut self, seen: &mut Seen, node: &Node) {
-        let Some(controller) = node.controller() else {
-            return;
-        };
-        let claimed = controller.claim_epoch();
+    fn controller(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+        let claimed = node.claim_epoch();
         if claimed != seen.claimed {
             match (seen.claimed, claimed) {
                 (_, Some(epoch)) => self.note(JournalEvent::Claimed(epoch)),
@@ -278,11 +285,11 @@ impl MachineObserver<'_> {
             }
             seen.claimed = claimed;
         }
-        let activations = controller.activations();
+        let activations = node.activations();
         for done in activations.get(seen.activations..).unwrap_or_default() {
             // If the leadership was lost or a fatal fault occurred before raft accepted the records, they will never
             // be committed.
-            let end_offset = controller.offsets().next_write_offset();
+            let end_offset = node.next_write_offset();
             let end_offset = end_offset.filter(|_| !self.machine.is_halting());
             let end_offset = end_offset.unwrap_or(i64::MAX);
             let decision = activation::decision(done);
@@ -318,15 +325,15 @@ impl MachineObserver<'_> {
             self.check(Observed::Activated(&observed));
         }
         seen.activations = activations.len();
-        let warnings = controller.warnings();
+        let warnings = node.warnings();
         for warning in warnings.get(seen.warnings..).unwrap_or_default() {
             self.note(JournalEvent::Warned(warning.clone()));
         }
         seen.warnings = warnings.len();
     }
 
-    fn high_watermark(&mut self, seen: &mut Seen, node: &Node) {
-        let high_watermark = node.replica().high_watermark();
+    fn high_watermark(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+        let high_watermark = node.high_watermark();
         if high_watermark == seen.high_watermark {
             return;
         }

@@ -41,4 +41,5 @@ pub use log_reader::batches;
 pub use node::Callback;
 pub use observer::Observer;
 
+pub(crate) use activation::data_records;
 pub use activation::{checkpoint_content, legacy_records, source};

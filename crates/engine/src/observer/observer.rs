@@ -181,7 +181,7 @@ impl Observer {
     /// log is reread, because it may have changed since.
     pub fn log_content(&self, machine: &Machine) -> LogContent {
         let seen = self.seen.get(&machine.id());
-        match seen.filter(|seen| seen.up && machine.node().is_some()) {
+        match seen.filter(|seen| seen.up && machine.process().is_some()) {
             Some(seen) => seen.log.content(),
             None => log_reader::content(machine),
         }

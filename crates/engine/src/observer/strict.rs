@@ -6,7 +6,7 @@ use invariants::Observed;
 use invariants::Skip;
 use invariants::inspection::{Inspection, PERIOD};
 use invariants::known_failures::Circumstance;
-use node::Node;
+use node::NodeView;
 use raft::Role;
 use raft_log::batch::MAX_BATCH_SIZE_BYTES;
 use records::control::ControlRecord;
@@ -62,13 +62,15 @@ impl MachineObserver<'_> {
     /// The preconditions of known exits that hold for this process.
     fn circumstances(&self) -> BTreeSet<Circumstance> {
         let machine = self.machine;
-        let replica = machine.last_node().map(Node::replica);
+        let replica = machine.last_process();
         let is_restart = machine.starts() > 1;
         let has_no_pre_vote = machine.started_rules().raft.pre_vote == PreVote::Absent;
         let has_voter_set = replica.is_some_and(|it| it.log_kraft_version() > 0);
         let knows_no_voter = replica.is_some_and(|it| it.voters().voter_keys().next().is_none());
         let is_candidate_in_last_epoch = replica.is_some_and(|it| {
-            let last = it.log().batches().next_back();
+            let last = it
+                .model()
+                .and_then(|node| node.replica().log().batches().next_back());
             it.role() == Role::Candidate
                 && last.is_some_and(|last| last.leader_epoch() == it.epoch())
         });
@@ -118,11 +120,11 @@ impl MachineObserver<'_> {
     }
 
     /// Inspects a handled raft request. This must run before `seen` is updated with the new epoch and role.
-    pub(super) fn raft_request(&mut self, seen: &Seen, node: &Node) {
+    pub(super) fn raft_request(&mut self, seen: &Seen, node: NodeView<'_>) {
         if let Some(epoch) = seen.epoch
             && self.ran == Some(node::Thread::Raft)
             && node.handled_request().is_some()
-            && self.machine.node().is_some()
+            && self.machine.process().is_some()
             && !self.machine.is_halting()
         {
             let was_leader = seen.role == Some(Role::Leader);
@@ -134,14 +136,11 @@ impl MachineObserver<'_> {
         }
     }
 
-    pub(super) fn strict(&mut self, seen: &mut Seen, node: &Node) {
-        if self.machine.node().is_none() || self.machine.is_halting() {
+    pub(super) fn strict(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+        if self.machine.process().is_none() || self.machine.is_halting() {
             return;
         }
-        let has_renounced = seen.claimed.is_some()
-            && node
-                .controller()
-                .is_some_and(|it| it.claim_epoch().is_none());
+        let has_renounced = seen.claimed.is_some() && !node.is_active();
         let has_injected_error = has_renounced
             && (self.has_disk_fault() || self.causes().is_some_and(|it| it.was_error_injected));
         self.inspect(&Inspection::Event {
@@ -168,7 +167,9 @@ impl MachineObserver<'_> {
 
     /// A response may carry the features of any earlier offset, but the node itself must advertise those of the records
     /// that it has loaded.
-    fn check_advertised_features(&mut self, node: &Node) {
+    fn check_advertised_features(&mut self, node: NodeView<'_>) {
+        // Of a real node, only the responses are checked.
+        let Some(node) = node.model() else { return };
         let Some(loader) = node.loader().filter(|it| {
             !it.is_catching_up() && it.faults().is_empty() && it.next_event_at().is_none()
         }) else {

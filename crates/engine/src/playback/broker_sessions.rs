@@ -16,7 +16,7 @@ pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem
     let first = statements
         .iter()
         .find(|statement| is_about_partitions(&statement.command.value))?;
-    let nodes = run.world().machines().filter_map(Machine::last_node);
+    let nodes = run.world().machines().filter_map(Machine::last_process);
     let silent = nodes
         .flat_map(|node| node.image().cluster().brokers())
         .find(|known| !known.fenced && run.brokers().all(|one| one.id().0 != known.broker_id))?;

@@ -1,7 +1,6 @@
 //! Performs `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline` and `versions`.
 
-use listener::RaftClient as _;
-use node::Node;
+use node::NodeView;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
 
@@ -63,8 +62,8 @@ fn each(run: &Run, nodes: &Nodes, show: impl Fn(&Machine) -> Vec<String>) -> Vec
     lines
 }
 
-fn each_node(run: &Run, nodes: &Nodes, show: impl Fn(&Node) -> Vec<String>) -> Vec<String> {
-    each(run, nodes, |machine| match machine.node() {
+fn each_node(run: &Run, nodes: &Nodes, show: impl Fn(NodeView<'_>) -> Vec<String>) -> Vec<String> {
+    each(run, nodes, |machine| match machine.process() {
         Some(node) => show(node),
         None => vec!["it is down".to_owned()],
     })
@@ -83,7 +82,7 @@ fn quorum(run: &Run) -> Vec<String> {
     ]);
     for machine in run.world().machines() {
         let id = machine.id().to_string();
-        let Some(node) = machine.node() else {
+        let Some(node) = machine.process() else {
             let why = machine.down().map(ToString::to_string).unwrap_or_default();
             table.row(
                 [id, machine.rules().release.to_string(), "down".to_owned()]
@@ -93,12 +92,11 @@ fn quorum(run: &Run) -> Vec<String> {
             );
             continue;
         };
-        let replica = node.replica();
         let leader = node
             .leader_and_epoch()
             .leader
             .map_or("-".to_owned(), |id| id.to_string());
-        let committed = replica
+        let committed = node
             .high_watermark()
             .map_or("-".to_owned(), |end| end.to_string());
         let controller = if is_active(node) { "active" } else { "standby" };
@@ -106,10 +104,10 @@ fn quorum(run: &Run) -> Vec<String> {
         table.row([
             id,
             node.rules().release.to_string(),
-            replica.role().name().to_owned(),
+            node.role().name().to_owned(),
             node.epoch().to_string(),
             leader,
-            replica.log_end_offset().to_string(),
+            node.log_end_offset().to_string(),
             committed,
             format!("{controller}{paused}"),
         ]);
@@ -121,16 +119,19 @@ fn quorum(run: &Run) -> Vec<String> {
 
 /// The voters and observers according to the running nodes; a single line if all nodes agree.
 fn voters(run: &Run) -> Vec<String> {
-    let running: Vec<&Node> = run.world().machines().filter_map(Machine::node).collect();
+    let running: Vec<NodeView<'_>> = run
+        .world()
+        .machines()
+        .filter_map(Machine::process)
+        .collect();
     let mut known: Vec<(String, Vec<String>)> = Vec::new();
     for node in &running {
-        let replica = node.replica();
-        let voters: Vec<NodeId> = replica.voters().voter_ids().collect();
+        let voters: Vec<NodeId> = node.voters().voter_ids().collect();
         let observers = running.iter().map(|node| node.id());
         let observers: Vec<NodeId> = observers.filter(|id| !voters.contains(id)).collect();
         let description = format!(
             "kraft.version {}, voters {}, observers {}",
-            replica.kraft_version(),
+            node.kraft_version(),
             ids(&voters),
             ids(&observers)
         );
@@ -202,13 +203,13 @@ fn ids(nodes: &[NodeId]) -> String {
 }
 
 /// The supported and finalized features in the response of this node to an `ApiVersions` request.
-fn versions(node: &Node) -> Vec<String> {
+fn versions(node: NodeView<'_>) -> Vec<String> {
     let features = node.rules().features;
     let mut table = Table::new(&["feature", "supported>", "finalized>"]);
     let finalized = node.image().features();
     for (name, range) in features.supported_features(UnstableFeatureVersions::Disabled) {
         let level = match name {
-            "kraft.version" => Some(node.replica().kraft_version()),
+            "kraft.version" => Some(node.kraft_version()),
             "metadata.version" => finalized.metadata_version().map(|version| version.0),
             // Without a metadata.version, the other features are not known either.
             other => finalized.metadata_version().map(|_| finalized.level(other)),

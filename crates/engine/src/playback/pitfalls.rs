@@ -64,7 +64,10 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
         }
         Fact::Fenced(nodes) | Fact::Unfenced(nodes) => {
             let is_broker = |id| {
-                let nodes = run.world().machines().filter_map(world::Machine::last_node);
+                let nodes = run
+                    .world()
+                    .machines()
+                    .filter_map(world::Machine::last_process);
                 run.has_role(id, ProcessRole::Broker)
                     || nodes
                         .into_iter()

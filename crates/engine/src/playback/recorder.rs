@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use disk::path;
-use listener::RaftClient as _;
-use node::Node;
 use quorum_controller::Controller;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -224,7 +222,7 @@ impl Seen {
     }
 
     fn queue_of(&mut self, machine: &Machine) -> Option<Changed> {
-        let controller = machine.node().and_then(Node::controller);
+        let controller = machine.node().and_then(node::Node::controller);
         let events = || controller.into_iter().flat_map(Controller::queued_events);
         let offsets = || controller.into_iter().flat_map(Controller::awaited_offsets);
         if events().eq(self.queue.0.iter().copied()) && offsets().eq(self.queue.1.iter().copied()) {
@@ -235,16 +233,16 @@ impl Seen {
     }
 
     fn image_of(&mut self, machine: &Machine, run: &Run) -> Option<Changed> {
-        let key = machine.node().map(|node| ImageKey {
+        let key = machine.process().map(|node| ImageKey {
             hash: node.image().hash(),
-            kraft_version: node.replica().kraft_version(),
-            voters: node.replica().voter_ids(),
+            kraft_version: node.kraft_version(),
+            voters: node.voters().voter_ids().collect(),
         });
         if key == self.image {
             return None;
         }
         let lines = machine
-            .node()
+            .process()
             .map_or_else(Vec::new, |node| abridged_image(node, MAX_IMAGE_ENTRIES));
         self.image = key;
         let lines = lines.iter().map(|line| run.roles().replace(&visible(line)));

@@ -68,6 +68,14 @@ impl Executor<'_, '_> {
         records: Vec<VersionedRecord>,
         until: WriteUntil,
     ) -> Result<bool, Problem> {
+        if self
+            .run
+            .world()
+            .machine(active)
+            .is_some_and(|one| one.node().is_none() && one.process().is_some())
+        {
+            return Err(crate::run::only_modelled("`write`", &(0..0)));
+        }
         let end = self.log_end(active) + records.len() as i64;
         let admin_request = AdminRequest::Controller(ControllerRequest::WriteRecords(records));
         self.run.ask_quietly(active, admin_request);
@@ -92,8 +100,8 @@ impl Executor<'_, '_> {
     }
 
     fn log_end(&self, id: NodeId) -> i64 {
-        let node = self.run.world().machine(id).and_then(Machine::node);
-        node.map_or(0, |node| node.replica().log_end_offset())
+        let node = self.run.world().machine(id).and_then(Machine::process);
+        node.map_or(0, |node| node.log_end_offset())
     }
 }
 

@@ -19,7 +19,7 @@ impl Run {
     ) -> Option<(model::Request, Server)> {
         self.observer_mut().causes_mut(node)?.was_error_injected |=
             *admin_request == AdminRequest::Controller(ControllerRequest::MeetBug);
-        let process = self.world().machine(node)?.node()?;
+        let process = self.world().machine(node)?.process()?;
         let config = process.config().server();
         let mut server = Server::new(node, process.rules().release);
         server.static_voters = config.quorum_voters.iter().map(|(id, _)| *id).collect();
@@ -31,13 +31,15 @@ impl Run {
         server.min_insync_replicas = line("min.insync.replicas")
             .and_then(|it| it.parse().ok())
             .unwrap_or(1);
-        server.has_live_brokers =
-            !self.setting().brokers.is_empty() || !self.registered.all.is_empty();
+        // A real controller always lets the sessions of brokers expire.
+        server.has_live_brokers = self.has_real_node()
+            || !self.setting().brokers.is_empty()
+            || !self.registered.all.is_empty();
         // A deposed leader describes the quorum as it last knew it.
         let is_stale = self
             .world()
             .machines()
-            .filter_map(world::Machine::last_node)
+            .filter_map(world::Machine::last_process)
             .any(|other| other.epoch() > process.epoch());
         let request = request(admin_request)
             .filter(|request| !(is_stale && *request == model::Request::DescribeQuorum))?;

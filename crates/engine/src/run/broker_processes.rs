@@ -25,7 +25,7 @@ impl Run {
         let own = self
             .world
             .machines()
-            .filter_map(|machine| machine.node()?.broker());
+            .filter_map(|machine| machine.process()?.broker());
         own.chain(registered.map(|one| &one.broker))
     }
 
@@ -38,7 +38,7 @@ impl Run {
         if self.brokers().any(|broker| broker.id() == id) {
             return self.warn(span, format!("broker {id} runs already"));
         }
-        let host = self.active_node();
+        let host = self.active_process();
         let Some((host, known)) =
             host.and_then(|host| Some((host, host.image().cluster().broker(id)?)))
         else {
@@ -53,9 +53,7 @@ impl Run {
         let rules = release.map(|release| Arc::new(self.setting().rules(release)));
         let settings = (Arc::new(host.config().clone()), host.rules().features);
         let mut broker = Broker::of_registration(known, rules.clone(), settings, ids, now);
-        let offset = host
-            .loader()
-            .map_or(-1, |loader| loader.provenance().last_contained_offset);
+        let offset = host.loader().map_or(-1, |loader| loader.offset);
         broker.image_published(now, host.image(), offset);
         if let Some(rules) = &rules {
             let incarnation = broker.incarnation();

@@ -2,7 +2,7 @@
 
 use image::MetadataImage;
 use image::parts::configs::{BROKER, TOPIC};
-use node::Node;
+use node::NodeView;
 use records::NodeId;
 use scenario::condition::PartitionState;
 
@@ -14,12 +14,16 @@ const MIN_ISR: &str = "min.insync.replicas";
 #[derive(Clone, Copy, Debug)]
 pub struct PartitionStates<'a> {
     run: &'a Run,
-    node: &'a Node,
+    node: NodeView<'a>,
 }
 
 impl<'a> PartitionStates<'a> {
     /// The partitions in the committed metadata of this node.
-    pub fn of(run: &'a Run, node: &'a Node) -> Self {
+    pub fn of(run: &'a Run, node: &'a node::Node) -> Self {
+        Self::of_process(run, node.into())
+    }
+
+    pub(crate) fn of_process(run: &'a Run, node: NodeView<'a>) -> Self {
         PartitionStates { run, node }
     }
 

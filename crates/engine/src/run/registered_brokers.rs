@@ -56,17 +56,17 @@ impl RegisteredBrokers {
             return;
         }
         let loader = machine
-            .node()
+            .process()
             .filter(|node| node.is_active())
-            .and_then(node::Node::loader);
-        let Some(loader) = loader.filter(|loader| !loader.is_catching_up()) else {
+            .and_then(node::NodeView::loader);
+        let Some(loader) = loader.filter(|loader| !loader.is_catching_up) else {
             return;
         };
-        let offset = loader.provenance().last_contained_offset;
+        let offset = loader.offset;
         if offset > self.offset {
             self.offset = offset;
             for one in self.all.values_mut() {
-                one.broker.image_published(now, loader.image(), offset);
+                one.broker.image_published(now, loader.image, offset);
             }
             self.find_next();
         }

@@ -4,7 +4,7 @@ use invariants::Observed;
 use invariants::controller_model::ControllerState;
 use invariants::inspection::{ActiveController, Inspection, Reply};
 use invariants::observation::{AdminChange, Answer};
-use node::{Node, Thread};
+use node::{NodeView, Thread};
 use quorum_controller::ControllerRequest;
 use records::NodeId;
 use scenario::Problem;
@@ -23,7 +23,7 @@ fn general_form(admin_request: &AdminRequest) -> AdminRequest {
     .unwrap_or_else(|| admin_request.clone())
 }
 
-fn active_controller(world: &World, id: NodeId) -> Option<(&Node, ActiveController<'_>)> {
+fn active_controller(world: &World, id: NodeId) -> Option<(&node::Node, ActiveController<'_>)> {
     let node = world.machine(id)?.node()?;
     let controller = node.controller()?;
     let (epoch, next_offset) = (
@@ -145,7 +145,7 @@ impl Run {
         };
         let active = outcome.and_then(|_| active_controller(&self.world, id));
         let reply = outcome.zip(active.as_ref());
-        let nodes = self.world.machines().filter_map(Machine::last_node);
+        let nodes = self.world.machines().filter_map(Machine::last_process);
         let seen = Inspection::Received {
             number,
             reply: reply.map(|(outcome, (_, controller))| Reply {
@@ -154,7 +154,7 @@ impl Run {
                 controller,
             }),
             is_lost: receiver.is_none() || *response == AdminResponse::Disconnected,
-            highest_epoch: nodes.map(Node::epoch).max().unwrap_or(0),
+            highest_epoch: nodes.map(NodeView::epoch).max().unwrap_or(0),
         };
         self.observer.inspect(self.world.now(), id, &seen);
     }

@@ -154,6 +154,7 @@ impl Run {
     ///
     /// Fails if the action is impossible in the current state, such as a change of the disk of a running process.
     pub fn perform(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
+        self.check_real_nodes(action, span)?;
         self.settle_lasting();
         self.effects.begin(span);
         let done = match action {

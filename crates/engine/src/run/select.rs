@@ -1,7 +1,7 @@
 //! Finds the nodes that a selector means now.
 
 use config::ProcessRole;
-use node::Node;
+use node::NodeView;
 use records::NodeId;
 
 use super::Run;
@@ -53,27 +53,32 @@ impl Run {
 
     /// The leader of the highest epoch that has one.
     pub fn leader(&self) -> Option<NodeId> {
-        self.leading_node().map(Node::id)
+        self.leading_process().map(NodeView::id)
     }
 
     fn follower(&self) -> Option<NodeId> {
-        let current = self.leading_node()?.leader_and_epoch();
-        let follows = |node: &&Node| {
+        let current = self.leading_process()?.leader_and_epoch();
+        let follows = |node: &NodeView<'_>| {
             node.leader_and_epoch() == current
                 && current.leader != Some(node.id())
-                && node.replica().voters().voter(node.id()).is_some()
+                && node.voters().voter(node.id()).is_some()
         };
         self.world()
             .machines()
-            .filter_map(Machine::node)
+            .filter_map(Machine::process)
             .filter(follows)
-            .map(Node::id)
+            .map(NodeView::id)
             .min()
     }
 
+    /// The internals of this leader; `None` also if it is a real node.
+    pub fn leading_node(&self) -> Option<&node::Node> {
+        self.leading_process()?.model()
+    }
+
     /// The process of this leader.
-    pub fn leading_node(&self) -> Option<&Node> {
-        let nodes = self.world().machines().filter_map(Machine::node);
+    pub fn leading_process(&self) -> Option<NodeView<'_>> {
+        let nodes = self.world().machines().filter_map(Machine::process);
         let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));
         leading.max_by_key(|node| node.epoch())
     }
@@ -86,7 +91,7 @@ impl Run {
 
     /// The node with the active controller of the highest epoch.
     pub fn active(&self) -> Option<NodeId> {
-        self.active_node().map(Node::id)
+        self.active_process().map(NodeView::id)
     }
 
     /// Whether the configuration of a node has a role.
@@ -96,32 +101,35 @@ impl Run {
             .is_some_and(|machine| machine.has_role(role))
     }
 
+    /// The internals of the [active](Self::active) controller; `None` also if it is a real node.
+    pub fn active_node(&self) -> Option<&node::Node> {
+        self.active_process()?.model()
+    }
+
     /// The process of the [active](Self::active) controller.
-    pub fn active_node(&self) -> Option<&Node> {
-        let nodes = self.world().machines().filter_map(Machine::node);
-        let active = nodes.filter(|node| is_active(node));
+    pub fn active_process(&self) -> Option<NodeView<'_>> {
+        let nodes = self.world().machines().filter_map(Machine::process);
+        let active = nodes.filter(|node| is_active(*node));
         active.max_by_key(|node| node.epoch())
     }
 
     /// The highest high watermark that any process knows; 0 if there is none.
     pub fn high_watermark(&self) -> i64 {
-        let known = self.world().machines().filter_map(Machine::node);
-        let known = known.filter_map(|node| node.replica().high_watermark());
+        let known = self.world().machines().filter_map(Machine::process);
+        let known = known.filter_map(|node| node.high_watermark());
         known.max().unwrap_or(0)
     }
 
     /// Whether a node has a running process.
     pub fn is_up(&self, id: NodeId) -> bool {
         let machine = self.world().machine(id);
-        machine.is_some_and(|machine| machine.node().is_some())
+        machine.is_some_and(|machine| machine.process().is_some())
     }
 }
 
 /// Whether a controller leads and has completed its activation.
-pub(crate) fn is_active(node: &Node) -> bool {
-    let claimed = node
-        .controller()
-        .and_then(quorum_controller::Controller::claim_epoch);
+pub(crate) fn is_active(node: NodeView<'_>) -> bool {
+    let claimed = node.claim_epoch();
     let done = node.activations().last();
     claimed.is_some() && claimed == done.map(|activation| activation.epoch)
 }

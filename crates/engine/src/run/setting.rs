@@ -51,6 +51,8 @@ pub struct Setting {
     release: Release,
     /// A release for all processes, which overrides the scenario.
     forced: Option<Release>,
+    /// The releases of jars that were declared. Each stands for every later mention of its name.
+    jars: Vec<Release>,
     /// The known bugs that declarations add or remove, in order.
     declared_bugs: Vec<(BugChange, String)>,
     forced_bugs: Quirks,
@@ -114,6 +116,7 @@ impl Default for Setting {
             format_seed: None,
             release: Release::V4_4_0,
             forced: None,
+            jars: Vec::new(),
             declared_bugs: Vec::new(),
             forced_bugs: Quirks::default(),
             changes: Vec::new(),
@@ -176,7 +179,10 @@ impl Setting {
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),
             Declaration::Observers(nodes) => self.observers = ids(nodes),
             Declaration::Brokers(nodes) => self.brokers = ids(nodes),
-            Declaration::Release(release) => self.release = *release,
+            Declaration::Release(release) => {
+                self.jars.extend(release.runner().map(|_| *release));
+                self.release = *release;
+            }
             Declaration::Quorum(kind) => self.quorum = *kind,
             Declaration::Clock(ms) => self.clock_ms = *ms,
             Declaration::RandomDelays => self.delays = Delays::Random,
@@ -229,12 +235,27 @@ impl Setting {
 
     /// The release of a tool. `named` is the release in the command, if there is one.
     pub fn tool_release(&self, named: Option<Release>) -> Release {
-        named.unwrap_or(self.release)
+        self.bound(named.unwrap_or(self.release))
     }
 
     /// The release of a process: the one for all processes, or else the one in the command, or else the default.
     pub fn process_release(&self, named: Option<Release>) -> Release {
-        self.forced.or(named).unwrap_or(self.release)
+        self.bound(self.forced.or(named).unwrap_or(self.release))
+    }
+
+    fn bound(&self, release: Release) -> Release {
+        let mut jars = self.jars.iter().filter(|_| release.runner().is_none());
+        jars.find(|one| one.name() == release.name())
+            .copied()
+            .unwrap_or(release)
+    }
+
+    /// Whether a declaration or an option adds or removes a known bug, or changes a rule.
+    pub(super) fn changes_rules(&self) -> bool {
+        !self.declared_bugs.is_empty()
+            || !self.forced_bugs.is_empty()
+            || !self.changes.is_empty()
+            || !self.variation.varied.is_empty()
     }
 
     /// The rules of a release, with the known bugs that the scenario adds or removes.
@@ -254,6 +275,8 @@ impl Setting {
             Ok::<_, Infallible>(self.forced_bugs.applied(rules.clone()).unwrap_or(rules))
         };
         let Ok(mut rules) = BUILT.with(|recent| recent.get_or(&self.rules_key(release), build));
+        // The cache has only the name, which jars can share with a modelled release.
+        rules.release = release;
         rules.vary(&self.variation);
         for change in &self.changes {
             let before = rules.clone();
@@ -312,7 +335,7 @@ impl Setting {
         lines: BTreeMap<String, String>,
     ) -> Result<ServerConfig, ConfigError> {
         thread_local!(static PARSED: RecentResults<ServerConfig> = const { RecentResults::new() });
-        if !self.changes.is_empty() || self.variation != Variation::default() {
+        if !self.changes.is_empty() || self.variation != Variation::default() || release.is_jars() {
             return ServerConfig::parse(&self.rules(release), lines);
         }
         let mut key = self.rules_key(release);

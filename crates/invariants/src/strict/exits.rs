@@ -76,15 +76,15 @@ impl Checker for NoUnexpectedError {
             has_injected_error: false,
             ..
         } = *seen
-            && let Some(controller) = node.controller()
-            && controller.claim_epoch().is_none()
-            && node.replica().role() == Role::Leader
+            && node.claim_epoch().is_none()
+            && node.role() == Role::Leader
             && node.epoch() == epoch
             && node.lifecycle() == Lifecycle::Running
         {
-            let last = controller.faults().last();
-            let error = last.map_or("raft refused a write", |fault| &fault.text);
-            let error = error.to_owned();
+            let error = node
+                .controller_fault()
+                .unwrap_or("raft refused a write")
+                .to_owned();
             return Err(Breach::UnexpectedError { epoch, error });
         }
         Ok(())

@@ -21,19 +21,19 @@ impl Checker for MemoryMatchesLog {
         else {
             return Ok(());
         };
-        let (replica, log) = (node.replica(), node.replica().log());
-        let mut known: Vec<i32> = replica.voters().voter_keys().map(|key| key.id.0).collect();
+        let (start, end) = (node.log_start_offset(), node.log_end_offset());
+        let mut known: Vec<i32> = node.voters().voter_keys().map(|key| key.id.0).collect();
         known.sort_unstable();
         if known != stored_voters {
             let stored = stored_voters.to_vec();
             return Err(Breach::VotersNotStored { known, stored });
         }
         let epoch_of = |offset| Some((offset, logs.of(id)?.batch_at(offset)?.batch.leader_epoch()));
-        let wrong = [log.start_offset(), log.end_offset() - 1]
+        let wrong = [start, end - 1]
             .into_iter()
-            .filter(|offset| (log.start_offset()..log.end_offset()).contains(offset))
+            .filter(|offset| (start..end).contains(offset))
             .filter_map(epoch_of)
-            .find(|(offset, epoch)| log.epochs().epoch_at(*offset) != Some(*epoch));
+            .find(|(offset, epoch)| node.cached_epoch_at(*offset) != Some(*epoch));
         wrong.map_or(Ok(()), |(offset, epoch)| {
             Err(Breach::EpochsIncomplete { offset, epoch })
         })

@@ -55,7 +55,7 @@ impl Checker for RequestsAreValidated {
             Some(OffsetAndEpoch::new(log.end_offset(), epoch))
         });
         let receiver = Receiver {
-            key: ReplicaKey::new(id, node.replica().config().directory_id),
+            key: ReplicaKey::new(id, node.directory_id()),
             epoch,
             is_leader: was_leader,
             log_end: last,

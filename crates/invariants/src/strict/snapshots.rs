@@ -52,9 +52,9 @@ impl Checker for SnapshotsAreUsed {
         else {
             return Ok(());
         };
-        let (reader, log) = (self.0.entry(id).or_default(), node.replica().log());
+        let reader = self.0.entry(id).or_default();
         let started = *reader.started.get_or_insert(now);
-        let was_empty = std::mem::replace(&mut reader.has_empty_log, log.end_offset() == 0);
+        let was_empty = std::mem::replace(&mut reader.has_empty_log, node.log_end_offset() == 0);
         if let Some(snapshot) = snapshot.filter(|id| id.offset > 0) {
             reader.snapshot_since.get_or_insert(now);
             let mut callbacks = node.heard().iter();
@@ -64,9 +64,9 @@ impl Checker for SnapshotsAreUsed {
             }
         }
         if was_empty
-            && log.end_offset() > 0
-            && log.start_offset() == 0
-            && let Some(leader) = node.replica().leader().filter(|leader| *leader != id)
+            && node.log_end_offset() > 0
+            && node.log_start_offset() == 0
+            && let Some(leader) = node.leader().filter(|leader| *leader != id)
             && let Some(since) = self.0.get(&leader).and_then(|it| it.snapshot_since)
             && since < started
         {
@@ -103,6 +103,10 @@ impl Checker for SnapshotsContinue {
     #[inline]
     fn inspect(&mut self, _: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
         let Inspection::Periodic { node, .. } = *seen else {
+            return Ok(());
+        };
+        // See `Skip::RealNode`.
+        let Some(node) = node.model() else {
             return Ok(());
         };
         let writer = self.0.entry(id).or_default();

@@ -1,7 +1,7 @@
 //! Random changes by an administrator while faults happen.
 
 use determinism::{Rng, Time};
-use node::Node;
+use node::NodeView;
 use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
 use records::{NodeId, ReplicaKey};
@@ -57,7 +57,7 @@ impl Administration {
     /// A request for another level of any feature, which the controller may refuse.
     fn feature(&mut self, run: &Run) -> Option<AdminAction> {
         let leader = run.world().machine(run.leader()?)?;
-        let node = leader.node()?;
+        let node = leader.process()?;
         let table = leader.rules().features;
         let mut features = table.supported_features(UnstableFeatureVersions::Disabled);
         features.retain(|(name, _)| ![METADATA_VERSION, KRAFT_VERSION].contains(name));
@@ -109,7 +109,7 @@ impl Administration {
                 execution: Execution::Apply,
             }));
         }
-        let leader = run.leading_node();
+        let leader = run.leading_process();
         let readers = self.releases.iter().copied();
         let readers: Vec<Release> = readers
             .filter(|release| leader.is_some_and(|leader| can_read(*release, leader, run)))
@@ -139,7 +139,7 @@ pub(crate) fn supports(release: Release, name: &str, level: i16) -> bool {
 }
 
 /// Whether a process of this release can start with the metadata that a leader knows.
-fn can_read(release: Release, leader: &Node, run: &Run) -> bool {
+fn can_read(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
     let features = leader.image().features();
     let knows_version = match features.metadata_version() {
         Some(version) => supports(release, METADATA_VERSION, version.0),
@@ -169,7 +169,7 @@ pub(crate) fn remove(id: NodeId) -> ClientAction {
 
 /// The voters according to the leader, and whether the log contains them.
 pub(crate) fn leader_voters(run: &Run) -> Option<(Vec<ReplicaKey>, bool)> {
-    let replica = run.leading_node()?.replica();
+    let replica = run.leading_process()?.replica();
     let voters = replica.voters().voter_keys().collect();
     Some((voters, replica.log_kraft_version() > 0))
 }

@@ -1,7 +1,7 @@
 //! Random requests of clients while faults happen.
 
 use determinism::{Rng, Time};
-use node::Node;
+use node::NodeView;
 use records::NodeId;
 
 use engine::run::Run;
@@ -100,8 +100,8 @@ impl Clients {
 /// Whether the leader knows this broker, and can assign replicas to it.
 fn is_in_service(run: &Run, broker: NodeId) -> bool {
     let known = run
-        .leading_node()
-        .map(Node::image)
+        .leading_process()
+        .map(NodeView::image)
         .and_then(|image| image.cluster().broker(broker));
     known.is_some_and(|known| !known.fenced)
 }

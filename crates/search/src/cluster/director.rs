@@ -204,7 +204,7 @@ impl Director {
                 let works = MachineAction::Disk(Nodes::one(machine.id()), DiskState::Works);
                 self.act_at(now, works);
             }
-            if machine.node().is_none() {
+            if machine.process().is_none() {
                 self.start_at(now + Time::from_millis(10), machine.id());
             }
         }
@@ -240,6 +240,9 @@ impl Director {
     // ── Actions ─────────────────────────────────────────────────────────────────────────────────────────────────────
 
     fn perform(&mut self, run: &mut Run, action: Action) {
+        if run.needs_model(&action).is_some() {
+            return run.observer_mut().skip(invariants::Skip::RealFault);
+        }
         let done = run.perform(&action, &(0..0));
         done.expect("a director performs only valid actions");
         run.take_said();
@@ -307,11 +310,9 @@ impl Director {
         let Some(machine) = run.world().machine(id) else {
             return;
         };
-        let stage = machine.node().map_or_else(Stage::default, |node| Stage {
-            leads: (node.replica().role() == raft::Role::Leader).then(|| node.epoch()),
-            active: node
-                .controller()
-                .and_then(quorum_controller::Controller::claim_epoch),
+        let stage = machine.process().map_or_else(Stage::default, |node| Stage {
+            leads: (node.role() == raft::Role::Leader).then(|| node.epoch()),
+            active: node.claim_epoch(),
         });
         let before = self.stages.get(&id).copied().unwrap_or_default();
         let has_exited = self.needs_restart(machine);

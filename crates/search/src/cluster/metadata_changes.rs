@@ -17,7 +17,7 @@ impl Cluster {
         for broker in BROKERS {
             if self
                 .run
-                .leading_node()?
+                .leading_process()?
                 .image()
                 .cluster()
                 .broker(broker)
@@ -32,7 +32,7 @@ impl Cluster {
             self.request(ClientAction::BrokerHeartbeat(broker))?;
         }
         for _ in 0..requests {
-            let image = self.run.leading_node()?.image();
+            let image = self.run.leading_process()?.image();
             let kind = if image.topics().is_empty() {
                 MetadataRequests::TOPIC
             } else {

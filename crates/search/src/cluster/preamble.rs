@@ -30,6 +30,11 @@ impl ClusterShape {
         preamble.insert(1, Command::Declaration(Declaration::FormatSeed(1)));
         let without_seed = &preamble[1..];
         let key: Vec<String> = without_seed.iter().map(ToString::to_string).collect();
+        // The key has only the names of releases, and the same name can stand for other jars.
+        if self.releases().any(|(_, release)| release.is_jars()) {
+            let run = formatted(without_seed).fork(self.world_seed);
+            return self.over(run, preamble, supervision);
+        }
         let format = || Ok::<_, Infallible>(Rc::new(formatted(without_seed)));
         let Ok(run) = FORMATTED.with(|recent| recent.get_or(key.join("\n").as_bytes(), format));
         self.over(run.fork(self.world_seed), preamble, supervision)

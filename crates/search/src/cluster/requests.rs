@@ -34,7 +34,7 @@ fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
 pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     let id = *rng.pick(&run.setting().nodes())?;
     let node = Spanned::made(NodeSelector::Number(id));
-    let voters = run.leading_node()?.replica().voters().voter_keys().count();
+    let voters = run.leading_process()?.voters().voter_keys().count();
     Some(match rng.below(24) {
         0..4 => add(id),
         // A sole voter has no elections to lose, so most quorums keep two. Of two, the leader stays:
@@ -64,7 +64,7 @@ pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
 
 /// Requests a level that is adjacent to the current level or to a bound of the supported range.
 fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
-    let leader = run.leading_node()?;
+    let leader = run.leading_process()?;
     let table = leader.rules().features;
     let mut names: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
     names.extend([

@@ -314,7 +314,8 @@ impl ClusterShape {
             .flat_map(Rules::quirks)
             .any(|bug| is_transaction_bug(bug.id));
         let is_wanted = self.quirks.with.iter().any(|id| is_transaction_bug(id));
-        if small_appends && (survives || is_wanted) {
+        let is_modelled = rules.iter().all(|rules| !rules.release.is_jars());
+        if small_appends && is_modelled && (survives || is_wanted) {
             self.small_appends = Some(records);
         }
         for key in FETCH_SIZE_KEYS {

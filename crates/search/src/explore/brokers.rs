@@ -162,7 +162,7 @@ fn shutdown_is_prompt(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
 
 /// Checks that each broker has the directories of its replicas, and none of a deleted partition.
 fn folders_follow_replicas(cluster: &mut Cluster) -> Option<Time> {
-    let topics = cluster.run.active_node()?.image().topics();
+    let topics = cluster.run.active_process()?.image().topics();
     let mut clauses = Vec::new();
     for id in &cluster.run.setting().brokers {
         for (topic, number) in (0..TOPICS).flat_map(|topic| {

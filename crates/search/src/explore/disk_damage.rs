@@ -204,5 +204,5 @@ pub(super) fn run_for_a_while(cluster: &mut Cluster, ids: &[NodeId], length: Tim
 }
 
 fn is_running(machine: &Machine) -> bool {
-    machine.node().is_some()
+    machine.process().is_some()
 }

@@ -90,11 +90,14 @@ fn catch_up_bound(cluster: &Cluster) -> Time {
 
 /// Whether a node that has lost the leader can find it. An administrator may have replaced or moved all its bootstrap servers.
 fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
-    let (Some(node), Some(leader)) = (cluster.machine(id).last_node(), cluster.run.leading_node())
-    else {
+    let (Some(node), Some(leader)) = (
+        cluster.machine(id).last_process(),
+        cluster.run.leading_process(),
+    ) else {
         return true;
     };
-    let (config, voters) = (node.replica().config(), leader.replica().voters());
+    let config = node::raft_config(node.config(), node.directory_id(), "");
+    let voters = leader.voters();
     let statics = config
         .static_voters
         .iter()
@@ -108,7 +111,7 @@ fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
                 .iter()
                 .any(|(_, address)| address == server)
         })
-    }) || leader.replica().log_kraft_version() == 0
+    }) || leader.log_kraft_version() == 0
         || voters.voter_keys().any(|voter| voter.id == id)
 }
 

@@ -69,7 +69,7 @@ fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
         .collect();
     kinds.extend([MetadataRequests::TOPIC, MetadataRequests::PLAIN_HEARTBEAT]);
     for _ in 0..rng.range(60, 200) {
-        let image = cluster.run.leading_node()?.image();
+        let image = cluster.run.leading_process()?.image();
         let kind = if image.topics().is_empty() && rng.chance(1, 2) {
             MetadataRequests::TOPIC
         } else {

@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use invariants::Skip;
-use node::Node;
+use node::NodeView;
 use releases::raft::PreVote;
 
 use super::liveness::{ALL_CATCH_UP, LIVENESS_BOUND};
@@ -40,7 +40,7 @@ pub(super) fn minority_returns(cluster: &mut Cluster) {
     };
     let (Some((voters, _)), Some(epoch)) = (
         leader_voters(&cluster.run),
-        cluster.machine(leader).node().map(Node::epoch),
+        cluster.machine(leader).process().map(NodeView::epoch),
     ) else {
         return;
     };

@@ -132,8 +132,8 @@ fn dispensable(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
     let is_whole = leader_voters(&cluster.run)?.0.iter().all(|voter| {
         let own = cluster
             .machine(voter.id)
-            .node()
-            .map(|node| node.replica().config().directory_id);
+            .process()
+            .map(|node| node.directory_id());
         voter.directory_id.is_none() || voter.directory_id == own
     });
     let followers = cluster.others(cluster.run.leader()?);

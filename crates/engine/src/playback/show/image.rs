@@ -1,17 +1,17 @@
 use listener::RaftClient as _;
-use node::Node;
+use node::NodeView;
 
 use crate::describe;
 use crate::playback::table::Table;
 use crate::run::version_name;
 
 /// The committed metadata according to the node's loader.
-pub(crate) fn image(node: &Node) -> Vec<String> {
+pub(crate) fn image(node: NodeView<'_>) -> Vec<String> {
     abridged_image(node, usize::MAX)
 }
 
 /// Like [`image()`], with at most `max` configs and `max` SCRAM users.
-pub(crate) fn abridged_image(node: &Node, max: usize) -> Vec<String> {
+pub(crate) fn abridged_image(node: NodeView<'_>, max: usize) -> Vec<String> {
     let image = node.image();
     let features = image.features();
     let mut table = Table::bare();
@@ -20,17 +20,20 @@ pub(crate) fn abridged_image(node: &Node, max: usize) -> Vec<String> {
         format!("{} ({})", v.0, version_name(v))
     });
     table.row(["metadata.version".to_owned(), version]);
-    table.row([
-        "kraft.version".to_owned(),
-        node.replica().kraft_version().to_string(),
-    ]);
+    table.row(["kraft.version".to_owned(), node.kraft_version().to_string()]);
     for (name, level) in features
         .levels()
         .filter(|(name, _)| *name != "metadata.version")
     {
         table.row([name.to_owned(), level.to_string()]);
     }
-    let mut voters: Vec<i32> = node.replica().voter_ids().iter().map(|id| id.0).collect();
+    let mut voters: Vec<i32> = node
+        .voters()
+        .voter_ids()
+        .collect::<Vec<_>>()
+        .iter()
+        .map(|id| id.0)
+        .collect();
     voters.sort_unstable();
     table.row(["voters".to_owned(), list(&voters)]);
     let cluster = image.cluster();
@@ -59,7 +62,7 @@ pub(crate) fn abridged_image(node: &Node, max: usize) -> Vec<String> {
 }
 
 /// The listeners of each registered controller, according to the node's loader.
-pub(crate) fn registrations(node: &Node) -> Vec<String> {
+pub(crate) fn registrations(node: NodeView<'_>) -> Vec<String> {
     let mut lines = Vec::new();
     for controller in node.image().cluster().controllers() {
         for listener in &controller.end_points {

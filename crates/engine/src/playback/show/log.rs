@@ -52,7 +52,7 @@ pub(crate) fn log(machine: &Machine, from: i64) -> Vec<String> {
 
 /// The high watermark that a running node knows.
 fn committed(machine: &Machine, batches: &[Batch]) -> Option<String> {
-    let high_watermark = machine.node()?.replica().high_watermark();
+    let high_watermark = machine.process()?.high_watermark();
     let Some(committed) = high_watermark else {
         return Some("high watermark unknown".to_owned());
     };

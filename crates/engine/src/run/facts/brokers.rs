@@ -1,6 +1,6 @@
 //! Facts about brokers and partitions.
 
-use node::{BrokerState, Node};
+use node::{BrokerState, NodeView};
 use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
@@ -12,7 +12,7 @@ impl Run {
     /// Why a broker does not serve clients; `None` if it does.
     pub fn why_fenced(&self, broker: &node::Broker) -> Option<String> {
         let known = self
-            .active_node()
+            .active_process()
             .and_then(|node| node.image().cluster().broker(broker.id()));
         let is_unfenced = known
             .is_some_and(|known| !known.fenced && known.incarnation_id == broker.incarnation());
@@ -31,7 +31,7 @@ impl Run {
     }
 
     pub(super) fn is_unfenced(&self, machine: &Machine, found: &mut Found<'_>) -> Truth {
-        let Some(broker) = machine.node().and_then(Node::broker) else {
+        let Some(broker) = machine.process().and_then(NodeView::broker) else {
             found.describe(|| "no broker runs there".to_owned());
             return Truth::False;
         };
@@ -44,7 +44,7 @@ impl Run {
 
     pub(super) fn is_fenced(&self, machine: &Machine, found: &mut Found<'_>) -> Truth {
         let known = self
-            .active_node()
+            .active_process()
             .and_then(|node| node.image().cluster().broker(machine.id()));
         found.describe(|| {
             known
@@ -65,12 +65,12 @@ impl Run {
         count: Count,
         found: &mut Found<'_>,
     ) -> Truth {
-        let loaded = self.active_node().ok_or(NO_ACTIVE).and_then(|node| {
+        let loaded = self.active_process().ok_or(NO_ACTIVE).and_then(|node| {
             has_loaded(node).then_some(node).ok_or(Truth::Unknown(
                 "the active controller has not loaded the metadata yet",
             ))
         });
-        let actual = loaded.map(|node| PartitionStates::of(self, node).count(state));
+        let actual = loaded.map(|node| PartitionStates::of_process(self, node).count(state));
         number(state.name(), count, actual, found)
     }
 }

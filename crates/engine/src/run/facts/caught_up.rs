@@ -1,7 +1,7 @@
 //! `caught-up`: every part of a process has reached the state of the quorum.
 
 use determinism::Time;
-use node::{Node, RegistrationState, Thread};
+use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
 use records::feature::Capability;
 use records::metadata::MetadataRecord;
@@ -12,7 +12,7 @@ use crate::run::Run;
 
 impl Run {
     pub(super) fn is_caught_up(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
-        let lack = machine.node().and_then(|node| self.lack_of(node));
+        let lack = machine.process().and_then(|node| self.lack_of(node));
         let is_up = runs(machine, found);
         if let Some(lack) = lack {
             found.describe(|| lack.to_owned());
@@ -28,27 +28,28 @@ impl Run {
         records.any(|it| matches!(&it.record, MetadataRecord::UnregisterController(it) if it.controller_id == id.0))
     }
 
-    fn lack_of(&self, node: &Node) -> Option<&'static str> {
-        let Some(current) = self.leading_node().map(Node::leader_and_epoch) else {
+    fn lack_of(&self, node: NodeView<'_>) -> Option<&'static str> {
+        let Some(current) = self.leading_process().map(NodeView::leader_and_epoch) else {
             return Some("nobody leads");
         };
         let Some(committed) = node
-            .replica()
             .high_watermark()
             .filter(|_| node.leader_and_epoch() == current)
         else {
             return Some("it does not follow the leader");
         };
         let loader = node.loader()?;
-        if loader.leader_and_epoch() != current {
+        if loader.leader != current {
             return Some("its listeners do not know the leader");
         }
-        if loader.provenance().last_contained_offset + 1 < committed || loader.is_catching_up() {
+        if loader.offset + 1 < committed || loader.is_catching_up {
             return Some("it has not loaded the committed records");
         }
-        let controller = node.controller()?;
+        if !node.has_controller() {
+            return None;
+        }
         if node.next_at(Thread::Controller) <= self.now()
-            || (!controller.is_active() && controller.image().hash() != loader.image().hash())
+            || (!node.is_active() && node.newest_image().hash() != loader.image.hash())
         {
             return Some("its controller has not replayed the committed records");
         }
@@ -61,9 +62,9 @@ impl Run {
     }
 }
 
-fn lack_of_registration(node: &Node) -> Option<&'static str> {
+fn lack_of_registration(node: NodeView<'_>) -> Option<&'static str> {
     // The manager finds the address of the leader among the voters, and an observer of a static quorum may know none.
-    node.replica().voters().voter_keys().next()?;
+    node.voters().voter_keys().next()?;
     let version = node.image().features().metadata_version()?;
     if !node
         .rules()

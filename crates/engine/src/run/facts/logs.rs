@@ -14,8 +14,8 @@ use crate::observer::log_reader;
 use crate::run::Run;
 
 fn high_watermark(machine: &Machine) -> Result<i64, Truth> {
-    let replica = machine.node().ok_or(IS_DOWN)?.replica();
-    replica.high_watermark().ok_or(NO_HIGH_WATERMARK)
+    let node = machine.process().ok_or(IS_DOWN)?;
+    node.high_watermark().ok_or(NO_HIGH_WATERMARK)
 }
 
 /// Whether the last marker of a transaction in this batch begins one; `None` if it has no marker.
@@ -53,9 +53,9 @@ impl Run {
     /// The log of a node that is down is still on its disk.
     pub(super) fn log_end(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
         self.number_on(("log end", count), on, found, |machine| {
-            Ok(machine.node().map_or_else(
+            Ok(machine.process().map_or_else(
                 || log_reader::end_offset(machine),
-                |node| node.replica().log_end_offset(),
+                |node| node.log_end_offset(),
             ))
         })
     }
@@ -119,19 +119,19 @@ impl Run {
     }
 
     pub(super) fn fetched_snapshot(&self, nodes: Option<&Nodes>, found: &mut Found<'_>) -> Truth {
-        let has_fetched = |node: &node::Node| node.replica().fetched_snapshot().is_some();
+        let has_fetched = |node: node::NodeView<'_>| node.fetched_snapshot().is_some();
         if let Some(nodes) = nodes {
             return self.each(nodes, found, |machine, found| {
                 found.describe(|| "no process has fetched a snapshot there".to_owned());
                 machine
-                    .node()
+                    .process()
                     .map_or(IS_DOWN, |node| has_fetched(node).into())
             });
         }
         let any = self
             .world()
             .machines()
-            .filter_map(Machine::node)
+            .filter_map(Machine::process)
             .map(has_fetched)
             .max();
         found.describe(|| {

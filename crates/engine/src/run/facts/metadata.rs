@@ -1,7 +1,7 @@
 //! Facts about the images of nodes, and about activations.
 
 use invariants::SourceKind;
-use node::Node;
+use node::NodeView;
 use scenario::condition::{Count, On};
 
 use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
@@ -9,7 +9,6 @@ use super::{Found, Truth, all_nodes, number};
 use crate::describe::version_name;
 use crate::observer::ActivationRow;
 use crate::run::Run;
-use listener::RaftClient as _;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 
 impl Run {
@@ -18,11 +17,11 @@ impl Run {
         &self,
         on: &On,
         found: &mut Found<'_>,
-        check: impl Fn(&Node, &mut Found<'_>) -> Truth,
+        check: impl Fn(NodeView<'_>, &mut Found<'_>) -> Truth,
     ) -> Truth {
         let machines = self.world().machines().filter(|machine| match on {
             Some(on) => self.means(on.value, machine.id()),
-            None => machine.node().is_some(),
+            None => machine.process().is_some(),
         });
         let mut machines = machines.peekable();
         if machines.peek().is_none() {
@@ -35,7 +34,7 @@ impl Run {
         }
         all_nodes(machines, found, |machine, found| {
             found.describe(|| "it is down".to_owned());
-            machine.node().map_or(IS_DOWN, |node| check(node, found))
+            machine.process().map_or(IS_DOWN, |node| check(node, found))
         })
     }
 
@@ -60,7 +59,7 @@ impl Run {
             let features = node.image().features();
             // These two are not stored as ordinary features in the image.
             let actual = match name {
-                KRAFT_VERSION => node.replica().kraft_version(),
+                KRAFT_VERSION => node.kraft_version(),
                 METADATA_VERSION => features.metadata_version().map_or(0, |version| version.0),
                 _ => features.level(name),
             };

@@ -7,7 +7,7 @@ mod metadata;
 mod quorum;
 mod truth;
 
-use node::{Node, RegistrationState};
+use node::{NodeView, RegistrationState};
 use records::NodeId;
 
 pub use self::truth::Truth;
@@ -73,11 +73,11 @@ impl Run {
         match fact {
             Fact::Active(node) => self.part(node.as_ref(), is_active, "active", found),
             Fact::Claimed(node) => {
-                let claimed = |node: &Node| node.is_active() && !is_active(node);
+                let claimed = |node: NodeView<'_>| node.is_active() && !is_active(node);
                 self.part(node.as_ref(), claimed, "claiming", found)
             }
             Fact::Leader(node) => {
-                let leads = |node: &Node| node.leader_and_epoch().leader == Some(node.id());
+                let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
                 self.part(node.as_ref(), leads, "leading", found)
             }
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found).into(),
@@ -102,7 +102,7 @@ impl Run {
                 exited(machine, text.as_deref(), found).into()
             }),
             Fact::Registered(nodes) => self.each(nodes, found, |machine, found| {
-                registered(machine, self.active_node(), found)
+                registered(machine, self.active_process(), found)
             }),
             Fact::Unfenced(nodes) => self.each(nodes, found, |machine, found| {
                 self.is_unfenced(machine, found)
@@ -130,13 +130,13 @@ impl Run {
                 Some(self.observer().log_content(machine))
             }),
             Fact::SameImage(nodes) => self.same(nodes, "image", found, |machine| {
-                Some(machine.node()?.image().hash())
+                Some(machine.process()?.image().hash())
             }),
         }
     }
 
     fn epoch(&self, count: Count, found: &mut Found<'_>) -> Truth {
-        let nodes = self.world().machines().filter_map(Machine::node);
+        let nodes = self.world().machines().filter_map(Machine::process);
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
         number("epoch", count, epoch.ok_or(NONE_RUNS), found)
     }
@@ -168,13 +168,13 @@ impl Run {
     fn part(
         &self,
         on: Option<&Spanned<NodeSelector>>,
-        plays: impl Fn(&Node) -> bool,
+        plays: impl Fn(NodeView<'_>) -> bool,
         what: &str,
         found: &mut Found<'_>,
     ) -> Truth {
         let playing = || {
-            let nodes = self.world().machines().filter_map(Machine::node);
-            nodes.filter(|node| plays(node)).map(Node::id)
+            let nodes = self.world().machines().filter_map(Machine::process);
+            nodes.filter(|node| plays(*node)).map(NodeView::id)
         };
         found.describe(|| {
             let names: Vec<String> = playing().map(|id| format!("node {id}")).collect();
@@ -321,8 +321,8 @@ fn number(what: &str, wanted: Count, value: Result<i64, Truth>, found: &mut Foun
     value.map_or_else(|unknown| unknown, |value| wanted.admits(value).into())
 }
 
-fn has_loaded(node: &Node) -> bool {
-    node.loader().is_some_and(|loader| !loader.is_catching_up())
+fn has_loaded(node: NodeView<'_>) -> bool {
+    node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
 fn runs(machine: &Machine, found: &mut Found<'_>) -> bool {
@@ -348,11 +348,11 @@ fn exited(machine: &Machine, text: Option<&str>, found: &mut Found<'_>) -> bool 
 
 /// Whether a node is registered. For a node that is down, the active controller's image shows whether its registration
 /// is gone.
-fn registered(machine: &Machine, active: Option<&Node>, found: &mut Found<'_>) -> Truth {
-    let Some(node) = machine.node() else {
+fn registered(machine: &Machine, active: Option<NodeView<'_>>, found: &mut Found<'_>) -> Truth {
+    let Some(node) = machine.process() else {
         found.describe(|| "it is down".to_owned());
         let cluster = active
-            .filter(|node| has_loaded(node))
+            .filter(|node| has_loaded(*node))
             .map(|node| node.image().cluster());
         let is_gone = cluster.is_some_and(|known| {
             known.controller(machine.id()).is_none() && known.broker(machine.id()).is_none()
@@ -367,5 +367,5 @@ fn registered(machine: &Machine, active: Option<&Node>, found: &mut Found<'_>) -
         return Truth::False;
     }
     found.describe(|| "metadata.version has no registrations".to_owned());
-    (node.controller().is_none() || node.image().cluster().controller(node.id()).is_some()).into()
+    (!node.has_controller() || node.image().cluster().controller(node.id()).is_some()).into()
 }

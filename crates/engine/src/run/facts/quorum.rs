@@ -1,6 +1,6 @@
 //! Facts about the whole quorum.
 
-use node::{Node, RegistrationState, Thread};
+use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
 
 use super::{Found, Truth};
@@ -11,7 +11,7 @@ use world::Machine;
 
 impl Run {
     pub(super) fn leads(&self, id: NodeId, epoch: i32, found: &mut Found<'_>) -> bool {
-        let node = self.leading_node();
+        let node = self.leading_process();
         found.describe(|| match node {
             Some(node) => format!("node {} leads epoch {}", node.id(), node.epoch()),
             None => "nobody leads".to_owned(),
@@ -21,14 +21,22 @@ impl Run {
 
     /// Whether a controller is active and has committed a metadata.version.
     pub(super) fn works(&self, found: &mut Found<'_>) -> bool {
-        let mut nodes = self.world().machines().filter_map(Machine::node);
+        let mut nodes = self.world().machines().filter_map(Machine::process);
         let works = nodes.any(|node| {
-            let Some(controller) = node.controller().filter(|_| is_active(node)) else {
-                return false;
+            let committed = || match node.model().and_then(node::Node::controller) {
+                Some(controller) => {
+                    let offsets = controller.offsets();
+                    Some(
+                        offsets
+                            .timeline()
+                            .state_at(offsets.last_stable_offset())?
+                            .image(),
+                    )
+                }
+                None => Some(node.image()),
             };
-            let offsets = controller.offsets();
-            let committed = offsets.timeline().state_at(offsets.last_stable_offset());
-            committed.is_some_and(|state| state.image().features().metadata_version().is_some())
+            is_active(node)
+                && committed().is_some_and(|image| image.features().metadata_version().is_some())
         });
         found.describe(|| {
             if works {
@@ -43,7 +51,7 @@ impl Run {
     /// Describes why no controller is working.
     fn lacking(&self) -> String {
         let machines = || self.world().machines();
-        if let Some(machine) = machines().find(|machine| machine.node().is_some_and(is_active)) {
+        if let Some(machine) = machines().find(|machine| machine.process().is_some_and(is_active)) {
             let id = machine.id();
             return format!("node {id} is active, and no metadata.version is committed");
         }
@@ -61,12 +69,11 @@ impl Run {
 
     pub(super) fn moved_on(&self, nodes: &Nodes, offset: i64, found: &mut Found<'_>) -> Truth {
         let ids = nodes.0.iter().flat_map(|one| self.select(one.value));
-        let mut running = ids.filter_map(|id| self.world().machine(id)?.node());
+        let mut running = ids.filter_map(|id| self.world().machine(id)?.process());
         found.describe(|| {
             format!("none of them is active and commits anything beyond offset {offset}")
         });
-        let has_moved =
-            running.any(|node| is_active(node) && node.replica().high_watermark() > Some(offset));
+        let has_moved = running.any(|node| is_active(node) && node.high_watermark() > Some(offset));
         match self.are_there(nodes) {
             unknown @ Truth::Unknown(_) if !has_moved => unknown,
             _ => has_moved.into(),
@@ -77,11 +84,10 @@ impl Run {
         let mut first = None;
         for machine in self.world().machines() {
             let id = machine.id();
-            let state = machine.node().and_then(|node| {
-                let replica = node.replica();
+            let state = machine.process().and_then(|node| {
                 // If the last epoch is the same too, the logs are equal.
-                let end = replica.log().end().ok()?;
-                Some((replica.leader()?, replica.epoch(), end))
+                let end = node.log_end()?;
+                Some((node.leader()?, node.epoch(), end))
             });
             let Some(state) = state else {
                 found.describe(|| format!("node {id} follows nobody"));
@@ -103,15 +109,15 @@ impl Run {
 
     /// Whether the committed voter set of the leader contains a node.
     pub(super) fn voter(&self, id: NodeId, found: &mut Found<'_>) -> Truth {
-        let Some(replica) = self.leading_node().map(Node::replica) else {
+        let Some(node) = self.leading_process() else {
             found.describe(|| "nobody leads".to_owned());
             return Truth::Unknown("nobody leads");
         };
-        if replica.voters_offset() >= replica.high_watermark() {
+        if node.voters_offset() >= node.high_watermark() {
             found.describe(|| "the voter set of the leader is not committed".to_owned());
             return Truth::Unknown("the voter set of the leader is not committed");
         }
-        let is_voter = replica.voters().voter(id).is_some();
+        let is_voter = node.voters().voter(id).is_some();
         let not = if is_voter { "" } else { "no " };
         found.describe(|| format!("node {id} is {not}voter"));
         is_voter.into()
@@ -119,9 +125,7 @@ impl Run {
 
     pub(super) fn voter_at(&self, id: NodeId, port: u16, found: &mut Found<'_>) -> Truth {
         let is_voter = self.voter(id, found);
-        let voter = self
-            .leading_node()
-            .and_then(|it| it.replica().voters().voter(id));
+        let voter = self.leading_process().and_then(|it| it.voters().voter(id));
         let Some(voter) = voter.filter(|_| is_voter == Truth::True) else {
             return is_voter;
         };
@@ -131,12 +135,12 @@ impl Run {
     }
 
     pub(super) fn quiet(&self, found: &mut Found<'_>) -> bool {
-        let running = || self.world().machines().filter_map(Machine::node);
+        let running = || self.world().machines().filter_map(Machine::process);
         let Some(active) = self.active() else {
             found.describe(|| "nobody is active".to_owned());
             return false;
         };
-        let waits = |node: &&Node| {
+        let waits = |node: &NodeView<'_>| {
             node.registration_state() == RegistrationState::Pending || node.waits_to_join()
         };
         if let Some(node) = running().find(waits) {
@@ -156,11 +160,10 @@ impl Run {
         let logs = self.observer().invariants().logs();
         let end = logs.of(active).map_or(0, |log| log.end_before(is_no_op));
         let now = self.now();
-        let is_behind = |node: &&Node| {
-            let replica = node.replica();
-            let committed = replica.high_watermark();
+        let is_behind = |node: &NodeView<'_>| {
+            let committed = node.high_watermark();
             committed.is_none_or(|committed| committed < end)
-                || replica.log_end_offset() < end
+                || node.log_end_offset() < end
                 || node.next_at(Thread::Loader) <= now
         };
         let behind = running().find(is_behind);

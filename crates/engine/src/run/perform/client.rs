@@ -9,7 +9,7 @@ use quorum_controller::request::{
     BrokerHeartbeat, BrokerRegistration, BrokerWish, ConfigResource, Endpoint, Execution,
     FeatureUpdate, NewTopic, ResourceKind, SetConfigs, UpgradeType,
 };
-use quorum_controller::{Controller, ControllerRequest, UpdateFeatures};
+use quorum_controller::{ControllerRequest, UpdateFeatures};
 use raft::message::{AddRaftVoterRequest, Errors, RemoveRaftVoterRequest, Request};
 use records::feature::{
     Capability, FeatureTable, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
@@ -198,8 +198,8 @@ impl Run {
 
     /// The directory id of a node in the leader's voter set, or, if the node is not a voter, the one on its disk.
     fn directory_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
-        let leading = self.world().machine(leader)?.node()?;
-        let voter = leading.replica().voters().voter(id);
+        let leading = self.world().machine(leader)?.process()?;
+        let voter = leading.voters().voter(id);
         let known = voter.and_then(|voter| voter.voter_key.directory_id);
         known.or_else(|| self.directory_on_disk(id))
     }
@@ -211,7 +211,7 @@ impl Run {
             &self.setting().rules(release),
             UnstableFeatureVersions::Disabled,
         );
-        let node = self.world().machine(leader).and_then(Machine::node);
+        let node = self.world().machine(leader).and_then(Machine::process);
         let known = node.map(|node| node.image().cluster().brokers().cloned().collect());
         let known: Vec<RegisterBrokerRecord> = known.unwrap_or_default();
 
@@ -249,13 +249,13 @@ impl Run {
     /// The registration of a broker, or, if the leader knows the broker, a heartbeat. The broker has read all committed
     /// metadata.
     fn heartbeat(&self, leader: NodeId, broker: NodeId) -> Option<AdminRequest> {
-        let node = self.world().machine(leader).and_then(Machine::node)?;
-        let image = node.controller().map_or(node.image(), Controller::image);
+        let node = self.world().machine(leader).and_then(Machine::process)?;
+        let image = node.newest_image();
         let request = if let Some(known) = image.cluster().broker(broker) {
             ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
                 broker_id: broker,
                 broker_epoch: known.broker_epoch,
-                metadata_offset: node.replica().high_watermark().unwrap_or(0),
+                metadata_offset: node.high_watermark().unwrap_or(0),
                 wish: BrokerWish::Serve,
                 offline_log_dirs: Vec::new(),
                 cordoned_log_dirs: None,
@@ -277,7 +277,7 @@ impl Run {
     /// Kafka's tool first requests the list of controllers. They respond only if the metadata.version supports
     /// controller registration (`handleDescribeCluster` in `4.4:core/…/server/ControllerApis.scala`).
     fn describe_quorum(&mut self, leader: NodeId) -> Option<AdminRequest> {
-        let node = self.world().machine(leader).and_then(Machine::node)?;
+        let node = self.world().machine(leader).and_then(Machine::process)?;
         let version = node.image().features().metadata_version();
         let features = node.rules().features;
         let registers = |version| features.supports(version, Capability::ControllerRegistration);

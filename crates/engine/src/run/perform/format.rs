@@ -8,12 +8,13 @@ use records::{NodeId, Uuid};
 use releases::Release;
 use scenario::action::{Format, FormatVoters, Formatted};
 use scenario::{Problem, Span};
-use storage_tool::{AlreadyFormatted, FormatRequest, Prescribed, QuorumFlag, SeededDraws};
-use world::{EPOCH_MS, Machine, SimDisk};
+use storage_tool::{AlreadyFormatted, FormatRequest, QuorumFlag};
+use world::{Machine, SimDisk};
 
 use super::disk::meta_properties_of;
+use super::tool::{Tool, ToolResult};
 use crate::run::Run;
-use crate::run::effects::{Effect, Refusal};
+use crate::run::effects::Effect;
 use crate::run::setting::{CLUSTER_ID, address};
 
 impl Run {
@@ -44,10 +45,8 @@ impl Run {
             self.formats += 1;
             let config = self.config_read_by(id, release)?;
             let rng = self.format_stream(&format!("format {}", self.formats));
-            let mut draws = Prescribed::over(SeededDraws::new(rng, EPOCH_MS));
-            if format.voters == Some(FormatVoters::Standalone) {
-                draws.next_directory(self.directory_id(id));
-            }
+            let directory =
+                (format.voters == Some(FormatVoters::Standalone)).then(|| self.directory_id(id));
             let rules = self.setting().rules(release);
             let was_empty = self
                 .world()
@@ -57,27 +56,20 @@ impl Run {
             let Some(disk) = self.world_mut().disk_mut(id) else {
                 continue;
             };
-            let (mut written, mut outcome, mut effect) =
-                (None, None, Effect::Refused(Refusal::Format));
-            let message =
-                match storage_tool::plan(&rules, config.server(), &request, disk, &mut draws) {
-                    Ok(plan) if plan.directories.is_empty() => {
-                        effect = Effect::None;
-                        "all its directories are formatted already".to_owned()
-                    }
-                    Ok(plan) => match plan.write(disk, &mut draws) {
-                        Ok(()) => {
-                            (written, outcome) = (Some(plan.version.version), Some(Ok(())));
-                            effect = Effect::Granted;
-                            format!("formatted with metadata.version {}", plan.version.name)
-                        }
-                        Err(error) => format!("formatting failed: {error}"),
-                    },
-                    Err(error) => {
-                        outcome = Some(Err(error.frozen_text())).filter(|_| was_empty);
-                        format!("format refused: {}", error.frozen_text())
-                    }
-                };
+            let tool = Tool {
+                rules: &rules,
+                config: config.server(),
+                request: &request,
+                rng,
+                directory,
+            };
+            let result = tool.run(disk);
+            let (message, effect) = (result.to_string(), result.effect());
+            let (written, outcome) = match result {
+                ToolResult::Formatted(version) => (Some(version.version), Some(Ok(()))),
+                ToolResult::Refused(why) => (None, Some(Err(why)).filter(|_| was_empty)),
+                ToolResult::AlreadyFormatted | ToolResult::Failed(_) => (None, None),
+            };
             disk.recover();
             disk.settle();
             self.changed(id);

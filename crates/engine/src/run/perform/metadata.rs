@@ -2,14 +2,14 @@
 
 use bytes::Bytes;
 use image::MetadataImage;
-use node::{Node, broker_features};
+use node::{NodeView, broker_features};
+use quorum_controller::ControllerRequest;
 use quorum_controller::request::{
     AlterClientQuotas, AlterConfigs, AlterPartition, AlterPartitionForm, AlterScramCredentials,
     AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfiguredTopic,
     CreatePartitions, CreateTopics, ElectLeaders, Endpoint, FactorChange, InSync, NewPartitions,
     NewTopic, Reassign, ScramUpsertion,
 };
-use quorum_controller::{Controller, ControllerRequest};
 use records::feature::UnstableFeatureVersions;
 use records::{NodeId, Uuid};
 use scenario::action::{Incarnation, MetadataRequest, WrongEpoch};
@@ -49,8 +49,8 @@ impl Run {
         leader: NodeId,
         request: &MetadataRequest,
     ) -> Option<ControllerRequest> {
-        let node = self.world().machine(leader)?.node()?;
-        let image = node.controller().map_or(node.image(), Controller::image);
+        let node = self.world().machine(leader)?.process()?;
+        let image = node.newest_image();
         let directory = |broker, number: u32| {
             let known = image.cluster().broker(broker).zip(number.checked_sub(1));
             let known =
@@ -75,12 +75,7 @@ impl Run {
             } => ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
                 broker_id: broker,
                 broker_epoch: epoch_of(image, broker) - i64::from(is_stale),
-                metadata_offset: node
-                    .replica()
-                    .high_watermark()
-                    .filter(|_| !is_behind)
-                    .unwrap_or(0)
-                    - 1,
+                metadata_offset: node.high_watermark().filter(|_| !is_behind).unwrap_or(0) - 1,
                 wish,
                 offline_log_dirs: offline
                     .iter()
@@ -120,7 +115,7 @@ impl Run {
 
     fn registration(
         &self,
-        node: &Node,
+        node: NodeView<'_>,
         image: &MetadataImage,
         (broker, directories, incarnation): (NodeId, u32, Incarnation),
     ) -> ControllerRequest {

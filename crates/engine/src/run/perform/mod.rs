@@ -8,3 +8,4 @@ mod machine;
 mod metadata;
 mod network;
 mod process;
+mod tool;

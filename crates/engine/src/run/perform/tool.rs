@@ -1,0 +1,182 @@
+//! Runs `kafka-storage format` on one disk: the model of it, or the tool of a release of jars.
+
+use std::fmt;
+
+use config::ServerConfig;
+use determinism::{Rng, Time};
+use disk::path;
+use node::external::{DriverError, Format, Moment, Output, Runner};
+use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::Uuid;
+use records::feature::{METADATA_VERSION, MetadataVersion, MetadataVersionInfo};
+use records::metadata::MetadataRecord;
+use releases::Rules;
+use storage_tool::{AlreadyFormatted, FormatRequest, Prescribed, QuorumFlag, SeededDraws};
+use world::{EPOCH_MS, SimDisk};
+
+use crate::observer::data_records;
+use crate::run::effects::{Effect, Refusal};
+
+/// One call of the tool.
+pub(super) struct Tool<'a> {
+    pub(super) rules: &'a Rules,
+    pub(super) config: &'a ServerConfig,
+    pub(super) request: &'a FormatRequest,
+    pub(super) rng: Rng,
+    /// The id that the model gives the first directory.
+    pub(super) directory: Option<Uuid>,
+}
+
+pub(super) enum ToolResult {
+    Formatted(&'static MetadataVersionInfo),
+    AlreadyFormatted,
+    Refused(String),
+    /// The disk has returned an error.
+    Failed(String),
+}
+
+impl Tool<'_> {
+    pub(super) fn run(mut self, disk: &mut SimDisk) -> ToolResult {
+        let Some(driver) = Runner::of(self.rules.release) else {
+            return self.modelled(disk);
+        };
+        let format = Format {
+            moment: Moment {
+                now: Time::ZERO,
+                wall_ms: EPOCH_MS,
+                seed: self.rng.next_u64(),
+            },
+            properties: &self.config.lines,
+            directories: self.config.all_directories(),
+            arguments: arguments(self.request),
+        };
+        let before = (disk.operations(), disk.errors());
+        let outputs = driver.format(&format, disk);
+        outputs
+            .and_then(|outputs| self.real_result(&outputs, disk, before))
+            .unwrap_or_else(|error| {
+                let why = error.to_string();
+                driver.fail(error);
+                ToolResult::Failed(why)
+            })
+    }
+
+    fn modelled(self, disk: &mut SimDisk) -> ToolResult {
+        let mut draws = Prescribed::over(SeededDraws::new(self.rng, EPOCH_MS));
+        if let Some(id) = self.directory {
+            draws.next_directory(id);
+        }
+        match storage_tool::plan(self.rules, self.config, self.request, disk, &mut draws) {
+            Ok(plan) if plan.directories.is_empty() => ToolResult::AlreadyFormatted,
+            Ok(plan) => match plan.write(disk, &mut draws) {
+                Ok(()) => ToolResult::Formatted(plan.version),
+                Err(error) => ToolResult::Failed(error.to_string()),
+            },
+            Err(error) => ToolResult::Refused(error.frozen_text()),
+        }
+    }
+
+    fn real_result(
+        &self,
+        outputs: &[Output],
+        disk: &SimDisk,
+        (operations, errors): (u64, u64),
+    ) -> Result<ToolResult, DriverError> {
+        match outputs.first() {
+            Some(Output::Fault(fault)) if disk.errors() == errors => {
+                return Ok(ToolResult::Refused(fault.message.clone()));
+            }
+            Some(Output::Fault(fault)) => return Ok(ToolResult::Failed(fault.message.clone())),
+            Some(_) => return Ok(ToolResult::Failed(disk::DiskError::Crash.to_string())),
+            None if disk.operations() == operations => return Ok(ToolResult::AlreadyFormatted),
+            None => {}
+        }
+        let zero = path::join(
+            METADATA_LOG_DIR_NAME,
+            &snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID),
+        );
+        let directories = self.config.all_directories();
+        let paths = directories.iter().flat_map(|dir| {
+            [zero.as_str(), raft_log::legacy::FILE_NAME].map(|name| path::join(dir, name))
+        });
+        let mut records = paths
+            .filter_map(|path| disk.look(&path))
+            .flat_map(|file| data_records(&file));
+        let level = records.find_map(|one| match one.record {
+            MetadataRecord::FeatureLevel(it) if it.name == METADATA_VERSION => {
+                Some(MetadataVersion(it.feature_level))
+            }
+            _ => None,
+        });
+        // A tool that writes no bootstrap records for a node has still formatted it.
+        let level = level.unwrap_or(self.rules.features.latest_production);
+        let known = self.rules.features.metadata_version(level);
+        let unknown = || {
+            DriverError(format!(
+                "the tool has written metadata.version level {}, which kraftsim does not know",
+                level.0
+            ))
+        };
+        known.map(ToolResult::Formatted).ok_or_else(unknown)
+    }
+}
+
+fn arguments(request: &FormatRequest) -> Vec<String> {
+    let mut all = vec![format!("--cluster-id={}", request.cluster_id)];
+    all.extend(match &request.quorum {
+        QuorumFlag::None => None,
+        QuorumFlag::Standalone => Some("--standalone".to_owned()),
+        QuorumFlag::InitialControllers(voters) => Some(format!("--initial-controllers={voters}")),
+        QuorumFlag::NoInitialControllers => Some("--no-initial-controllers".to_owned()),
+    });
+    all.extend(
+        request
+            .release_version
+            .iter()
+            .map(|name| format!("--release-version={name}")),
+    );
+    all.extend(
+        request
+            .features
+            .iter()
+            .map(|level| format!("--feature={level}")),
+    );
+    all.extend(
+        request
+            .scram
+            .iter()
+            .map(|user| format!("--add-scram={user}")),
+    );
+    all.extend(
+        (request.already_formatted == AlreadyFormatted::Skipped)
+            .then(|| "--ignore-formatted".to_owned()),
+    );
+    all
+}
+
+impl ToolResult {
+    pub(super) fn effect(&self) -> Effect {
+        match self {
+            ToolResult::Formatted(_) => Effect::Granted,
+            ToolResult::AlreadyFormatted => Effect::None,
+            ToolResult::Refused(_) | ToolResult::Failed(_) => Effect::Refused(Refusal::Format),
+        }
+    }
+}
+
+/// Transcripts have these texts.
+impl fmt::Display for ToolResult {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            ToolResult::Formatted(version) => {
+                write!(f, "formatted with metadata.version {}", version.name)
+            }
+            ToolResult::AlreadyFormatted => {
+                f.write_str("all its directories are formatted already")
+            }
+            ToolResult::Refused(why) => write!(f, "format refused: {why}"),
+            ToolResult::Failed(why) => write!(f, "formatting failed: {why}"),
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! What does not apply to nodes that are Kafka's own classes.
+
+use config::ProcessRole;
+use disk::Operation;
+use node::external::Runner;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{Action, ClientAction, DiskAction, DiskPoint, ProcessAction};
+use scenario::{Problem, Span};
+use world::Machine;
+
+use super::Run;
+
+fn is_real(machine: &Machine) -> bool {
+    machine.rules().release.is_jars() && machine.has_role(ProcessRole::Controller)
+}
+
+fn reads(point: &DiskPoint) -> bool {
+    matches!(point.what, Some((Operation::Read | Operation::List, _)))
+}
+
+impl Run {
+    /// Whether any node runs, or last ran, Kafka's own classes.
+    pub(crate) fn has_real_node(&self) -> bool {
+        self.world().machines().any(is_real)
+    }
+
+    fn release_at_start(&self, id: NodeId, named: Option<Release>) -> Release {
+        let before = self
+            .world()
+            .machine(id)
+            .filter(|machine| machine.starts() > 0);
+        self.setting()
+            .process_release(named.or(before.map(|machine| machine.rules().release)))
+    }
+
+    /// What an action needs of the model, if it concerns a real node.
+    #[doc(hidden)]
+    pub fn needs_model(&self, action: &Action) -> Option<&'static str> {
+        let any_real = |ids: Vec<NodeId>| {
+            ids.iter()
+                .filter_map(|id| self.world().machine(*id))
+                .any(is_real)
+        };
+        match action {
+            Action::Process(ProcessAction::Flip { nodes, .. })
+                if any_real(self.select_all(nodes)) =>
+            {
+                Some("a flipped bit in a read")
+            }
+            Action::Process(
+                ProcessAction::FailAt(nodes, point)
+                | ProcessAction::CrashAt(nodes, point)
+                | ProcessAction::Ignore(nodes, point),
+            ) if reads(point) && any_real(self.select_all(nodes)) => Some("a fault at a read"),
+            Action::Client(ClientAction::MeetBug)
+                if any_real(self.leader().into_iter().collect()) =>
+            {
+                Some("an injected error of the controller")
+            }
+            Action::Process(ProcessAction::Start(nodes, named)) => {
+                let mut ids = self.select_all(nodes).into_iter();
+                ids.find_map(|id| self.start_needs_model(id, self.release_at_start(id, *named)))
+            }
+            _ => None,
+        }
+    }
+
+    fn start_needs_model(&self, id: NodeId, release: Release) -> Option<&'static str> {
+        let (setting, machine) = (self.setting(), self.world().machine(id)?);
+        let reads = |fault: &world::DiskFault| fault.operation.is_some_and(|it| !it.changes_disk());
+        if !release.is_jars() || !machine.has_role(ProcessRole::Controller) {
+            None
+        } else if setting.changes_rules() {
+            Some("a known bug or a rule that is switched on or off")
+        } else if setting.small_appends.is_some() {
+            Some("`small-appends`")
+        } else if setting.brokers.contains(&id) {
+            Some("a combined node")
+        } else {
+            machine
+                .disk()
+                .armed()
+                .iter()
+                .any(reads)
+                .then_some("a fault at a read")
+        }
+    }
+
+    /// Refuses an action that needs jars which were not given, or that needs the model.
+    pub(super) fn check_real_nodes(&self, action: &Action, span: &Span) -> Result<(), Problem> {
+        let is_unbound = |release: &Release| release.is_jars() && Runner::of(*release).is_none();
+        let unbound = match action {
+            Action::Disk(DiskAction::Format(format)) => {
+                Some(self.setting().tool_release(format.release)).filter(is_unbound)
+            }
+            Action::Process(ProcessAction::Start(nodes, named)) => {
+                let ids = self.select_all(nodes).into_iter();
+                ids.map(|id| self.release_at_start(id, *named))
+                    .find(is_unbound)
+            }
+            _ => None,
+        };
+        if let Some(release) = unbound {
+            let problem = Problem::new(
+                span.clone(),
+                format!("{release} stands for Kafka's own classes, and no jars are given"),
+            );
+            return Err(problem.suggesting(format!(
+                "use `kraftsim run --jars {release}=DIR`; only run, shrink and explore take jars"
+            )));
+        }
+        self.needs_model(action)
+            .map_or(Ok(()), |what| Err(only_modelled(what, span)))
+    }
+}
+
+/// The error for something that a real node cannot do.
+pub(crate) fn only_modelled(what: &str, span: &Span) -> Problem {
+    Problem::new(
+        span.clone(),
+        format!("this scenario cannot run on real nodes: {what} needs the model"),
+    )
+    .suggesting("run it without jars")
+}
