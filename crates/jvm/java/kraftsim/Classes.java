@@ -1,0 +1,150 @@
+package kraftsim;
+
+import java.io.File;
+import java.io.IOException;
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Executable;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.ZipFile;
+
+/** Finds Kafka's classes in whatever package a build has them, and calls the constructors that it has. */
+final class Classes {
+    /** The full names for each name without its package. */
+    private static final Map<String, List<String>> NAMES = new HashMap<>();
+    private static final Map<String, Class<?>> FOUND = new HashMap<>();
+
+    private Classes() {
+    }
+
+    static void index() throws IOException {
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+            if (new File(entry).getName().startsWith("kafka") && entry.endsWith(".jar")) {
+                try (ZipFile jar = new ZipFile(entry)) {
+                    jar.stream().map(file -> file.getName()).filter(name -> name.endsWith(".class")).forEach(Classes::add);
+                }
+            }
+        }
+    }
+
+    private static void add(String file) {
+        String name = file.substring(0, file.length() - ".class".length()).replace('/', '.');
+        if (!name.contains(".shaded.")) {
+            NAMES.computeIfAbsent(simple(name), key -> new ArrayList<>()).add(name);
+        }
+    }
+
+    private static String simple(String name) {
+        return name.substring(name.lastIndexOf('.') + 1);
+    }
+
+    /** The class whose name ends with one of the alternatives in `suffixes`, which `|` separates; null if there is none. */
+    static Class<?> find(String suffixes) {
+        if (!FOUND.containsKey(suffixes)) {
+            Class<?> found = null;
+            for (String suffix : suffixes.split("\\|")) {
+                List<String> names = NAMES.getOrDefault(simple(suffix), List.of()).stream()
+                    .filter(name -> ("." + name).endsWith("." + suffix)).distinct().toList();
+                if (found == null && names.size() > 1) {
+                    throw new Undrivable("several classes are named " + suffix + ": " + String.join(", ", names));
+                } else if (found == null && names.size() == 1) {
+                    found = Reflect.maybeClass(names.get(0));
+                }
+            }
+            FOUND.put(suffixes, found);
+        }
+        return FOUND.get(suffixes);
+    }
+
+    static Class<?> type(String suffixes) {
+        Class<?> found = find(suffixes);
+        if (found == null) {
+            throw new Undrivable("the jars have no class " + suffixes.replace("|", " or "));
+        }
+        return found;
+    }
+
+    static Object constant(String type, String name) {
+        return Reflect.get(type(type), name);
+    }
+
+    private static final ClassValue<List<Constructor<?>>> CONSTRUCTORS = new ClassValue<>() {
+        @Override
+        protected List<Constructor<?>> computeValue(Class<?> type) {
+            List<Constructor<?>> all = new ArrayList<>(Arrays.asList(type.getDeclaredConstructors()));
+            all.removeIf(one -> one.isSynthetic() || !one.trySetAccessible());
+            all.sort(Comparator.<Constructor<?>>comparingInt(one -> -one.getParameterCount()).thenComparing(Constructor::toString));
+            return all;
+        }
+    };
+
+    /** Calls the longest constructor whose parameters are among the values. Parameters of the same type take them in order. */
+    static Object create(String type, Object... values) {
+        return create(CONSTRUCTORS.get(type(type)), values);
+    }
+
+    /** Like {@link #create(String, Object...)}, for a class whose shorter constructors choose real threads or random numbers. */
+    static Object createWithAllParts(String type, Object... values) {
+        return create(CONSTRUCTORS.get(type(type)).subList(0, 1), values);
+    }
+
+    private static Object create(List<Constructor<?>> candidates, Object[] values) {
+        for (Constructor<?> candidate : candidates) {
+            Object[] args = arguments(candidate, values);
+            try {
+                if (!Arrays.asList(args).contains(null)) {
+                    return candidate.newInstance(args);
+                }
+            } catch (InvocationTargetException e) {
+                throw Reflect.sneaky(e.getCause());
+            } catch (ReflectiveOperationException e) {
+                throw new Undrivable(e.toString());
+            }
+        }
+        throw lacking(candidates.get(0), values);
+    }
+
+    /** Calls a static method with those of the values that it takes. */
+    static Object callWith(String type, String name, Object... values) {
+        Method method = Arrays.stream(type(type).getMethods()).filter(one -> one.getName().equals(name))
+            .max(Comparator.comparingInt(Method::getParameterCount))
+            .orElseThrow(() -> new Undrivable(type(type).getName() + " has no method " + name));
+        Object[] args = arguments(method, values);
+        if (Arrays.asList(args).contains(null)) {
+            throw lacking(method, values);
+        }
+        return Reflect.invoke(method, null, args);
+    }
+
+    /** An argument for which there is no value is null. */
+    private static Object[] arguments(Executable target, Object[] values) {
+        Class<?>[] types = target.getParameterTypes();
+        Object[] args = new Object[types.length];
+        boolean[] isUsed = new boolean[values.length];
+        for (int at = 0; at < types.length; at++) {
+            Class<?> type = types[at].isPrimitive() ? MethodType.methodType(types[at]).wrap().returnType() : types[at];
+            for (int value = 0; args[at] == null && value < values.length; value++) {
+                if (!isUsed[value] && type.isInstance(values[value])) {
+                    isUsed[value] = true;
+                    args[at] = values[value];
+                }
+            }
+        }
+        return args;
+    }
+
+    private static Undrivable lacking(Executable target, Object[] values) {
+        int at = Arrays.asList(arguments(target, values)).indexOf(null);
+        String name = target instanceof Method ? target.getDeclaringClass().getName() + "." + target.getName()
+            : "the constructor of " + target.getName();
+        return new Undrivable("kraftsim has no value for parameter " + (at + 1) + " of " + name + ", which has the type "
+            + target.getParameterTypes()[at].getName());
+    }
+}

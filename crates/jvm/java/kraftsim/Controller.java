@@ -1,0 +1,91 @@
+package kraftsim;
+
+import static kraftsim.Bridge.PIPE;
+import static kraftsim.Classes.create;
+import static kraftsim.Classes.type;
+import static kraftsim.Reflect.call;
+import static kraftsim.Reflect.get;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
+
+/** Kafka's `QuorumController`, configured as `ControllerServer` does, and its activations. */
+final class Controller {
+    final Object instance;
+    final EventLoop events;
+    private final Object givenBootstrap;
+    /** The records of the running activation; null during other events. */
+    private List<Object> appended;
+
+    Controller(Server server, Object bootstrap, Random placement) {
+        givenBootstrap = bootstrap;
+        Object client = server.raft.client;
+        Object watched = Reflect.proxy(type("raft.RaftClient"), (self, method, args) -> {
+            if (method.getName().equals("register")) {
+                args[0] = Listeners.watched(Listeners.Listener.CONTROLLER, args[0]);
+            } else if (method.getName().equals("prepareAppend") && appended != null) {
+                appended.addAll((List<?>) args[1]);
+            }
+            return Reflect.invoke(method, client, args);
+        });
+        Object voters = Classes.find("RaftClientVotersSupplier") == null ? new ArrayList<>(server.raft.staticVoters.keySet())
+            : create("RaftClientVotersSupplier", client);
+        Object builder = create("QuorumController$Builder", server.id, server.clusterId);
+        long idleNs = server.nanos("metadata.max.idle.interval.ms");
+        OptionalLong imbalanceNs = (Boolean) server.setting("auto.leader.rebalance.enable")
+            ? OptionalLong.of(1_000 * server.nanos("leader.imbalance.check.interval.seconds")) : OptionalLong.empty();
+        if (Reflect.method(builder.getClass(), "setZkMigrationEnabled", 1) != null) {
+            call(builder, "setZkMigrationEnabled", server.setting("zookeeper.metadata.migration.enable"));
+            call(builder, "setEligibleLeaderReplicasEnabled", server.setting("eligible.leader.replicas.enable"));
+        }
+        instance = server.build(builder, "setTime", Clock.time, "setRaftClient", watched, "setBootstrapMetadata", bootstrap,
+            "setConfigSchema", call(type("KafkaRaftServer"), "configSchema"),
+            "setConfigurationValidator", create("ControllerConfigurationValidator", server.config),
+            "setQuorumFeatures", create("QuorumFeatures", server.id, server.supportedFeatures(), voters),
+            "setDefaultReplicationFactor", ((Integer) server.setting("default.replication.factor")).shortValue(),
+            "setDefaultNumPartitions", server.setting("num.partitions"),
+            "setReplicaPlacer", create("StripedReplicaPlacer", placement),
+            "setSessionTimeoutNs", server.nanos("broker.session.timeout.ms"),
+            "setLeaderImbalanceCheckIntervalNs", imbalanceNs,
+            "setUncleanLeaderElectionCheckIntervalMs", server.setting("unclean.leader.election.interval.ms"),
+            "setDelegationTokenExpiryCheckIntervalMs", server.setting("delegation.token.expiry.check.interval.ms"),
+            "setMaxIdleIntervalNs", idleNs > 0 ? OptionalLong.of(idleNs) : OptionalLong.empty(),
+            "setStaticConfig", call(server.config, "originals"),
+            "setFatalFaultHandler", Faults.handler(server.mirror, Faults.Severity.FATAL),
+            "setNonFatalFaultHandler", Faults.handler(server.mirror, Faults.Severity.LOGGED));
+        events = new EventLoop(get(instance, "queue"));
+    }
+
+    void runNext(Mirror mirror) {
+        Object event = events.peek();
+        if (!type("QuorumController$ControllerWriteEvent").isInstance(event)
+                || !type("QuorumController$CompleteActivationEvent").isInstance(get(event, "op"))) {
+            events.runNext();
+            return;
+        }
+        int epoch = call(instance, "curClaimEpoch");
+        long openTransaction = call(get(instance, "offsetControl"), "transactionStartOffset");
+        List<Object> records = new ArrayList<>();
+        appended = records;
+        try {
+            events.runNext();
+        } finally {
+            appended = null;
+        }
+        // An activation that raft has refused is reported too, as in the model.
+        if (epoch >= 0 && !mirror.hasHalted) {
+            Object bootstrap = get(instance, "bootstrapMetadata");
+            PIPE.item(Pipe.Item.ACTIVATION).number(epoch).flag(bootstrap != givenBootstrap)
+                .number(Reflect.<List<?>>call(bootstrap, "records").size()).number(openTransaction);
+            Records.write(records);
+        }
+    }
+
+    /** Writes the controller's part of a STATE item. */
+    void writeState() {
+        PIPE.number(Reflect.<Integer>call(instance, "curClaimEpoch"))
+            .number(Reflect.<Long>call(get(instance, "offsetControl"), "nextWriteOffset"));
+    }
+}

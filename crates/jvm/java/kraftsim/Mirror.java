@@ -1,0 +1,212 @@
+package kraftsim;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * The real directory of one process. Each change is reported before it is made, and kraftsim makes it on the simulated disk, which
+ * decides what a crash or a power loss leaves.
+ */
+final class Mirror {
+    /** Each ordinal is a tag in `mirror.rs`. */
+    enum Operation { CREATE_DIRECTORY, CREATE, APPEND, SYNC, SYNC_DIRECTORY, TRUNCATE, RENAME, REMOVE }
+
+    /** Kafka rebuilds these at every start. Indexes are written through memory maps, which cannot be traced. */
+    private static final Pattern DERIVED = Pattern.compile("\\.(index|timeindex|txnindex|snapshot|lock)(\\.[a-z]+)?$");
+    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    /** The mirror of the process that is running, or null. */
+    static Mirror current;
+
+    final Path root;
+    final List<TracedChannel> channels = new ArrayList<>();
+    /** Whether the running thread has crashed or met a fatal fault. Nothing that it does afterwards has an effect. */
+    boolean hasHalted;
+    /** The size of each file on the simulated disk. */
+    private final Map<String, Long> sizes = new TreeMap<>();
+    private final Set<String> directories = new TreeSet<>();
+    private boolean confirms;
+    private boolean hasChangedNames;
+
+    /** Writes the directories and the files of a command. */
+    Mirror(Path root, ByteBuffer in) throws IOException {
+        this.root = Files.createDirectories(root);
+        for (int left = in.getInt(); left > 0; left--) {
+            String name = Pipe.text(in);
+            Files.createDirectories(real(name));
+            directories.add(name);
+        }
+        for (int left = in.getInt(); left > 0; left--) {
+            String name = Pipe.text(in);
+            byte[] content = Pipe.bytes(in);
+            if (!DERIVED.matcher(name).find()) {
+                Files.write(real(name), content);
+                sizes.put(name, (long) content.length);
+            }
+        }
+    }
+
+    /** With `confirms`, each operation waits for kraftsim, because a fault may strike it. */
+    void begin(boolean confirms) {
+        this.confirms = confirms;
+        hasHalted = false;
+        current = this;
+    }
+
+    /** After names have changed, this lists the real files, so that kraftsim notices an untraced change. A missing one has size -1. */
+    void end() {
+        current = null;
+        if (hasChangedNames && !confirms && !hasHalted) {
+            Map<String, Long> real = new TreeMap<>();
+            sizes.keySet().forEach(name -> real.put(name, -1L));
+            list(root.toFile(), real);
+            Bridge.PIPE.item(Pipe.Item.LISTING).number(real.size());
+            real.forEach((name, size) -> Bridge.PIPE.string(name).number(size));
+        }
+        hasChangedNames = false;
+    }
+
+    private void list(File directory, Map<String, Long> into) {
+        for (File entry : directory.listFiles()) {
+            String name = nameOf(entry.toPath());
+            if (entry.isDirectory()) {
+                list(entry, into);
+            } else if (name != null) {
+                into.put(name, entry.length());
+            }
+        }
+    }
+
+    private Path real(String name) {
+        Path path = Path.of(root + "/" + name).normalize();
+        if (!name.startsWith("/") || !path.startsWith(root)) {
+            throw new Undrivable("a real node needs absolute directories without `..`, and has " + name);
+        }
+        return path;
+    }
+
+    /** `server.properties` with the directories below the root. */
+    Map<String, String> relocated(Map<String, String> properties) {
+        Map<String, String> all = new TreeMap<>(properties);
+        all.putIfAbsent("log.dir", "/tmp/kafka-logs");
+        for (String key : List.of("log.dir", "log.dirs", "metadata.log.dir")) {
+            all.computeIfPresent(key, (same, value) ->
+                Arrays.stream(value.split(",")).map(name -> real(name.trim()).toString()).collect(Collectors.joining(",")));
+        }
+        return all;
+    }
+
+    /** A text with the paths that the simulated disk has. */
+    String simulated(String text) {
+        return text.replace(root.toString(), "");
+    }
+
+    /** The path on the simulated disk; null for a file that is not mirrored. */
+    String nameOf(Path path) {
+        String name = path.toAbsolutePath().normalize().toString();
+        String prefix = root + "/";
+        return name.startsWith(prefix) && !DERIVED.matcher(name).find() ? name.substring(prefix.length() - 1) : null;
+    }
+
+    private void report(Operation operation, String name, ByteBuffer argument, long size) throws IOException {
+        if (hasHalted) {
+            throw new Faults.Halt();
+        }
+        hasChangedNames |= operation != Operation.APPEND && operation != Operation.SYNC;
+        Bridge.PIPE.item(Pipe.Item.DISK).number(operation.ordinal()).string(name).blob(argument).number(size);
+        if (confirms) {
+            Bridge.PIPE.flush(Pipe.Item.CONFIRM);
+            ByteBuffer verdict = Pipe.read();
+            hasHalted = verdict.get() != 0;
+            String error = Pipe.text(verdict);
+            if (hasHalted) {
+                throw new Faults.Halt();
+            } else if (!error.isEmpty()) {
+                throw new IOException(error);
+            }
+        }
+    }
+
+    boolean has(String name) {
+        return sizes.containsKey(name);
+    }
+
+    void createDirectory(String name) throws IOException {
+        if (!name.isEmpty() && !directories.contains(name)) {
+            report(Operation.CREATE_DIRECTORY, name, NOTHING, 0);
+            directories.add(name);
+        }
+    }
+
+    void create(String name) throws IOException {
+        createDirectory(name.substring(0, name.lastIndexOf('/')));
+        report(Operation.CREATE, name, NOTHING, 0);
+        sizes.put(name, 0L);
+    }
+
+    void write(String name, long position, ByteBuffer bytes) throws IOException {
+        if (position != sizes.get(name)) {
+            throw new Undrivable("Kafka writes into the middle of " + name + ", and the simulated disk can only append");
+        }
+        report(Operation.APPEND, name, bytes, 0);
+        sizes.put(name, position + bytes.remaining());
+    }
+
+    void sync(String name) throws IOException {
+        report(has(name) ? Operation.SYNC : Operation.SYNC_DIRECTORY, name, NOTHING, 0);
+    }
+
+    void truncate(String name, long size) throws IOException {
+        if (size < sizes.get(name)) {
+            report(Operation.TRUNCATE, name, NOTHING, size);
+            sizes.put(name, size);
+        }
+    }
+
+    void rename(String from, String to) throws IOException {
+        // Kafka writes its small files through `FileOutputStream`, which no provider sees, and then renames them.
+        if (sizes.getOrDefault(from, -1L) != Files.size(real(from))) {
+            create(from);
+            write(from, 0, ByteBuffer.wrap(Files.readAllBytes(real(from))));
+            sync(from);
+        }
+        report(Operation.RENAME, from, ByteBuffer.wrap(to.getBytes(StandardCharsets.UTF_8)), 0);
+        sizes.put(to, sizes.remove(from));
+        follow(to, null);
+        follow(from, to);
+    }
+
+    void remove(String name) throws IOException {
+        if (has(name)) {
+            report(Operation.REMOVE, name, NOTHING, 0);
+            sizes.remove(name);
+            follow(name, null);
+        }
+    }
+
+    private void follow(String from, String to) {
+        channels.stream().filter(channel -> from.equals(channel.name)).forEach(channel -> channel.name = to);
+    }
+
+    static void delete(Path tree) throws IOException {
+        File[] entries = tree.toFile().listFiles();
+        for (File entry : entries == null ? new File[0] : entries) {
+            delete(entry.toPath());
+        }
+        if (!tree.toFile().delete() && Files.exists(tree)) {
+            throw new IOException("cannot delete " + tree);
+        }
+    }
+}

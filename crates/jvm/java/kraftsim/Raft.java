@@ -1,0 +1,119 @@
+package kraftsim;
+
+import static kraftsim.Bridge.PIPE;
+import static kraftsim.Classes.constant;
+import static kraftsim.Classes.create;
+import static kraftsim.Classes.type;
+import static kraftsim.Reflect.call;
+import static kraftsim.Reflect.get;
+
+import java.io.File;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.TreeMap;
+
+/** Kafka's raft client and metadata log, and what kraftsim observes of them. */
+final class Raft {
+    final RaftThread thread = new RaftThread();
+    final Timers timers = new Timers();
+    Object client;
+    Object log;
+    Map<Integer, InetSocketAddress> staticVoters;
+    private Object directoryId;
+    private Object reportedVoters;
+    private Map<Integer, Object> reportedEpochs = Map.of();
+
+    void open(Server server, Object directoryId, Random random) throws IOException {
+        this.directoryId = directoryId;
+        File directory = new File(Reflect.<String>call(server.config, "metadataLogDir"), "__cluster_metadata-0");
+        Files.createDirectories(directory.toPath());
+        int maxBatchBytes = get(type("KafkaRaftClient"), "MAX_BATCH_SIZE_BYTES");
+        Object logConfig = Reflect.method(type("MetadataLogConfig"), "apply", 3) == null ? create("MetadataLogConfig", server.config)
+            : call(type("MetadataLogConfig"), "apply", server.config, maxBatchBytes, constant("KafkaRaftClient", "MAX_FETCH_SIZE_BYTES"));
+        log = Classes.callWith("KafkaRaftLog|KafkaMetadataLog", Classes.find("KafkaRaftLog") == null ? "apply" : "createLog",
+            create("common.TopicPartition", "__cluster_metadata", 0), constant("common.Uuid", "METADATA_TOPIC_ID"), directory,
+            Clock.time, timers.scheduler(), logConfig, server.id);
+        Map<Object, InetSocketAddress> addresses = new HashMap<>();
+        for (Object endpoint : server.endpoints) {
+            Object name = Reflect.method(endpoint.getClass(), "listener", 0) != null ? call(endpoint, "listener")
+                : Reflect.<Optional<?>>call(endpoint, "listenerName").orElseThrow();
+            addresses.put(call(type("ListenerName"), "normalised", name),
+                InetSocketAddress.createUnresolved(call(endpoint, "host"), Reflect.<Integer>call(endpoint, "port")));
+        }
+        Class<?> quorumConfig = type("raft.QuorumConfig");
+        client = Classes.createWithAllParts("KafkaRaftClient", OptionalInt.of(server.id), directoryId,
+            constant("MetadataRecordSerde", "INSTANCE"), server.outgoing.raftChannel(server.listenerName), thread.queue(), log,
+            create("BatchMemoryPool", 5, maxBatchBytes), Clock.time, timers.expirationService(),
+            constant("KafkaRaftClient", "MAX_FETCH_WAIT_MS"), true, server.clusterId,
+            call(quorumConfig, "parseBootstrapServers", server.setting("controller.quorum.bootstrap.servers")),
+            call(type("raft.Endpoints"), "fromInetSocketAddresses", addresses),
+            call(constant("server.common.Feature|server.common.Features", "KRAFT_VERSION"), "supportedVersionRange"),
+            server.logContext, random, create("raft.QuorumConfig", server.config));
+        thread.drive(client);
+        staticVoters = call(quorumConfig, "parseVoterConnections", server.setting("controller.quorum.voters"));
+        Object store = create("FileQuorumStateStore", new File(directory, "quorum-state"));
+        Object metrics = create("metrics.Metrics", Clock.time);
+        Class<?> external = Classes.find("ExternalKRaftMetrics");
+        if (external == null) {
+            call(client, "initialize", staticVoters, store, metrics);
+        } else {
+            call(client, "initialize", staticVoters, store, metrics, Reflect.proxy(external, (self, method, args) -> null));
+        }
+    }
+
+    /** Reports the voter set and the leader epochs, if they have changed. */
+    void reportChanges() {
+        Object voters = call(get(client, "partitionState"), "lastVoterSet");
+        if (voters != reportedVoters) {
+            reportedVoters = voters;
+            Collection<Object> nodes = Reflect.<Map<Integer, Object>>get(voters, "voters").values();
+            PIPE.item(Pipe.Item.VOTERS).number(nodes.size());
+            for (Object node : nodes) {
+                Map<Object, InetSocketAddress> listeners = get(call(node, "listeners"), "endpoints");
+                Object range = get(node, "supportedKRaftVersion");
+                key(call(node, "voterKey")).number(Reflect.<Short>call(range, "min")).number(Reflect.<Short>call(range, "max"));
+                PIPE.number(listeners.size());
+                listeners.forEach((name, at) -> PIPE.string(call(name, "value")).string(at.getHostString()).number(at.getPort()));
+            }
+        }
+        Object cache = call(get(log, "log"), "leaderEpochCache");
+        Map<Integer, Object> epochs = get(cache.getClass().getName().equals("scala.Some") ? call(cache, "get") : cache, "epochs");
+        if (!epochs.equals(reportedEpochs)) {
+            reportedEpochs = new TreeMap<>(epochs);
+            PIPE.item(Pipe.Item.EPOCHS).number(epochs.size());
+            epochs.forEach((epoch, entry) -> PIPE.number(epoch).number(Reflect.<Long>get(entry, "startOffset")));
+        }
+    }
+
+    private static Pipe key(Object key) {
+        return key == null ? PIPE.number(-1).uuid(null)
+            : PIPE.number(Reflect.<Integer>call(key, "id")).uuid(Reflect.<Optional<?>>call(key, "directoryId").orElse(null));
+    }
+
+    /** Writes raft's part of a STATE item. */
+    void writeState() {
+        Object state = get(get(client, "quorum"), "state");
+        Object election = call(state, "election");
+        Object partition = get(client, "partitionState");
+        PIPE.uuid(directoryId).string(call(state, "name")).number(Reflect.<Integer>call(election, "leaderIdOrSentinel"))
+            .number(Reflect.<Integer>call(election, "epoch"));
+        key(Reflect.<Optional<?>>call(election, "optionalVotedKey").orElse(null));
+        PIPE.number(Reflect.<OptionalLong>call(client, "highWatermark").orElse(-1)).number(Reflect.<Long>call(log, "startOffset"))
+            .number(Reflect.<Long>call(client, "logEndOffset"));
+        Object snapshot = Reflect.<Optional<?>>call(log, "latestSnapshotId").orElse(null);
+        PIPE.number(snapshot == null ? -1 : Reflect.<Long>call(snapshot, "offset"))
+            .number(snapshot == null ? -1 : Reflect.<Integer>call(snapshot, "epoch"));
+        OptionalLong votersOffset = call(partition, "lastVoterSetOffset");
+        PIPE.flag(votersOffset.isPresent()).number(votersOffset.orElse(0))
+            .number(Reflect.<Short>call(call(client, "kraftVersion"), "featureLevel"))
+            .number(Reflect.<Short>call(call(partition, "lastKraftVersion"), "featureLevel"));
+    }
+}

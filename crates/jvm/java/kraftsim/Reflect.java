@@ -1,0 +1,191 @@
+package kraftsim;
+
+import java.lang.invoke.MethodType;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Access to members by name, including private ones. Kafka's internal classes change in every release. */
+public final class Reflect {
+    /** The members of a class and of its supertypes, the most specific first. */
+    private record Members(Map<String, Field> fields, Map<String, List<Callable>> methods) {
+    }
+
+    /** A method with its parameter types boxed, because `Method` copies them on every call. */
+    private record Callable(Method method, Class<?>[] parameters) {
+        boolean accepts(Object[] args) {
+            boolean fits = parameters.length == args.length;
+            for (int i = 0; fits && i < args.length; i++) {
+                fits = args[i] == null || parameters[i].isInstance(args[i]);
+            }
+            return fits;
+        }
+    }
+
+    private static final ClassValue<Members> MEMBERS = new ClassValue<>() {
+        @Override
+        protected Members computeValue(Class<?> type) {
+            Members all = new Members(new HashMap<>(), new HashMap<>());
+            ArrayDeque<Class<?>> types = new ArrayDeque<>(List.of(type));
+            for (Class<?> next = types.poll(); next != null; next = types.poll()) {
+                for (Field field : next.getDeclaredFields()) {
+                    if (field.trySetAccessible()) {
+                        all.fields.putIfAbsent(field.getName(), field);
+                    }
+                }
+                for (Method method : next.getDeclaredMethods()) {
+                    if (!method.isBridge() && method.trySetAccessible()) {
+                        Class<?>[] boxed = MethodType.methodType(void.class, method.getParameterTypes()).wrap().parameterArray();
+                        all.methods.computeIfAbsent(method.getName(), name -> new ArrayList<>()).add(new Callable(method, boxed));
+                    }
+                }
+                if (next.getSuperclass() != null) {
+                    types.add(next.getSuperclass());
+                }
+                types.addAll(Arrays.asList(next.getInterfaces()));
+            }
+            return all;
+        }
+    };
+
+    private Reflect() {
+    }
+
+    /** The first of these classes that exists, or null. */
+    public static Class<?> maybeClass(String... names) {
+        for (String name : names) {
+            try {
+                return Class.forName(name);
+            } catch (ClassNotFoundException elsewhere) {
+                continue;
+            }
+        }
+        return null;
+    }
+
+    private static Class<?> typeOf(Object target) {
+        return target instanceof Class<?> type ? type : target.getClass();
+    }
+
+    public static Field field(Class<?> type, String name) {
+        Field field = MEMBERS.get(type).fields.get(name);
+        if (field == null) {
+            throw new Undrivable(type.getName() + " has no field " + name);
+        }
+        return field;
+    }
+
+    /** The value of a field. The target of a static field is its class. */
+    @SuppressWarnings("unchecked")
+    public static <T> T get(Object target, String name) {
+        try {
+            return (T) field(typeOf(target), name).get(target);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    static void set(Object target, String name, Object value) {
+        try {
+            field(target.getClass(), name).set(target, value);
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** A method with this number of parameters, or null. */
+    public static Method method(Class<?> type, String name, int parameters) {
+        for (Callable one : MEMBERS.get(type).methods.getOrDefault(name, List.of())) {
+            if (one.parameters.length == parameters) {
+                return one.method;
+            }
+        }
+        return null;
+    }
+
+    /** Calls the method that accepts the arguments. The target of a static method is its class. */
+    @SuppressWarnings("unchecked")
+    public static <T> T call(Object target, String name, Object... args) {
+        Class<?> type = typeOf(target);
+        for (Callable one : MEMBERS.get(type).methods.getOrDefault(name, List.of())) {
+            if (one.accepts(args)) {
+                return (T) invoke(one.method, Modifier.isStatic(one.method.getModifiers()) ? null : target, args);
+            }
+        }
+        List<String> types = Arrays.stream(args).map(arg -> arg == null ? "null" : arg.getClass().getSimpleName()).toList();
+        throw new Undrivable(type.getName() + " has no method " + name + "(" + String.join(", ", types) + ")");
+    }
+
+    /** Calls a setter that only some releases have. */
+    static void callIfPresent(Object target, String name, Object value) {
+        if (method(typeOf(target), name, 1) != null) {
+            call(target, name, value);
+        }
+    }
+
+    static Object invoke(Method method, Object target, Object... args) {
+        try {
+            return method.invoke(target, args);
+        } catch (InvocationTargetException e) {
+            throw sneaky(e.getCause());
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Throws a checked exception without declaring it. */
+    @SuppressWarnings("unchecked")
+    public static <E extends Throwable> RuntimeException sneaky(Throwable thrown) throws E {
+        throw (E) thrown;
+    }
+
+    /** An implementation of an interface whose hash code is the same in every JVM. */
+    public static <T> T proxy(Class<T> type, InvocationHandler handler) {
+        return type.cast(Proxy.newProxyInstance(Reflect.class.getClassLoader(), new Class<?>[] {type}, (self, method, args) -> {
+            if (method.getDeclaringClass() == Object.class) {
+                return switch (method.getName()) {
+                    case "equals" -> self == args[0];
+                    case "hashCode" -> 1;
+                    default -> type.getSimpleName();
+                };
+            }
+            try {
+                return handler.invoke(self, method, args);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
+            }
+        }));
+    }
+
+    /** Handles a call that a proxy does not expect. Returning null would hide a new duty of the interface. */
+    static Object unexpected(Object self, Method method, Object[] args) throws Throwable {
+        if (method.isDefault()) {
+            return InvocationHandler.invokeDefault(self, method, args);
+        }
+        throw new Undrivable("kraftsim does not implement " + method.getDeclaringClass().getName() + "." + method.getName());
+    }
+
+    /** Calls a method of `sun.misc.Unsafe`, which `javac` cannot name without a warning. */
+    static <T> T unsafe(String name, Object... args) {
+        return call(get(maybeClass("sun.misc.Unsafe"), "theUnsafe"), name, args);
+    }
+
+    /** Overwrites a static final field. `put` is the method of `Unsafe` for its type. */
+    static void overwrite(Class<?> type, String name, String put, Object value) {
+        try {
+            Field field = type.getDeclaredField(name);
+            unsafe(put, unsafe("staticFieldBase", field), unsafe("staticFieldOffset", field), value);
+        } catch (NoSuchFieldException e) {
+            throw new Undrivable(type.getName() + " has no field " + name);
+        }
+    }
+}

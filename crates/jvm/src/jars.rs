@@ -1,0 +1,149 @@
+//! [`Jars`]: a build of Kafka, with the JVMs that run it.
+
+use std::collections::BTreeSet;
+use std::panic::RefUnwindSafe;
+use std::path::Path;
+use std::sync::{Arc, Mutex, OnceLock};
+
+use disk::Disk;
+use node::external::{Driver, DriverError, Format, Handle, Output, Runner, Start};
+use releases::Release;
+
+use crate::command;
+use crate::directory::Directory;
+use crate::launch::{self, Jvm, Pipe};
+use crate::mirror::Tree;
+use crate::process::{Process, Slot, lock};
+
+type Connect = dyn Fn() -> Result<Box<dyn Pipe>, DriverError> + Send + Sync + RefUnwindSafe;
+
+/// A directory of Kafka's jars. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] ends its JVMs.
+pub struct Jars {
+    version: String,
+    base: Release,
+    connect: Box<Connect>,
+    slots: Mutex<Vec<Arc<Mutex<Slot>>>>,
+    failure: OnceLock<DriverError>,
+    notes: Mutex<BTreeSet<String>>,
+}
+
+impl Jars {
+    /// Reads the names of the jars, and compiles the Java side if that was never done. No JVM starts before a node needs it.
+    pub fn open(path: &Path) -> Result<&'static Jars, DriverError> {
+        let Directory {
+            jars,
+            version,
+            base,
+        } = Directory::read(path)?;
+        let classes = launch::compiled()?;
+        Ok(Jars::over(
+            version,
+            base,
+            Box::new(move || Ok(Box::new(Jvm::start(&classes, &jars)?))),
+        ))
+    }
+
+    pub(crate) fn over(version: String, base: Release, connect: Box<Connect>) -> &'static Jars {
+        Box::leak(Box::new(Jars {
+            version,
+            base,
+            connect,
+            slots: Mutex::default(),
+            failure: OnceLock::new(),
+            notes: Mutex::default(),
+        }))
+    }
+
+    /// The version in the names of the jars.
+    pub fn version(&self) -> &str {
+        &self.version
+    }
+
+    /// The modelled release that says what is expected of the jars.
+    pub fn base(&self) -> Release {
+        self.base
+    }
+
+    /// A release with the name of `release`, whose tool and controllers are these jars.
+    pub fn bind(&'static self, release: Release) -> Release {
+        release.bound_to(Box::leak(Box::new(Runner(self))))
+    }
+
+    /// Fails if any run could not be simulated. All results with these jars are unknown then.
+    pub fn check(&self) -> Result<(), DriverError> {
+        self.failure.get().cloned().map_or(Ok(()), Err)
+    }
+
+    /// What the user should know about the runs so far, and what no verdict says.
+    pub fn notes(&self) -> Vec<String> {
+        lock(&self.notes).iter().cloned().collect()
+    }
+
+    /// Kills the JVMs, and waits for them.
+    pub fn shut_down(&self) {
+        for slot in lock(&self.slots).iter() {
+            lock(slot).pipe = None;
+        }
+    }
+
+    pub(crate) fn note(&self, note: String) {
+        lock(&self.notes).insert(note);
+    }
+
+    pub(crate) fn connect(&self) -> Result<Box<dyn Pipe>, DriverError> {
+        (self.connect)()
+    }
+
+    /// A process in the JVM of this thread, or else in one that no process uses.
+    fn process(&'static self) -> Process {
+        let (mut slots, owner) = (lock(&self.slots), std::thread::current().id());
+        // A slot that is locked is at work for another thread.
+        let own = slots
+            .iter()
+            .find(|slot| slot.try_lock().is_ok_and(|slot| slot.owner == owner));
+        let slot = own
+            .or_else(|| slots.iter().find(|slot| Arc::strong_count(slot) == 1))
+            .cloned();
+        let slot = slot.unwrap_or_else(|| {
+            let new = Arc::new(Mutex::new(Slot {
+                owner,
+                pipe: None,
+                generation: 0,
+                next_id: 0,
+            }));
+            slots.push(new.clone());
+            new
+        });
+        lock(&slot).owner = owner;
+        Process::new(self, slot)
+    }
+}
+
+impl Driver for Jars {
+    fn format(
+        &'static self,
+        format: &Format<'_>,
+        disk: &mut dyn Disk,
+    ) -> Result<Vec<Output>, DriverError> {
+        let (mut tool, tree) = (self.process(), Tree::read(disk, &format.directories)?);
+        tool.execute(command::format(tool.target(disk), format, &tree), disk)
+    }
+
+    fn start(
+        &'static self,
+        start: &Start<'_>,
+        disk: &mut dyn Disk,
+    ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
+        let (mut process, tree) = (self.process(), Tree::read(disk, &start.directories)?);
+        let outputs = process.execute(command::start(process.target(disk), start, &tree), disk)?;
+        Ok((Box::new(process), outputs))
+    }
+
+    fn fail(&self, error: DriverError) {
+        self.failure.get_or_init(|| error);
+    }
+
+    fn failure(&self) -> Option<DriverError> {
+        self.check().err()
+    }
+}

@@ -1,0 +1,81 @@
+//! Keeps a process's real files and its simulated disk equal. The simulated disk is the truth between two processes.
+
+use bytes::Bytes;
+use disk::{Disk, DiskError, EntryKind, path};
+use node::external::DriverError;
+
+/// The content of a node's directories.
+#[derive(Debug, Default)]
+pub(crate) struct Tree {
+    pub(crate) directories: Vec<String>,
+    pub(crate) files: Vec<(String, Bytes)>,
+}
+
+impl Tree {
+    pub(crate) fn read(disk: &mut dyn Disk, roots: &[String]) -> Result<Self, DriverError> {
+        let mut tree = Tree::default();
+        for root in roots {
+            match tree.add(disk, root) {
+                Ok(()) | Err(DiskError::NotFound { .. }) => {}
+                Err(error) => {
+                    return Err(DriverError(format!(
+                        "the node's files cannot be copied: {error}"
+                    )));
+                }
+            }
+        }
+        Ok(tree)
+    }
+
+    fn add(&mut self, disk: &mut dyn Disk, directory: &str) -> disk::Result<()> {
+        let entries = disk.list(directory)?;
+        self.directories.push(directory.to_owned());
+        for entry in entries {
+            let path = path::join(directory, &entry.name);
+            if entry.kind == EntryKind::Directory {
+                self.add(disk, &path)?;
+            } else {
+                let content = disk.read(&path)?;
+                self.files.push((path, content));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// An operation that `Mirror.java` has reported.
+#[derive(Debug)]
+pub(crate) struct Operation {
+    pub(crate) tag: i64,
+    pub(crate) path: String,
+    /// The appended bytes, or the new name.
+    pub(crate) argument: Bytes,
+    pub(crate) size: u64,
+}
+
+impl Operation {
+    pub(crate) fn apply(&self, disk: &mut dyn Disk) -> disk::Result<()> {
+        let path = &self.path;
+        match self.tag {
+            0 => disk.create_dir_all(path),
+            1 => disk.create(path),
+            2 => disk.append(path, &self.argument),
+            3 => disk.sync(path),
+            4 => disk.sync_dir(path),
+            5 => disk.truncate(path, self.size),
+            6 => disk.rename(path, &String::from_utf8_lossy(&self.argument)),
+            _ => disk.remove(path),
+        }
+    }
+}
+
+/// Checks that a real file, whose size is -1 if it is missing, is on the simulated disk as well.
+pub(crate) fn compare(disk: &mut dyn Disk, path: &str, size: i64) -> Result<(), DriverError> {
+    let simulated = disk.size(path).ok().flatten();
+    if simulated == u64::try_from(size).ok() {
+        return Ok(());
+    }
+    Err(DriverError(format!(
+        "the node has changed {path} in a way that kraftsim cannot trace"
+    )))
+}

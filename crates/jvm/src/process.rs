@@ -1,0 +1,149 @@
+//! [`Process`]: one node, or one call of the storage tool, in a JVM.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::thread::ThreadId;
+
+use disk::{Disk, DiskError};
+use node::external::{DriverError, Fault, Handle, Output, Severity, Step};
+
+use crate::command::{self, Target};
+use crate::jars::Jars;
+use crate::launch::Pipe;
+use crate::mirror;
+use crate::reply::{Item, Reader};
+
+/// A JVM, or its place after an endless loop has ended it. All processes of a run share one, so that they share its compiled code.
+pub(crate) struct Slot {
+    pub(crate) owner: ThreadId,
+    pub(crate) pipe: Option<Box<dyn Pipe>>,
+    /// The number of JVMs that were started here.
+    pub(crate) generation: u32,
+    pub(crate) next_id: u32,
+}
+
+pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+pub(crate) struct Process {
+    jars: &'static Jars,
+    slot: Arc<Mutex<Slot>>,
+    id: u32,
+    /// The JVM in which it lives; `None` before its first command, and after it has hung.
+    generation: Option<u32>,
+    /// All frames that it has received. They alone determine its state, so they rebuild it in another JVM.
+    history: Vec<Vec<u8>>,
+}
+
+impl Process {
+    pub(crate) fn new(jars: &'static Jars, slot: Arc<Mutex<Slot>>) -> Self {
+        let id = {
+            let mut slot = lock(&slot);
+            slot.next_id += 1;
+            slot.next_id
+        };
+        Process {
+            jars,
+            slot,
+            id,
+            generation: None,
+            history: Vec::new(),
+        }
+    }
+
+    pub(crate) fn target(&self, disk: &dyn Disk) -> Target {
+        Target {
+            id: self.id,
+            confirms: disk.writes_may_fail(),
+        }
+    }
+
+    /// Sends a command, and makes its file operations on the disk.
+    pub(crate) fn execute(
+        &mut self,
+        mut frame: Vec<u8>,
+        disk: &mut dyn Disk,
+    ) -> Result<Vec<Output>, DriverError> {
+        let (shared, confirms) = (self.slot.clone(), disk.writes_may_fail());
+        let mut slot = lock(&shared);
+        self.revive(&mut slot)?;
+        let (mut outputs, mut result) = (Vec::new(), Ok(()));
+        loop {
+            let pipe = slot.pipe.as_mut().expect("it was revived");
+            let mut reply = Reader(pipe.exchange(&frame)?);
+            self.history.push(frame);
+            frame = loop {
+                let malformed = || {
+                    DriverError("the node reports a state that kraftsim does not know".to_owned())
+                };
+                match reply.item().ok_or_else(malformed)? {
+                    Item::End => return Ok(outputs),
+                    Item::Confirm => break command::verdict(&result),
+                    Item::Failure(what) => return Err(DriverError(what)),
+                    Item::Hang(stack) => {
+                        (slot.pipe, self.generation) = (None, None);
+                        self.history.clear();
+                        self.jars.note(format!("a step did not end, at {stack}"));
+                        return Ok(vec![endless()]);
+                    }
+                    Item::Disk(operation) => {
+                        result = operation.apply(disk);
+                        match &result {
+                            Err(error) if !confirms => return Err(DriverError(format!("the simulated disk refuses an operation: {error}"))),
+                            Err(DiskError::Crash) => outputs.push(Output::Crashed),
+                            _ => {}
+                        }
+                    }
+                    Item::Listing(files) => files.iter().try_for_each(|(path, size)| mirror::compare(disk, path, *size))?,
+                    Item::NewerVersion(api, used) => self.jars.note(format!("{api} requests are sent in version {used}, so newer versions are not tested")),
+                    Item::Output(output) => outputs.push(output),
+                }
+            };
+        }
+    }
+
+    /// Starts a JVM if there is none, and replays this process in it.
+    fn revive(&mut self, slot: &mut Slot) -> Result<(), DriverError> {
+        self.jars.check()?;
+        let pipe = if let Some(pipe) = &mut slot.pipe {
+            pipe
+        } else {
+            slot.generation += 1;
+            slot.pipe.insert(self.jars.connect()?)
+        };
+        if self.generation.replace(slot.generation) != Some(slot.generation) {
+            for frame in &self.history {
+                pipe.exchange(frame)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The stack is left out, because the moment at which it was taken is not deterministic.
+fn endless() -> Output {
+    Output::Fault(Fault {
+        severity: Severity::Endless,
+        exception: None,
+        place: String::new(),
+        message: "Kafka's code does not return".to_owned(),
+    })
+}
+
+impl Handle for Process {
+    fn step(&mut self, step: &Step, disk: &mut dyn Disk) -> Result<Vec<Output>, DriverError> {
+        self.execute(command::step(self.target(disk), step), disk)
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let mut slot = lock(&self.slot);
+        if self.generation == Some(slot.generation)
+            && let Some(pipe) = &mut slot.pipe
+            && pipe.exchange(&command::drop(self.id)).is_err()
+        {
+            slot.pipe = None;
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! The frames of the JVM. `Pipe.java` writes them.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
+
+use bytes::{Buf as _, Bytes};
+use determinism::Time;
+use listener::LeaderAndEpoch;
+use node::external::{Activated, Fault, Output, Severity, State};
+use node::{Callback, Listener};
+use raft::{Address, Endpoints, ListenerName, Role, SupportedVersionRange, VoterNode};
+use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
+
+use crate::mirror::Operation;
+
+/// A part of a reply.
+#[derive(Debug)]
+pub(crate) enum Item {
+    End,
+    /// The JVM waits for the result of the last operation.
+    Confirm,
+    /// The bridge cannot go on.
+    Failure(String),
+    /// The step does not end, and the JVM exits. The text has the top of the stack.
+    Hang(String),
+    Disk(Operation),
+    /// The real files with their sizes.
+    Listing(Vec<(String, i64)>),
+    /// The build has a newer version of this API than the one that it was made to use.
+    NewerVersion(String, i64),
+    Output(Output),
+}
+
+/// The rest of a frame. Every method returns `None` if the frame is malformed.
+pub(crate) struct Reader(pub(crate) Bytes);
+
+impl Reader {
+    fn number(&mut self) -> Option<i64> {
+        let mut zigzag = 0_u64;
+        for shift in (0..64).step_by(7) {
+            let byte = self.0.try_get_u8().ok()?;
+            zigzag |= u64::from(byte & 0x7f) << shift;
+            if byte < 0x80 {
+                return Some((zigzag >> 1).cast_signed() ^ -(zigzag & 1).cast_signed());
+            }
+        }
+        None
+    }
+
+    fn small<T: TryFrom<i64>>(&mut self) -> Option<T> {
+        self.number()?.try_into().ok()
+    }
+
+    fn flag(&mut self) -> Option<bool> {
+        Some(self.number()? != 0)
+    }
+
+    fn blob(&mut self) -> Option<Bytes> {
+        let length = self.small().filter(|length| *length <= self.0.len())?;
+        Some(self.0.split_to(length))
+    }
+
+    fn string(&mut self) -> Option<String> {
+        String::from_utf8(self.blob()?.into()).ok()
+    }
+
+    fn list<T>(&mut self, read: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
+        (0..self.number()?).map(|_| read(self)).collect()
+    }
+
+    fn uuid(&mut self) -> Option<Uuid> {
+        let halves = [self.number()?.to_be_bytes(), self.number()?.to_be_bytes()];
+        Some(Uuid::from_bytes(halves.as_flattened().try_into().ok()?))
+    }
+
+    fn key(&mut self) -> Option<ReplicaKey> {
+        Some(ReplicaKey::new(NodeId(self.small()?), self.uuid()?))
+    }
+
+    fn address(&mut self) -> Option<Address> {
+        Some(Address::new(&self.string()?, self.small()?))
+    }
+
+    fn leader(&mut self) -> Option<LeaderAndEpoch> {
+        let leader = known(self.small()?).map(NodeId);
+        Some(LeaderAndEpoch {
+            leader,
+            epoch: self.small()?,
+        })
+    }
+
+    fn snapshot(&mut self) -> Option<OffsetAndEpoch> {
+        Some(OffsetAndEpoch::new(self.number()?, self.small()?))
+    }
+
+    pub(crate) fn item(&mut self) -> Option<Item> {
+        Some(match self.number()? {
+            0 => Item::End,
+            1 => Item::Confirm,
+            2 => Item::Failure(self.string()?),
+            3 => Item::Hang(self.string()?),
+            4 => Item::Disk(Operation {
+                tag: self.number()?,
+                path: self.string()?,
+                // A slice would keep the whole frame alive for as long as the file exists.
+                argument: Bytes::copy_from_slice(&self.blob()?),
+                size: self.small()?,
+            }),
+            5 => Item::Listing(self.list(|it| Some((it.string()?, it.number()?)))?),
+            18 => Item::NewerVersion(self.string()?, self.number()?),
+            tag => Item::Output(self.output(tag)?),
+        })
+    }
+
+    fn output(&mut self, tag: i64) -> Option<Output> {
+        Some(match tag {
+            6 => Output::Request {
+                id: self.small()?,
+                address: self.address()?,
+                frame: self.blob()?,
+            },
+            7 => {
+                let (token, sized) = (self.small()?, self.blob()?);
+                let frame = sized.slice(sized.len().min(4)..);
+                Output::Response { token, frame }
+            }
+            8 => Output::Registration(self.blob()?),
+            9 => {
+                let listener = if self.flag()? {
+                    Listener::Controller
+                } else {
+                    Listener::Loader
+                };
+                Output::Callback(listener, self.callback()?)
+            }
+            10 => Output::Taken(self.small()?),
+            11 => Output::Voters(self.list(Self::voter)?),
+            12 => Output::Epochs(self.list(|it| Some((it.small()?, it.number()?)))?),
+            13 => Output::Image {
+                has_version: self.flag()?,
+                is_complete: self.flag()?,
+                records: self.list(Self::blob)?,
+            },
+            14 => Output::Activated(Activated {
+                epoch: self.small()?,
+                uses_zero_checkpoint: self.flag()?,
+                bootstrap_records: self.small()?,
+                open_transaction: known(self.number()?),
+                records: self.list(Self::blob)?,
+            }),
+            15 => Output::Fault(Fault {
+                severity: *[Severity::Logged, Severity::Fatal, Severity::Endless]
+                    .get(self.small::<usize>()?)?,
+                exception: Some(self.string()?)
+                    .filter(|name| !name.is_empty())
+                    .map(interned),
+                place: self.string()?,
+                message: self.string()?,
+            }),
+            16 => Output::State(self.state()?),
+            17 => Output::Stopped,
+            _ => return None,
+        })
+    }
+
+    fn callback(&mut self) -> Option<Callback> {
+        Some(match self.number()? {
+            0 => Callback::LoadSnapshot(self.snapshot()?),
+            1 => Callback::LoadBootstrap(self.snapshot()?),
+            2 => Callback::Commit(self.number()?, self.number()?),
+            3 => Callback::LeaderChange(self.leader()?),
+            _ => self.snapshot().map(|_| Callback::BeginShutdown)?,
+        })
+    }
+
+    fn voter(&mut self) -> Option<VoterNode> {
+        Some(VoterNode {
+            voter_key: self.key()?,
+            supported_kraft_version: SupportedVersionRange {
+                min: self.small()?,
+                max: self.small()?,
+            },
+            listeners: Endpoints::new(
+                self.list(|it| Some((ListenerName::normalised(&it.string()?), it.address()?)))?,
+            ),
+        })
+    }
+
+    fn time(&mut self) -> Option<Time> {
+        let micros = self.number()?;
+        Some(if micros == i64::MAX {
+            Time::MAX
+        } else {
+            Time::from_micros(micros.max(0).cast_unsigned())
+        })
+    }
+
+    fn role(&mut self) -> Option<Role> {
+        Some(match &*self.blob()? {
+            b"Unattached" | b"Voted" => Role::Unattached,
+            b"Prospective" => Role::Prospective,
+            b"Candidate" => Role::Candidate,
+            b"Follower" => Role::Follower,
+            b"Leader" => Role::Leader,
+            b"Resigned" => Role::Resigned,
+            _ => return None,
+        })
+    }
+
+    fn state(&mut self) -> Option<State> {
+        Some(State {
+            next_at: [
+                self.time()?,
+                self.time()?,
+                self.time()?,
+                self.time()?,
+                self.time()?,
+            ],
+            directory_id: self.uuid()?,
+            role: self.role()?,
+            leader: self.leader()?,
+            voted: Some(self.key()?).filter(|key| key.id.0 >= 0),
+            high_watermark: known(self.number()?),
+            log_start: self.number()?,
+            log_end: self.number()?,
+            snapshot: Some(self.snapshot()?).filter(|id| id.offset >= 0),
+            voters_offset: Some((self.flag()?, self.number()?))
+                .and_then(|(is_there, offset)| is_there.then_some(offset)),
+            kraft_version: self.small()?,
+            log_kraft_version: self.small()?,
+            loaded: self.number()?,
+            is_catching_up: self.flag()?,
+            loader_leader: self.leader()?,
+            is_registered: self.flag()?,
+            claim_epoch: known(self.small()?),
+            next_write_offset: known(self.number()?),
+        })
+    }
+}
+
+/// Kafka uses -1 for a number that it does not know.
+fn known<T: Default + PartialOrd>(number: T) -> Option<T> {
+    (number >= T::default()).then_some(number)
+}
+
+/// The journal holds the names of exceptions as constants, and a build has only a few.
+fn interned(name: String) -> &'static str {
+    static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
+    let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
+    let known = names
+        .get(name.as_str())
+        .copied()
+        .unwrap_or_else(|| name.leak());
+    names.insert(known);
+    known
+}
