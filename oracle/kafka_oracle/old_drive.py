@@ -111,7 +111,7 @@ ONLY_3_7 = [
     text("outbound.destination().port()", "9000 + outbound.destinationId()"),
     text("outbound.destination()", 'new Node(outbound.destinationId(), "localhost", 9000 + outbound.destinationId())'),
     text("data, request.destination)", "data, request.destination.id())"),
-    between('Optional<?> voted = call(election', 'o.put("high_watermark"', 'o.put("voted", Drive.<OptionalInt>get(election, "votedIdOpt").orElse(-1));'),
+    between('Optional<?> voted = call(election', 'o.put("high_watermark"', 'o.put("voted", Reflect.<OptionalInt>get(election, "votedIdOpt").orElse(-1));'),
     between('Object partition = get(r.client, "partitionState");', 'o.put("voters"', ""),
     text('call(voters, "voterIds")', 'get(quorum, "voters")'),
     text('String.valueOf((Object) call(partition, "lastKraftVersion"))', '"KRAFT_VERSION_0"'),

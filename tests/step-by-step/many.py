@@ -20,7 +20,7 @@ def compiled(version: str) -> Path:
     """Our classes, compiled once against the driver's."""
     sources = [HERE / "Many.java", HERE / "One.java"]
     driver = drive.compiled(version)
-    target = home.libs(version).parent / f"drive-many-{drive.digest([drive.SOURCE, *sources])}"
+    target = home.libs(version).parent / f"drive-many-{drive.digest([drive.SOURCE, *drive.SHARED, *sources])}"
     if not (target / "One.class").exists():
         fresh = Path(tempfile.mkdtemp(prefix="drive-many-", dir=target.parent))
         subprocess.run(["javac", "-nowarn", "-XDignore.symbol.file", "-proc:none", "-cp", f"{driver}:{home.libs(version)}/*", "-d", str(fresh),
@@ -34,7 +34,8 @@ def main() -> int:
     ours = compiled(version)
     java, *rest = home.command(version, "Many", log4j="log4j2.xml")
     at = rest.index("-cp")
-    rest[at + 1] = f"{ours}:{rest[at + 1]}"
+    # The shared classes must be loaded only once: Reflect's cache would keep the class loader of every schedule alive.
+    rest[at + 1] = f"{ours}:{drive.compiled(version)}:{rest[at + 1]}"
     with tempfile.TemporaryDirectory(prefix="kafka-oracle-many-") as scratch:
         with open(os.environ.get("KAFKA_ORACLE_LOG", os.devnull), "wb") as log:
             return subprocess.call([java, *drive.with_memory(rest), scratch, f"{drive.compiled(version)}:{ours}"], stderr=log)
