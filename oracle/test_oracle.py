@@ -7,11 +7,12 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import zipfile
 from collections.abc import Callable
 from pathlib import Path
 from unittest import mock
 
-from kafka_oracle import cell, cli, home, patience
+from kafka_oracle import cell, cli, drive, home, patience
 from kafka_oracle.mixed import faults
 from kafka_oracle.mixed.quorum import OURS, REAL
 from kafka_oracle.reproduce.finding import SetupError
@@ -115,6 +116,79 @@ class GoldenCases(unittest.TestCase):
         with mock.patch.object(cell, "time", monotonic=lambda: now[0], sleep=lambda seconds: now.__setitem__(0, now[0] + seconds)):
             cell.Cell.settle(case, {1: server})
         self.assertGreater(now[0], written_at)
+
+
+def run_oracle(*args: str) -> tuple[int, str]:
+    """The exit status and standard error."""
+    with (
+        mock.patch.object(sys, "argv", ["kafka-oracle", *args]),
+        contextlib.redirect_stdout(io.StringIO()),
+        contextlib.redirect_stderr(io.StringIO()) as errors,
+    ):
+        return cli.main(), errors.getvalue()
+
+
+class DirectoriesOfJars(unittest.TestCase):
+    def setUp(self) -> None:
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.enterContext(mock.patch.dict(os.environ, {"KAFKA_ORACLE_HOME": str(self.root / "cache")}))
+
+    def build(self, folder: str, version: str = "4.4.0", names: str = "kafka-clients kafka_2.13 kafka-raft kafka-metadata") -> str:
+        (self.root / folder).mkdir(parents=True, exist_ok=True)
+        for name in names.split():
+            zipfile.ZipFile(self.root / folder / f"{name}-{version}.jar", "w").close()
+        return f"jars:{self.root / folder}"
+
+    def test_the_version_is_that_of_the_clients_jar(self) -> None:
+        release = self.build("3.7", "4.5.0-SNAPSHOT")
+        self.build("3.7", "4.5.0-SNAPSHOT-test", "kafka-clients")
+        self.assertEqual((home.number(release), home.version_key(release)), ("4.5.0-SNAPSHOT", (4, 5, 0)))
+        self.assertIn(f"{self.root}/3.7/*", home.command(release, "kafka.Kafka"))
+
+    def test_bad_directories_are_refused(self) -> None:
+        self.build("two", "4.3.1")
+        self.build("damaged")
+        (self.root / "damaged" / "other.jar").write_text("no archive")
+        for release, message in {
+            "jars:": "is not a directory",
+            f"jars:{self.root}/missing": "is not a directory",
+            self.build("empty", names=""): "has no kafka-clients",
+            self.build("two"): "4.3.1, 4.4.0",
+            self.build("client", names="kafka-clients"): "has no kafka_2",
+            self.build("damaged"): "other.jar is not a readable jar",
+            self.build("a:b"): "colon",
+            self.build("old", "3.8.1"): "3.9 or later",
+        }.items():
+            status, errors = run_oracle("reproduce", "voters-after-truncation", release)
+            self.assertEqual(status, 2)
+            self.assertIn(message, errors)
+
+    def test_fetch_leaves_the_directory_alone(self) -> None:
+        self.assertEqual(run_oracle("fetch", self.build("build/libs", names="other"))[0], 2)
+        self.assertTrue((self.root / "build/libs/other-4.4.0.jar").exists())
+
+    def test_other_jars_have_another_cache(self) -> None:
+        one, other = self.build("one"), self.build("other")
+        before = home.cache(one)
+        self.assertEqual(home.cache(one + "/."), before)
+        with zipfile.ZipFile(self.root / "one" / "kafka-raft-4.4.0.jar", "w") as jar:
+            jar.writestr("Fix.class", "")
+        self.assertEqual(len({before, home.cache(one), home.cache(other), home.cache("4.4.0")}), 4)
+        self.assertEqual(home.class_archive(one, "kafka.Kafka").parent, home.cache(one))
+
+    def test_the_driver_is_compiled_into_the_cache_and_anew_for_a_shared_source(self) -> None:
+        release, shared = self.build("build/libs"), self.root / "Shared.java"
+        before, targets = sorted((self.root / "build").rglob("*")), set()
+        with (
+            mock.patch.multiple(drive, fitted=lambda _: "", SHARED=[shared]),
+            mock.patch.object(subprocess, "run", return_value=mock.Mock(returncode=0)) as javac,
+        ):
+            for text in ("old", "new"):
+                shared.write_text(text)
+                targets.add(drive.compiled(release))
+        self.assertIn(str(shared), javac.call_args.args[0])
+        self.assertEqual([target.parent for target in targets], [home.cache(release)] * 2)
+        self.assertEqual(sorted((self.root / "build").rglob("*")), before)
 
 
 if __name__ == "__main__":

@@ -125,7 +125,7 @@ QUORUM_FLAG = [text("f.run();", "f.setNoInitialControllersFlag(dynamic() && !r.v
 
 def edits(version: str) -> list[Edit]:
     if home.version_key(version) >= (3, 9):
-        return QUORUM_FLAG if version in WITH_QUORUM_FLAG else []
+        return QUORUM_FLAG if home.number(version).partition("-")[0] in WITH_QUORUM_FLAG else []
     return BEFORE_3_9 + (ONLY_3_7 if home.version_key(version) < (3, 8) else ONLY_3_8)
 
 

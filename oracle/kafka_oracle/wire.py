@@ -10,10 +10,10 @@ SOURCE = home.HERE / "driver" / "Wire.java"
 
 def compiled(version: str) -> Path:
     """The classes for a release, compiled once."""
-    target = home.libs(version).parent / "wire"
+    target = home.cache(version) / "wire"
     made = target / "Wire.class"
     if not made.exists() or made.stat().st_mtime < SOURCE.stat().st_mtime:
-        target.mkdir(exist_ok=True)
+        target.mkdir(parents=True, exist_ok=True)
         subprocess.run(["javac", "-nowarn", "-Xlint:none", "-proc:none", "-cp", f"{home.libs(version)}/*",
                         "-d", str(target), str(SOURCE)], check=True)
     return target

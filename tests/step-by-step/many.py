@@ -20,7 +20,7 @@ def compiled(version: str) -> Path:
     """Our classes, compiled once against the driver's."""
     sources = [HERE / "Many.java", HERE / "One.java"]
     driver = drive.compiled(version)
-    target = home.libs(version).parent / f"drive-many-{drive.digest([drive.SOURCE, *drive.SHARED, *sources])}"
+    target = home.cache(version) / f"drive-many-{drive.digest([drive.SOURCE, *drive.SHARED, *sources])}"
     if not (target / "One.class").exists():
         fresh = Path(tempfile.mkdtemp(prefix="drive-many-", dir=target.parent))
         subprocess.run(["javac", "-nowarn", "-XDignore.symbol.file", "-proc:none", "-cp", f"{driver}:{home.libs(version)}/*", "-d", str(fresh),

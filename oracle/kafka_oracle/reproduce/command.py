@@ -9,6 +9,7 @@ from argparse import ArgumentParser, Namespace
 from collections.abc import Callable
 from pathlib import Path
 
+from .. import home, jars
 from . import eligible_leaders, faults, late_registration, scheduled, startup
 from .finding import REPRODUCED, Finding, Run, verdict
 
@@ -17,12 +18,24 @@ FINDINGS = {finding.name: finding for module in MODULES for finding in module.FI
 RELEASES = ("3.9.1", "3.9.2", "4.0.0", "4.0.1", "4.0.2", "4.1.1", "4.1.2", "4.2.0", "4.2.1", "4.3.0", "4.3.1", "4.4.0")
 
 
+def release_error(release: str) -> str | None:
+    if not jars.is_named(release):
+        return None if release in RELEASES else f"unknown release '{release}'. Use one of {', '.join(RELEASES)}, or jars:DIR."
+    try:
+        jars.check(release)
+    except jars.JarsError as problem:
+        return str(problem)
+    if home.version_key(release) < (3, 9):
+        return f"{home.libs(release)} has Kafka {home.number(release)}. The experiments need 3.9 or later."
+    return None
+
+
 def usage_error(args: Namespace) -> str | None:
     if args.name not in FINDINGS:
         hint = "".join(f" Did you mean {name}?" for name in difflib.get_close_matches(args.name, FINDINGS, 1))
         return f"argument NAME: unknown finding '{args.name}'.{hint} `kafka-oracle reproduce` lists the findings."
-    if args.release is not None and args.release not in RELEASES:
-        return f"argument RELEASE: unknown release '{args.release}'. Use one of {', '.join(RELEASES)}."
+    if args.release is not None and (problem := release_error(args.release)):
+        return f"argument RELEASE: {problem}"
     if args.record and not args.record.is_dir():
         return f"argument --record: {args.record} is not a directory. Create it first."
     if args.keep and (args.keep.exists() or not args.keep.resolve().parent.is_dir()):
@@ -68,14 +81,14 @@ def main(args: Namespace) -> int:
         print("kafka-oracle reproduce: interrupted", file=sys.stderr)
         return 130
     if args.record:
-        (args.record / f"{finding.name}@{release}.json").write_text(json.dumps(result, indent=1) + "\n")
+        (args.record / f"{finding.name}@{home.label(release)}.json").write_text(json.dumps(result, indent=1) + "\n")
     return 0 if result["verdict"] == REPRODUCED else 1
 
 
 def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser = add_parser("reproduce", help="run a finding of docs/findings on real Kafka, with a control run")
     parser.add_argument("name", nargs="?", metavar="NAME", help="the page's file name without .md (default: list the findings)")
-    parser.add_argument("release", nargs="?", metavar="RELEASE", help="default: the one in the list")
+    parser.add_argument("release", nargs="?", metavar="RELEASE", help="a release, or jars:DIR (default: the one in the list)")
     parser.add_argument("--record", type=Path, metavar="DIR", help="write the result to DIR/NAME@RELEASE.json")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the logs, schedules and data directories in this new directory")
     parser.set_defaults(run=main)

@@ -2,6 +2,7 @@
 
 import re
 
+from .. import home
 from ..cell import Cell
 from ..servers import free_ports
 from .cluster import SEGMENT, Cluster, holds_within, wait_for
@@ -121,7 +122,7 @@ def vote_beside_leader(run: Run) -> Observation:
         require(cluster.epoch(loser) == cluster.epoch(other) == cluster.epoch(leader), "an election was in progress")
         cluster.edit_quorum_state(loser, votedId=leader if run.is_control else loser)
         # On 3.9, a vote hides the stored leader. On 4.x, the other voter must have missed the result of the election.
-        cluster.edit_quorum_state(other, votedId=leader, leaderId=leader if run.release.startswith("3.") else -1)
+        cluster.edit_quorum_state(other, votedId=leader, leaderId=leader if home.version_key(run.release) < (4,) else -1)
         for node in (loser, other):
             # Both must be up before either begins a new epoch, and JVMs start at different speeds.
             cluster.configure(node, {"controller.quorum.election.timeout.ms": "20000"})
