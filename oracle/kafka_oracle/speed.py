@@ -2,6 +2,7 @@
 import os
 import subprocess
 import tempfile
+from collections.abc import Callable
 
 from . import home
 
@@ -21,8 +22,12 @@ JARS = [
 JVM_FLAGS = ["-Xmx2g", "-Xss4m", "-XX:+UseParallelGC"]
 
 
-def measure(cpu_seconds: int) -> int:
-    """Fetch the jars of the test, and run it on one core; prints a table."""
+def one_core() -> list[str]:
+    return ["taskset", "-c", str(max(os.sched_getaffinity(0)))]
+
+
+def measure(cpu_seconds: int, on_line: Callable[[str], None] = lambda _: None) -> int:
+    """Fetch the jars of the test, and run it on one core; prints a table, and passes each of its lines to `on_line`."""
     work = home.home() / "speed"
     work.mkdir(parents=True, exist_ok=True)
     lines = "\n".join(home.DEPENDENCY.format(*jar) for jar in JARS)
@@ -31,5 +36,12 @@ def measure(cpu_seconds: int) -> int:
     with tempfile.TemporaryDirectory(prefix="kafka-oracle-speed-") as classes:
         path = f"{classes}:{work}/libs/*"
         subprocess.run(["javac", "-proc:none", "-cp", path, "-d", classes, str(SOURCE)], check=True)
-        return subprocess.call(["taskset", "-c", str(max(os.sched_getaffinity(0))), "java", *JVM_FLAGS,
-                                "--add-opens=java.base/java.lang=ALL-UNNAMED", "-cp", path, SOURCE.stem, str(cpu_seconds)])
+        # The table is parsed, so its decimal point must not depend on the locale.
+        command = [*one_core(), "java", *JVM_FLAGS, "-Duser.language=en", "-Duser.country=US",
+                   "--add-opens=java.base/java.lang=ALL-UNNAMED", "-cp", path, SOURCE.stem, str(cpu_seconds)]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as java:
+            for line in java.stdout or ():
+                print(line, end="", flush=True)
+                if "\t" in line:
+                    on_line(line.rstrip("\n"))
+        return java.returncode
