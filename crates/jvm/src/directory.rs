@@ -19,8 +19,6 @@ const OLDEST_LINE: (u32, u32) = (3, 9);
 pub(crate) struct Directory {
     /// Absolute and sorted.
     pub(crate) jars: Vec<PathBuf>,
-    /// The version in the name of the clients' jar.
-    pub(crate) version: String,
     pub(crate) base: Release,
 }
 
@@ -74,11 +72,7 @@ impl Directory {
                 "its jars are of Kafka {version}, and real nodes need 3.9 or later"
             ))
         })?;
-        Ok(Directory {
-            jars,
-            version,
-            base,
-        })
+        Ok(Directory { jars, base })
     }
 }
 

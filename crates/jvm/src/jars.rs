@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::panic::RefUnwindSafe;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use disk::Disk;
@@ -19,7 +19,7 @@ type Connect = dyn Fn() -> Result<Box<dyn Pipe>, DriverError> + Send + Sync + Re
 
 /// A directory of Kafka's jars. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] ends its JVMs.
 pub struct Jars {
-    version: String,
+    path: PathBuf,
     base: Release,
     connect: Box<Connect>,
     slots: Mutex<Vec<Arc<Mutex<Slot>>>>,
@@ -30,22 +30,18 @@ pub struct Jars {
 impl Jars {
     /// Reads the names of the jars, and compiles the Java side if that was never done. No JVM starts before a node needs it.
     pub fn open(path: &Path) -> Result<&'static Jars, DriverError> {
-        let Directory {
-            jars,
-            version,
-            base,
-        } = Directory::read(path)?;
+        let Directory { jars, base } = Directory::read(path)?;
         let classes = launch::compiled()?;
         Ok(Jars::over(
-            version,
+            path.to_owned(),
             base,
             Box::new(move || Ok(Box::new(Jvm::start(&classes, &jars)?))),
         ))
     }
 
-    pub(crate) fn over(version: String, base: Release, connect: Box<Connect>) -> &'static Jars {
+    pub(crate) fn over(path: PathBuf, base: Release, connect: Box<Connect>) -> &'static Jars {
         Box::leak(Box::new(Jars {
-            version,
+            path,
             base,
             connect,
             slots: Mutex::default(),
@@ -54,9 +50,14 @@ impl Jars {
         }))
     }
 
-    /// The version in the names of the jars.
-    pub fn version(&self) -> &str {
-        &self.version
+    /// The jars to which a release is bound.
+    pub fn of(release: Release) -> Option<&'static Jars> {
+        (Runner::of(release)? as &dyn std::any::Any).downcast_ref()
+    }
+
+    /// The directory, as the user has named it.
+    pub fn path(&self) -> &Path {
+        &self.path
     }
 
     /// The modelled release that says what is expected of the jars.
@@ -72,6 +73,11 @@ impl Jars {
     /// Fails if any run could not be simulated. All results with these jars are unknown then.
     pub fn check(&self) -> Result<(), DriverError> {
         self.failure.get().cloned().map_or(Ok(()), Err)
+    }
+
+    /// Whether they have run a tool or a node.
+    pub fn were_used(&self) -> bool {
+        !lock(&self.slots).is_empty()
     }
 
     /// What the user should know about the runs so far, and what no verdict says.

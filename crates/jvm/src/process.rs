@@ -125,7 +125,7 @@ fn endless() -> Output {
     Output::Fault(Fault {
         severity: Severity::Endless,
         exception: None,
-        place: String::new(),
+        place: "",
         message: "Kafka's code does not return".to_owned(),
     })
 }

@@ -154,7 +154,7 @@ impl Reader {
                 exception: Some(self.string()?)
                     .filter(|name| !name.is_empty())
                     .map(interned),
-                place: self.string()?,
+                place: interned(self.string()?),
                 message: self.string()?,
             }),
             16 => Output::State(self.state()?),
@@ -243,7 +243,7 @@ fn known<T: Default + PartialOrd>(number: T) -> Option<T> {
     (number >= T::default()).then_some(number)
 }
 
-/// The journal holds the names of exceptions as constants, and a build has only a few.
+/// The journal holds the names of exceptions and of their places as constants, and a build has only a few.
 fn interned(name: String) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);

@@ -42,6 +42,8 @@ pub enum ExitReason {
     PartitionFolders,
     /// A broker's release rejects a config of a topic.
     TopicConfig,
+    /// Kafka's own classes have thrown an exception in this method.
+    Thrown(&'static str),
 }
 
 impl ExitReason {
@@ -65,6 +67,7 @@ impl ExitReason {
             ExitReason::BrokerRegistration => "broker-registration",
             ExitReason::PartitionFolders => "partition-folders",
             ExitReason::TopicConfig => "topic-config",
+            ExitReason::Thrown(_) => "thrown",
         }
     }
 
@@ -76,6 +79,7 @@ impl ExitReason {
             ExitReason::Assertion(assertion) => {
                 format!("Assertion({})", camel_case(assertion.name()))
             }
+            ExitReason::Thrown(place) => format!("Thrown({place})"),
             other => camel_case(other.name()),
         }
     }

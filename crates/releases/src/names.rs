@@ -153,9 +153,6 @@ impl Release {
 fn parse(text: &str) -> Option<Result<Release, RuleError>> {
     let (base, changes) = text.split_once('+')?;
     let base = Release::ALL.into_iter().find(|one| one.name() == base)?;
-    if let Some(jars) = base.with_jars_suffix(changes) {
-        return Some(Ok(jars));
-    }
     let changes: Result<Vec<RuleChange>, _> = changes.split('+').map(str::parse).collect();
     Some(changes.and_then(|changes| base.with_rules(&changes)))
 }

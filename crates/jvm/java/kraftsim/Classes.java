@@ -52,6 +52,7 @@ final class Classes {
             for (String suffix : suffixes.split("\\|")) {
                 List<String> names = NAMES.getOrDefault(simple(suffix), List.of()).stream()
                     .filter(name -> ("." + name).endsWith("." + suffix)).distinct().toList();
+                names = names.contains(suffix) ? List.of(suffix) : names;
                 if (found == null && names.size() > 1) {
                     throw new Undrivable("several classes are named " + suffix + ": " + String.join(", ", names));
                 } else if (found == null && names.size() == 1) {

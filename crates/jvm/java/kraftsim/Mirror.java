@@ -37,6 +37,7 @@ final class Mirror {
     /** The size of each file on the simulated disk. */
     private final Map<String, Long> sizes = new TreeMap<>();
     private final Set<String> directories = new TreeSet<>();
+    private IOException streamError;
     private boolean confirms;
     private boolean hasChangedNames;
 
@@ -62,6 +63,7 @@ final class Mirror {
     void begin(boolean confirms) {
         this.confirms = confirms;
         hasHalted = false;
+        streamError = null;
         current = this;
     }
 
@@ -177,10 +179,20 @@ final class Mirror {
 
     void rename(String from, String to) throws IOException {
         // Kafka writes its small files through `FileOutputStream`, which no provider sees, and then renames them.
-        if (sizes.getOrDefault(from, -1L) != Files.size(real(from))) {
-            create(from);
-            write(from, 0, ByteBuffer.wrap(Files.readAllBytes(real(from))));
-            sync(from);
+        if (streamError == null && sizes.getOrDefault(from, -1L) != Files.size(real(from))) {
+            try {
+                create(from);
+                write(from, 0, ByteBuffer.wrap(Files.readAllBytes(real(from))));
+                sync(from);
+            } catch (IOException error) {
+                streamError = error;
+                throw error;
+            }
+        } else if (streamError != null) {
+            // Kafka repeats a failed rename once. The error belongs to the write before it, so the repetition must fail too.
+            IOException error = new IOException(streamError.getMessage());
+            streamError = null;
+            throw error;
         }
         report(Operation.RENAME, from, ByteBuffer.wrap(to.getBytes(StandardCharsets.UTF_8)), 0);
         sizes.put(to, sizes.remove(from));

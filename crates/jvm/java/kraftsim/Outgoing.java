@@ -17,6 +17,7 @@ final class Outgoing {
     private final Mirror mirror;
     /** The newest version of each API that kraftsim decodes. */
     private final Map<Short, Short> versions = new HashMap<>();
+    /** A request whose response was lost stays here until the process exits. */
     private final Map<Integer, Open> open = new HashMap<>();
     private int correlationId;
     private Object registrationHeader;
@@ -60,8 +61,6 @@ final class Outgoing {
         Object header = header(builder, correlation);
         Object to = call(request, "destination");
         ByteBuffer frame = frame(builder, header);
-        // Raft has one request at a time for each node, so it has given up any earlier one.
-        open.values().removeIf(earlier -> earlier.destination.equals(to));
         open.put(correlation, new Open(header, to, response));
         if (!mirror.hasHalted) {
             Bridge.PIPE.item(Pipe.Item.REQUEST).number(Reflect.<Integer>call(to, "id")).string(call(to, "host"))

@@ -48,6 +48,7 @@ final class Raft {
             addresses.put(call(type("ListenerName"), "normalised", name),
                 InetSocketAddress.createUnresolved(call(endpoint, "host"), Reflect.<Integer>call(endpoint, "port")));
         }
+        Object kraftVersions = server.supportedFeatures().get("kraft.version");
         Class<?> quorumConfig = type("raft.QuorumConfig");
         client = Classes.createWithAllParts("KafkaRaftClient", OptionalInt.of(server.id), directoryId,
             constant("MetadataRecordSerde", "INSTANCE"), server.outgoing.raftChannel(server.listenerName), thread.queue(), log,
@@ -55,7 +56,7 @@ final class Raft {
             constant("KafkaRaftClient", "MAX_FETCH_WAIT_MS"), true, server.clusterId,
             call(quorumConfig, "parseBootstrapServers", server.setting("controller.quorum.bootstrap.servers")),
             call(type("raft.Endpoints"), "fromInetSocketAddresses", addresses),
-            call(constant("server.common.Feature|server.common.Features", "KRAFT_VERSION"), "supportedVersionRange"),
+            create("feature.SupportedVersionRange", Reflect.<Short>call(kraftVersions, "min"), Reflect.<Short>call(kraftVersions, "max")),
             server.logContext, random, create("raft.QuorumConfig", server.config));
         thread.drive(client);
         staticVoters = call(quorumConfig, "parseVoterConnections", server.setting("controller.quorum.voters"));

@@ -37,11 +37,14 @@ final class RaftThread {
     private Object client;
     private long dueAt;
     private boolean isWaiting;
+    private boolean isWoken;
     private long waitMicros;
     private long waitMillis;
     /** Advances the clock to the present; null unless `poll` is being resumed. */
     private Runnable resumption;
     private Object stateBefore;
+    /** The token of the request that the resumed `poll` has handled, or -1. */
+    private long taken = -1;
     /** The number of consecutive polls that neither waited nor took a message. */
     private long spins;
 
@@ -58,7 +61,7 @@ final class RaftThread {
                 yield inbox.getLast().response;
             }
             case "wakeup" -> {
-                dueAt = 0;
+                isWoken = true;
                 yield null;
             }
             default -> Reflect.unexpected(self, method, args);
@@ -66,7 +69,7 @@ final class RaftThread {
     }
 
     long nextAt() {
-        return inbox.isEmpty() ? dueAt : 0;
+        return inbox.isEmpty() && !isWoken ? dueAt : 0;
     }
 
     private Object state() {
@@ -75,6 +78,7 @@ final class RaftThread {
 
     void run() {
         if (isWaiting) {
+            Object committed = call(client, "highWatermark");
             long micros = Clock.micros;
             long millis = Clock.wallMillis;
             resumption = () -> {
@@ -89,8 +93,12 @@ final class RaftThread {
                 resumption.run();
                 resumption = null;
             }
-            // The observer must see every role before it acts.
-            if (state() != stateBefore) {
+            if (taken >= 0) {
+                Bridge.PIPE.item(Pipe.Item.TAKEN).number(taken);
+                taken = -1;
+            }
+            // The observer must see every role before it acts, and a leader's commit before the leader resigns.
+            if (state() != stateBefore || Classes.type("raft.LeaderState").isInstance(stateBefore) && !committed.equals(call(client, "highWatermark"))) {
                 return;
             }
         }
@@ -100,7 +108,6 @@ final class RaftThread {
     private void iterate() {
         isWaiting = false;
         stateBefore = state();
-        dueAt = Clock.NEVER;
         try {
             call(client, "poll");
             dueAt = 0;
@@ -118,14 +125,13 @@ final class RaftThread {
             entry = state() == stateBefore ? inbox.poll() : null;
         } else if (state() == stateBefore) {
             spins = timeoutMs > 0 ? 0 : spins + 1;
-            dueAt = Math.min(dueAt, Clock.after(Math.max(timeoutMs, Math.min(spins / 2, MAX_SPIN_MS))));
+            dueAt = Clock.after(Math.max(timeoutMs, Math.min(spins / 2, MAX_SPIN_MS)));
             throw SUSPENDED;
         }
+        isWoken = false;
         if (entry != null) {
             spins = 0;
-        }
-        if (entry != null && entry.token >= 0) {
-            Bridge.PIPE.item(Pipe.Item.TAKEN).number(entry.token);
+            taken = entry.token;
         }
         if (method.getReturnType() != Optional.class) {
             return entry == null ? null : entry.message;

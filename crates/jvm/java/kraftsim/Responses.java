@@ -38,7 +38,7 @@ final class Responses extends LinkedBlockingDeque<Object> {
     static void attachTo(Object requestChannel) throws IOException {
         Object selector = Reflect.unsafe("allocateInstance", Classes.type("network.Selector"));
         Reflect.set(selector, "nioSelector", Selector.open());
-        Object processor = Reflect.unsafe("allocateInstance", Classes.type("network.Processor"));
+        Object processor = Reflect.unsafe("allocateInstance", Classes.type("kafka.network.Processor|network.Processor"));
         Reflect.set(processor, "selector", selector);
         Reflect.set(processor, "responseQueue", new Responses());
         Reflect.<Map<Object, Object>>get(requestChannel, "processors").put(0, processor);

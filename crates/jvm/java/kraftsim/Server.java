@@ -99,7 +99,7 @@ final class Server {
         return TimeUnit.MILLISECONDS.toNanos(((Number) setting(key)).longValue());
     }
 
-    Object supportedFeatures() {
+    Map<String, ?> supportedFeatures() {
         Class<?> features = type("QuorumFeatures");
         String name = Reflect.method(features, "defaultFeatureMap", 1) != null ? "defaultFeatureMap" : "defaultSupportedFeatureMap";
         return call(features, name, setting("unstable.feature.versions.enable"));

@@ -16,7 +16,7 @@ use releases::Release;
 use crate::{Callback, Listener, Thread};
 
 /// Executes the tool and the processes of one build of Kafka. Every change of their files is also made on `disk`.
-pub trait Driver: Send + Sync + RefUnwindSafe {
+pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
     /// Runs `kafka-storage format`. A refusal is a fault among the outputs.
     fn format(
         &'static self,
@@ -172,7 +172,7 @@ pub struct Fault {
     /// The simple class name of the root cause.
     pub exception: Option<&'static str>,
     /// The class and the method of Kafka that threw it.
-    pub place: String,
+    pub place: &'static str,
     pub message: String,
 }
 

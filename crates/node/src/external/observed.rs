@@ -140,7 +140,7 @@ impl Observed {
     }
 
     pub(super) fn fault(&mut self, thread: Thread, fault: Fault) -> Result<(), Ended> {
-        let exit = exit_of(Some(thread), &fault);
+        let exit = exit_of(thread, &fault);
         if exit.is_none() && thread == Thread::Controller {
             self.controller_fault = Some(fault.summary());
         }
@@ -162,22 +162,20 @@ impl Fault {
     }
 }
 
-/// How a fault ends its process; `None` if it does not. There is no thread during the start.
-pub(super) fn exit_of(thread: Option<Thread>, fault: &Fault) -> Option<(Ended, ExitReason)> {
-    let reason = match (fault.severity, thread) {
-        (Severity::Logged, _) => return None,
-        (Severity::Endless, _) => {
-            let (thread, reason) = (thread.unwrap_or(Thread::Raft), fault.message.clone());
+/// How a fault ends its process; `None` if it does not.
+pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReason)> {
+    let reason = match fault.severity {
+        Severity::Logged => return None,
+        Severity::Endless => {
+            let reason = fault.message.clone();
             return Some((Ended::Hangs { thread, reason }, ExitReason::EndlessLoop));
         }
-        _ if fault.exception == Some("IOException") => ExitReason::DiskError,
-        _ if LEVEL_CHECKS.contains(&fault.place.as_str()) => ExitReason::LevelTooNew,
-        (_, None | Some(Thread::Raft)) => ExitReason::Raft,
-        (_, Some(Thread::Loader)) => ExitReason::Replay,
-        _ => ExitReason::Controller,
+        Severity::Fatal if fault.exception == Some("IOException") => ExitReason::DiskError,
+        Severity::Fatal if LEVEL_CHECKS.contains(&fault.place) => ExitReason::LevelTooNew,
+        Severity::Fatal => ExitReason::Thrown(fault.place),
     };
     let ended = Ended::Fault {
-        thread: thread.unwrap_or(Thread::Raft),
+        thread,
         reason: fault.summary(),
     };
     Some((ended, reason))

@@ -234,7 +234,7 @@ fn refusal(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
             exception: None,
         }),
         Output::Fault(fault) => {
-            let (ended, reason) = exit_of(None, fault)?;
+            let (ended, reason) = exit_of(Thread::Raft, fault)?;
             let error = match ended {
                 Ended::Hangs { reason, .. } => StartError::Hangs(reason),
                 _ => StartRefusal::Config(format!("{}: {}", fault.summary(), fault.message)).into(),

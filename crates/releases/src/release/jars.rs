@@ -88,13 +88,15 @@ impl Release {
         }
     }
 
-    /// Reads what [`Self::of_jars`] appends to the name.
-    pub(crate) fn with_jars_suffix(self, suffix: &str) -> Option<Release> {
-        let number = match suffix.strip_prefix("jars")? {
+    /// Reads a name that [`Self::of_jars`] gives. `parse` refuses it, because only scenarios can be bound to jars.
+    pub fn with_jars_suffix(name: &str) -> Option<Release> {
+        let (base, number) = name.split_once("+jars")?;
+        let base = Release::ALL.into_iter().find(|one| one.name() == base)?;
+        let number = match number {
             "" => 1,
             digits => digits.parse().ok().filter(|number| *number > 1)?,
         };
-        Some(self.of_jars(number))
+        Some(base.of_jars(number))
     }
 }
 
@@ -107,11 +109,11 @@ mod tests {
         static RUNNERS: [u8; 2] = [1, 2];
         let named = Release::V4_0_2.of_jars(2);
         let bound = named.bound_to(&RUNNERS[0]);
-        assert_eq!(bound.name().parse(), Ok(named));
+        assert_eq!(Release::with_jars_suffix(bound.name()), Some(named));
         assert!(named.is_jars() && named.runner().is_none());
         assert_eq!(bound.runner().unwrap().downcast_ref(), Some(&1_u8));
         assert_ne!(bound, named.bound_to(&RUNNERS[1]));
         assert_ne!(Release::V4_0_2.bound_to(&RUNNERS[0]), Release::V4_0_2);
-        assert!("4.0.2+jars0".parse::<Release>().is_err());
+        assert!(named.name().parse::<Release>().is_err());
     }
 }
