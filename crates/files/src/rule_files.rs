@@ -13,7 +13,9 @@ use crate::text_file;
 
 /// A release by its name, or the rule set in a `.toml` file.
 pub fn release(word: &str) -> Result<Release, String> {
-    if is_rule_file(word) {
+    if word.starts_with("jars:") || Release::with_jars_suffix(word).is_some() {
+        Err("real nodes cannot be cloned or reconfigured, so only `explore --kafka jars:DIR`, `run --jars` and `shrink --jars` take jars".to_owned())
+    } else if is_rule_file(word) {
         read(Path::new(word))
     } else {
         word.parse()

@@ -9,7 +9,7 @@ use super::command::Command;
 use super::token::word_or_quoted;
 use super::verbs::time::Timing;
 use crate::Spanned;
-use crate::action::{Action, Declaration, DiskAction};
+use crate::action::{Action, Declaration, DiskAction, ProcessAction};
 
 pub use crate::verbs::syntax::{Demand, ScenarioLine, Statement};
 
@@ -95,6 +95,14 @@ impl Scenario {
         Scenario {
             lines: new.chain(self.lines.iter().cloned()).collect(),
         }
+    }
+
+    /// Whether it names a release of jars.
+    #[doc(hidden)]
+    pub fn has_jars(&self) -> bool {
+        self.all_statements()
+            .iter()
+            .any(|one| starts_jars(&one.command.value))
     }
 
     /// The same commands, none of which has to have its effect. A fault that is added to a scenario can take that away.
@@ -190,6 +198,19 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
         ScenarioLine::Statement(statement) => Some(statement),
         ScenarioLine::Blank | ScenarioLine::Comment(_) => None,
     })
+}
+
+fn starts_jars(command: &Command) -> bool {
+    match command {
+        Command::Declaration(Declaration::Release(release))
+        | Command::Action(Action::Process(ProcessAction::Start(_, Some(release)))) => {
+            release.is_jars()
+        }
+        Command::Timing(
+            Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
+        ) => starts_jars(inner),
+        _ => false,
+    }
 }
 
 fn drop_demands(lines: &mut [ScenarioLine], is_meant: fn(&Command) -> bool) {

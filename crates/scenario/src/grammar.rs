@@ -451,7 +451,7 @@ pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
     else {
         return fail(input, Hope::Kind("a release such as 4.4.0"));
     };
-    let unknown = match word.parse::<Release>() {
+    let unknown = match Release::with_jars_suffix(word).map_or_else(|| word.parse(), Ok) {
         Ok(release) => {
             input.next_token();
             return Ok(release);

@@ -60,11 +60,10 @@ impl MachineObserver<'_> {
                 ..Seen::default()
             };
             self.check(Observed::Started);
-            if self
-                .machine
-                .last_process()
-                .is_some_and(|node| node.model().is_none())
-            {
+            if node::external::ExternalNode::is_needed(
+                self.machine.started_config(),
+                self.machine.started_rules(),
+            ) {
                 self.notes.invariants.skip(invariants::Skip::RealNode);
             }
             if self.machine.has_role(config::ProcessRole::Controller) {

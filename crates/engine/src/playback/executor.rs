@@ -9,6 +9,7 @@ use super::broker_sessions::without_sessions;
 use super::demands::Ineffective;
 use super::keeper::{Keeper, Occasion};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
+use super::real_output::comparable;
 use super::recorder::Recorder;
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{Echo, Effect, Files, Quirks, Run, Setting};
@@ -292,7 +293,7 @@ impl<'l, 's> Executor<'l, 's> {
         let is_compared =
             options.is_plain() && (scenario.has_transcript() || !self.agent.is_strict);
         let mismatches = if is_compared {
-            mismatches(scenario, &printed, self.run.setting().echo)
+            mismatches(scenario, &printed, &self.run)
         } else {
             Vec::new()
         };
@@ -421,7 +422,9 @@ pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
 }
 
 /// The statements whose printed output differs from the expected output.
-fn mismatches(scenario: &Scenario, printed: &[Vec<String>], echo: Echo) -> Vec<Mismatch> {
+fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
+    let echo = run.setting().echo;
+    let is_real = run.remarks().skipped.contains(&invariants::Skip::RealNode);
     let shown = |line: &String| {
         if echo == Echo::Verbatim {
             line.clone()
@@ -431,7 +434,9 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>], echo: Echo) -> Vec<M
     };
     let differs = |(statement, printed): (&Statement, &Vec<String>)| {
         let expected = &statement.expected.value;
-        (!is_expected(expected, printed)).then(|| Mismatch {
+        let is_same = is_expected(expected, printed)
+            || is_real && is_expected(&comparable(expected), &comparable(printed));
+        (!is_same).then(|| Mismatch {
             span: statement.command.span.clone(),
             expected: expected.iter().map(shown).collect(),
             printed: printed.clone(),

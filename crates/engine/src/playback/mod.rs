@@ -24,6 +24,7 @@ mod never;
 mod oracle;
 mod outcome;
 mod pitfalls;
+mod real_output;
 mod recorder;
 mod scenario_agent;
 mod session;

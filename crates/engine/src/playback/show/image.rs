@@ -1,4 +1,3 @@
-use listener::RaftClient as _;
 use node::NodeView;
 
 use crate::describe;
