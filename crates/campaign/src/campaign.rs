@@ -9,6 +9,7 @@ use invariants::Violation;
 use rehearse::upgrade::{BrokerPath, Outcome, Path, Scope, Topology, run_with};
 use releases::{Release, RuleInForce};
 use scenario::Scenario;
+use search::Failure;
 use search::explore::{Exploration, Reached};
 
 use crate::gate::Accepted;
@@ -32,6 +33,8 @@ struct Slot {
     /// The prefix of the description of its seeds.
     label: String,
     exploration: Arc<Exploration>,
+    /// The jars with which failures are compared.
+    baseline: Option<Release>,
 }
 
 fn slot_of(slots: &[Slot], seed: u64) -> &Slot {
@@ -76,6 +79,7 @@ impl Campaign {
         let slot = Slot {
             label: String::new(),
             exploration: Arc::new(exploration),
+            baseline: None,
         };
         Campaign::of_slots(vec![slot], new_only)
     }
@@ -92,6 +96,7 @@ impl Campaign {
             let slot = Slot {
                 label: format!("profile {name}: "),
                 exploration: Arc::new(exploration),
+                baseline: None,
             };
             // Spread the slots of each profile over the round, so that even a few seeds are a fair sample.
             placed
@@ -115,6 +120,29 @@ impl Campaign {
     #[must_use]
     pub fn accepting(self, accepted: Accepted) -> Self {
         Campaign(self.0, accepted)
+    }
+
+    /// The same campaign, but only the failures that this release of jars lacks fail it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_baseline(mut self, baseline: Release) -> Self {
+        if let Kind::Faults(slots) = &mut self.0 {
+            for slot in slots {
+                slot.baseline = Some(baseline);
+            }
+        }
+        self
+    }
+
+    /// Whether a driver of its jars has failed, so that further seeds would be in vain.
+    pub(crate) fn is_undriven(&self) -> bool {
+        let Kind::Faults(slots) = &self.0 else {
+            return false;
+        };
+        let releases = slots[0].exploration.releases().chain(slots[0].baseline);
+        releases
+            .filter_map(node::external::Runner::of)
+            .any(|driver| driver.failure().is_some())
     }
 
     /// Upgrade paths through these releases.
@@ -169,15 +197,25 @@ impl Campaign {
     }
 
     fn fault_result(&self, slot: &Slot, seed: u64, rules: &[RuleInForce]) -> SeedResult {
-        let Slot { label, exploration } = slot;
+        let Slot {
+            label, exploration, ..
+        } = slot;
         let mut outcome = exploration.seed(seed);
         let taken = outcome.rules_taken(rules);
         outcome.reached.extend(taken.into_iter().map(Reached::from));
         let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
+        let compared = slot
+            .baseline
+            .map(|baseline| exploration.compare(&outcome, baseline));
         let each = outcome.all_violations().zip(exploration.causes(&outcome));
         for (at, (violation, causes)) in each.enumerate() {
             let is_remark = at >= outcome.violations.len();
-            if self.1.excuses(&causes, exploration.quirks(), is_remark) {
+            if compared
+                .as_ref()
+                .is_some_and(|it| it.shared.contains(&Failure::of(violation)))
+            {
+                has_hidden = true;
+            } else if self.1.excuses(&causes, exploration.quirks(), is_remark) {
                 has_hidden |= !is_remark;
                 excused.extend(causes);
             } else {
@@ -192,6 +230,16 @@ impl Campaign {
             has_hidden,
             excused: owned(excused),
             skipped: owned(outcome.remarks.skipped.iter().map(|skip| skip.name())),
+            shared: compared
+                .iter()
+                .flat_map(|it| &it.shared)
+                .map(label_of)
+                .collect(),
+            fixed: compared
+                .iter()
+                .flat_map(|it| &it.fixed)
+                .map(label_of)
+                .collect(),
             path: None,
             reached: outcome.reached.into_iter().map(Point::from).collect(),
             events: outcome.events,
@@ -214,7 +262,9 @@ impl Campaign {
     pub fn replay(&self, seed: u64) -> Replay {
         let (hash, scenario, description, violations) = match &self.0 {
             Kind::Faults(slots) => {
-                let Slot { label, exploration } = slot_of(slots, seed);
+                let Slot {
+                    label, exploration, ..
+                } = slot_of(slots, seed);
                 let outcome = exploration.seed(seed);
                 let drawn = crate::standard_description(&outcome.drawn);
                 let mut text = format!("seed {seed}: {label}{drawn}\n");
@@ -274,6 +324,17 @@ impl Campaign {
             description,
         }
     }
+}
+
+/// The identity of a failure as text, such as `EXIT-1 process-exits EndlessLoop`.
+fn label_of(failure: &Failure) -> String {
+    let exit = failure.exit.map(|exit| format!(" {}", exit.stored_name()));
+    format!(
+        "{} {}{}",
+        failure.id,
+        failure.symptom.name(),
+        exit.unwrap_or_default()
+    )
 }
 
 fn owned<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {

@@ -28,6 +28,12 @@ pub struct SeedResult {
     /// The checks that did not apply to the run, or to a part of it.
     #[serde(default)]
     pub skipped: Vec<String>,
+    /// The failures that a baseline has too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shared: Vec<String>,
+    /// The failures that only a baseline has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fixed: Vec<String>,
     /// The result of the path, for the upgrade profile.
     pub path: Option<PathResult>,
     pub reached: Vec<Point>,

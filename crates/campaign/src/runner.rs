@@ -136,7 +136,7 @@ impl Runner {
         };
         let taken = self.jobs.stream_watched(
             seeds.from..seeds.to,
-            || !self.is_over(),
+            || !self.is_over() && !campaign.is_undriven(),
             |seed| campaign.seed(seed, &open),
             take,
             (SLOW_SEED_TIMEOUT, |seed| {

@@ -50,6 +50,11 @@ pub struct Summary {
     pub excused: Counts<String>,
     #[serde(default)]
     pub skipped: Counts<String>,
+    /// Only runs with jars have this field and the next, and those are never stored.
+    #[serde(skip)]
+    pub shared: Counts<String>,
+    #[serde(skip)]
+    pub fixed: Counts<String>,
 }
 
 /// The seeds that violate an invariant in the same way, for the same cause.
@@ -121,6 +126,8 @@ impl Summary {
             failed_for: Counts::of(seed, failed_for.into_iter().cloned()),
             excused: Counts::of(seed, result.excused.iter().cloned()),
             skipped: Counts::of(seed, result.skipped.iter().cloned()),
+            shared: Counts::of(seed, result.shared.iter().cloned()),
+            fixed: Counts::of(seed, result.fixed.iter().cloned()),
         }
     }
 
@@ -173,6 +180,8 @@ impl Summary {
         self.new_paths.merge(other.new_paths);
         self.failed_for.merge(other.failed_for);
         self.excused.merge(other.excused);
+        self.shared.merge(other.shared);
+        self.fixed.merge(other.fixed);
         self.skipped.merge(other.skipped);
         Ok(())
     }

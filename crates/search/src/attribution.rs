@@ -41,6 +41,11 @@ impl Evidence {
 
 /// A run that can be repeated.
 pub trait Subject {
+    /// Whether real nodes take part. A bug cannot be removed from them, and a symptom alone must not excuse a failure of a patched build.
+    fn has_jars(&self) -> bool {
+        false
+    }
+
     /// Whether the run may take the branch of this bug.
     fn may_reach(&self, bug: &Quirk) -> bool;
     /// Whether a power loss discarded records that a process had found unsynced in its log.
@@ -81,6 +86,9 @@ pub trait Subject {
 
 /// For each failure of a run, the known bugs that cause it. [`causes`] also names findings.
 pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Quirk>> {
+    if subject.has_jars() {
+        return vec![Vec::new(); run.failures.len()];
+    }
     let mut search = Attribution::new(subject, run);
     let each = run.failures.iter();
     each.map(|(failure, at)| search.bugs(failure, *at))
@@ -90,6 +98,9 @@ pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Quir
 /// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding, followed by the bugs that cause
 /// the same exit before it. A failure without any is new.
 pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
+    if subject.has_jars() {
+        return vec![Vec::new(); run.failures.len()];
+    }
     let mut search = Attribution::new(subject, run);
     let each = run.failures.iter().map(|(failure, at)| {
         let bugs = search.bugs(failure, *at);

@@ -121,6 +121,10 @@ pub(crate) fn evidence<'a>(
 }
 
 impl Subject for Rerun<'_> {
+    fn has_jars(&self) -> bool {
+        self.scenario.has_jars()
+    }
+
     fn may_reach(&self, bug: &Quirk) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
         (!bug.affects.is_empty() || self.added().any(|id| id == bug.id))

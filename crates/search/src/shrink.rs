@@ -144,6 +144,8 @@ struct Found {
     hash: u64,
     /// Whether every command before the violation succeeded.
     is_clean: bool,
+    /// Without the line that names its jars, a scenario would run on the model.
+    has_real_node: bool,
     /// The time at which each command began.
     began: Vec<Time>,
 }
@@ -158,6 +160,11 @@ impl Found {
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
             is_clean: trial.failures.is_empty(),
+            has_real_node: trial
+                .run
+                .remarks()
+                .skipped
+                .contains(&invariants::Skip::RealNode),
             began: trial.began.clone(),
         })
     }
@@ -261,7 +268,8 @@ impl Search<'_> {
             .ok()?,
             self.invariant,
         )?;
-        let is_same = Failure::of(&found.violation) == self.failure;
+        let is_same = Failure::of(&found.violation) == self.failure
+            && found.has_real_node == self.found.has_real_node;
         (is_same && (found.is_clean || !self.found.is_clean)).then_some(found)
     }
 

@@ -169,9 +169,9 @@ pub(crate) fn remove(id: NodeId) -> ClientAction {
 
 /// The voters according to the leader, and whether the log contains them.
 pub(crate) fn leader_voters(run: &Run) -> Option<(Vec<ReplicaKey>, bool)> {
-    let replica = run.leading_process()?.replica();
-    let voters = replica.voters().voter_keys().collect();
-    Some((voters, replica.log_kraft_version() > 0))
+    let leader = run.leading_process()?;
+    let voters = leader.voters().voter_keys().collect();
+    Some((voters, leader.log_kraft_version() > 0))
 }
 
 pub(crate) fn non_voters(ids: &[NodeId], voters: &[ReplicaKey]) -> Vec<NodeId> {

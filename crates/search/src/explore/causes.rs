@@ -66,6 +66,10 @@ impl Seed<'_> {
 }
 
 impl Subject for Seed<'_> {
+    fn has_jars(&self) -> bool {
+        self.0.releases().any(releases::Release::is_jars)
+    }
+
     fn may_reach(&self, bug: &Quirk) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
         let is_present = self.0.releases().any(|release| bug.is_in(release))

@@ -192,7 +192,22 @@ impl Exploration {
         fixed
     }
 
-    pub(super) fn releases(&self) -> impl Iterator<Item = Release> {
+    /// The same runs with `jars` in the place of every release of jars.
+    pub(super) fn with_jars(&self, jars: Release) -> Self {
+        let mut other = self.clone();
+        for rules in other
+            .rules
+            .iter_mut()
+            .filter(|rules| rules.release.is_jars())
+        {
+            *rules = jars.rules();
+        }
+        other
+    }
+
+    /// The releases of which each node draws one.
+    #[doc(hidden)]
+    pub fn releases(&self) -> impl Iterator<Item = Release> {
         self.rules.iter().map(|rules| rules.release)
     }
 

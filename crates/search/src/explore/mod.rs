@@ -25,6 +25,7 @@
 //! ```
 
 mod admin;
+mod baseline;
 mod brokers;
 mod causes;
 mod directories;
@@ -51,6 +52,8 @@ mod tests;
 mod voters;
 mod workload;
 
+#[doc(hidden)]
+pub use baseline::{Comparison, OTHER_SCHEDULES};
 pub use exploration::{Exploration, ImpossibleSelection};
 pub use liveness::LIVENESS_BOUND;
 pub use outcome::SeedOutcome;
