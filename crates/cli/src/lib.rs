@@ -12,6 +12,7 @@ pub mod cli;
 pub mod command;
 mod command_line;
 mod help;
+pub mod jars_args;
 pub mod log_args;
 pub mod output_args;
 pub mod release_args;

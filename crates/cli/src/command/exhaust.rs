@@ -356,6 +356,7 @@ fn replayed(
             path: source.path.clone(),
             name: source.name.clone(),
             text,
+            jars: Vec::new(),
         },
         options,
     )

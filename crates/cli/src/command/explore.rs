@@ -8,6 +8,7 @@ mod coverage;
 mod document;
 mod effort;
 mod failures;
+mod jars;
 pub mod merge;
 mod page;
 mod profile_parser;
@@ -95,7 +96,9 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
 /// Runs the command.
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check(args)?;
+    jars::check(args)?;
     let args = &args.with_default_release()?;
+    let in_use = crate::jars_args::JarsInUse::of(args.jars().into_iter().chain(args.baseline));
     let mut runner = Runner::new(args.jobs, args.length)?;
     runner.on_slow_seed = page::slow_seed;
     if args.writes_failures() {
@@ -134,13 +137,15 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
         .then(|| (args.failures.clone(), args.kind_of_runs()));
     files.coverage.clone_from(&args.counting.coverage);
     files.writes_failures = args.writes_failures();
-    explore(
+    let exit = explore(
         args,
         &campaign,
         &runner,
         Ledger::begin(files, to_reach)?,
         console,
-    )
+    );
+    in_use.print_limits(console)?;
+    exit
 }
 
 /// Runs the seeds, keeps their failures, and prints the result.
@@ -160,6 +165,9 @@ fn explore(
     }
     let progress = page::progress(runner, seeds.iter().map(|range| range.count()).sum());
     let (summary, ended) = runner.run(campaign, &seeds, |result, before| {
+        if args.check_jars().is_err() {
+            return;
+        }
         ledger.take(result);
         page::advance(&progress, result, before);
         for line in page::new_findings(args, result, before) {
@@ -168,6 +176,7 @@ fn explore(
         }
     });
     progress.finish_and_clear();
+    args.check_jars()?;
     report::conclude(
         args,
         campaign,

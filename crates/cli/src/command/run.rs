@@ -1,5 +1,6 @@
 //! Runs scenario files and prints a table of verdicts.
 
+pub(crate) mod baseline;
 pub(crate) mod document;
 pub(crate) mod inserted;
 pub(crate) mod keep;
@@ -24,6 +25,7 @@ use world::{Detail, Wire};
 
 use self::report::{RunReport, RunStatus};
 use super::outcomes;
+use crate::jars_args::{self, JarsArgs, JarsInUse};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
@@ -46,7 +48,7 @@ pub struct RunArgs {
     #[arg(value_name = "FILE|DIR", required = true)]
     pub paths: Vec<PathBuf>,
     /// Write what the commands print into the scenarios as their expected output
-    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended", "rule", "insert"])]
+    #[arg(long, conflicts_with_all = ["kafka", "planted", "mended", "rule", "insert", "bound"])]
     pub bless: bool,
     /// Print each scenario with the output of its commands
     #[arg(long)]
@@ -68,8 +70,14 @@ pub struct RunArgs {
     pub insert: Option<String>,
     /// Let every process run this release or rule-set file, whatever the scenarios say; their output is not compared then. In version
     /// 2, it also formats where a scenario names no release
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
+    /// The releases that are Kafka's own classes.
+    #[command(flatten)]
+    pub jars: JarsArgs,
+    /// Also run each scenario on the jars in this directory, instead of those of --jars. Only failures that they lack fail
+    #[arg(long, value_name = "DIR", value_parser = jars_args::baseline, requires = "bound", conflicts_with_all = ["seeds", "schedule"])]
+    pub baseline: Option<Release>,
     /// The known bugs; with any, output is not compared.
     #[command(flatten)]
     pub quirks: QuirkArgs,
@@ -119,30 +127,14 @@ pub(crate) fn run_sources(
     let _log = args.log.begin();
     let options = options(args)?;
     check_outputs(args, &sources)?;
-    let secrets = json::Secrets::shown_if(args.show_secrets);
-    let mut reports = Vec::new();
-    let mut unreadable = 0;
-    for mut source in sources {
-        args.insert
-            .iter()
-            .try_for_each(|commands| inserted::insert(&mut source, commands))?;
-        let load = loader::Loader::beside(&source.path);
-        match report_under(source, &options, load, args.schedule, secrets) {
-            Ok(mut report) => {
-                report.denies_warnings = args.deny_warnings;
-                report.outcome.mismatches.retain(|_| args.insert.is_none());
-                reports.push(report);
-            }
-            Err(problem) => {
-                unreadable += 1;
-                write!(console.err, "{}", problem.rendered(console.style))?;
-            }
-        }
-    }
+    let in_use = JarsInUse::of(args.all_jars());
+    let (mut reports, unreadable) = run_each(args, &options, sources, console)?;
     let is_interrupted = match args.seeds {
         Some(seeds) => schedules::check(&mut reports, seeds, args.jobs)?,
         None => false,
     };
+    jars_args::check(args.all_jars())?;
+    in_use.print_limits(console)?;
     let not_consulted = schedules::not_consulted(&reports, args.seeds.filter(|_| !is_interrupted));
     outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
     if args.deny_warnings && !not_consulted.is_empty() {
@@ -188,6 +180,54 @@ pub(crate) fn run_sources(
     kept?;
     saved?;
     Ok(exit)
+}
+
+impl RunArgs {
+    fn all_jars(&self) -> impl Iterator<Item = Release> {
+        self.jars.bound.iter().copied().chain(self.baseline)
+    }
+}
+
+/// The reports, and the number of scenarios that cannot run.
+fn run_each(
+    args: &RunArgs,
+    options: &Options,
+    sources: Vec<ScenarioText>,
+    console: &mut Console,
+) -> Result<(Vec<RunReport>, usize), CommandError> {
+    let secrets = json::Secrets::shown_if(args.show_secrets);
+    let (mut reports, mut unreadable) = (Vec::new(), 0);
+    for mut source in sources {
+        args.insert
+            .iter()
+            .try_for_each(|commands| inserted::insert(&mut source, commands))?;
+        source.jars.clone_from(&args.jars.bound);
+        let load = loader::Loader::beside(&source.path);
+        let report = report_under(source, options, load, args.schedule, secrets);
+        jars_args::check(args.all_jars())?;
+        match report {
+            Ok(mut report) => {
+                report.denies_warnings = args.deny_warnings;
+                report.outcome.mismatches.retain(|_| args.insert.is_none());
+                let baseline = args.baseline.filter(|_| report.has_real_node());
+                report.change = baseline.and_then(|baseline| baseline::compare(&report, baseline));
+                reports.push(report);
+            }
+            Err(problem) => {
+                unreadable += 1;
+                write!(console.err, "{}", problem.rendered(console.style))?;
+            }
+        }
+    }
+    let is_unused = |release: &&Release| {
+        unreadable == 0 && jvm::Jars::of(**release).is_some_and(|jars| !jars.were_used())
+    };
+    match args.jars.bound.iter().find(is_unused) {
+        Some(release) => Err(Diagnosis::new(format!("no scenario uses the jars that --jars gives for {release}"))
+            .advice("bind each release once, and by the name that the scenarios use; without `release` and `on`, that is 4.4.0")
+            .into()),
+        None => Ok((reports, unreadable)),
+    }
 }
 
 fn check_outputs(args: &RunArgs, sources: &[ScenarioText]) -> Result<(), CommandError> {
@@ -296,7 +336,9 @@ pub(crate) fn explain(report: &mut RunReport, load: loader::Loader) {
         report.cause = cause(&report.scenario, &report.options, &load);
     }
     report.loaded = load.loaded;
-    report.attribute();
+    if !report.scenario.has_jars() {
+        report.attribute();
+    }
 }
 
 /// Runs a scenario once, without the reruns that explain a violation.
@@ -316,7 +358,9 @@ fn unexplained(
     secrets: json::Secrets,
 ) -> Result<RunReport, problems::LocatedProblem> {
     let located = |problem| problems::LocatedProblem::new(&source, problem);
-    let mut scenario = parse(&source.text).map_err(located)?;
+    let mut scenario = parse(&source.text)
+        .map_err(located)?
+        .with_jars(&source.jars);
     if let Some(seed) = schedule {
         scenario = scenario.with_schedule(seed);
     }
@@ -334,6 +378,7 @@ fn unexplained(
         known_bugs: BTreeMap::new(),
         schedules: None,
         denies_warnings: false,
+        change: None,
         source,
         scenario,
         outcome,

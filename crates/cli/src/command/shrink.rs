@@ -14,6 +14,7 @@ use search::{
 use serde_json::{Value, json};
 
 use super::run::{self, report::RunReport, report::describe_causes};
+use crate::jars_args::{self, JarsArgs, JarsInUse};
 use crate::output_args::{OutputArgs, OutputForm};
 use campaign::jobs::{Jobs, MAX_JOBS};
 use files::json::Secrets;
@@ -61,6 +62,9 @@ pub struct ShrinkArgs {
     /// How many runs happen at once; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
+    /// The releases that are Kafka's own classes.
+    #[command(flatten)]
+    pub jars: JarsArgs,
     /// The search for shorter scenarios.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -89,7 +93,14 @@ impl Shortest {
     fn of_violation(shrunk: &Shrunk, bugs: Vec<&'static str>) -> Self {
         Shortest {
             text: commented(shrunk),
-            verdict: format!("{}: {}", shrunk.violation.id, describe_causes(&bugs)),
+            verdict: if shrunk.scenario.has_jars() {
+                format!(
+                    "{}: known bugs are not identified in jars",
+                    shrunk.violation.id
+                )
+            } else {
+                format!("{}: {}", shrunk.violation.id, describe_causes(&bugs))
+            },
             invariant: Some(shrunk.violation.id),
             violation: json!(files::json::attributed(&shrunk.violation, &bugs)),
             bugs,
@@ -128,15 +139,21 @@ pub(crate) fn run_with(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    if args.scenario.is_dir() && args.write.is_none() {
+    let _in_use = JarsInUse::of(args.jars.bound.iter().copied());
+    if args.scenario.is_dir() && args.write.is_none() && args.jars.bound.is_empty() {
         return table(args, console);
     }
     if let Some(path) = &args.write {
         check_new_file(path, "--write")?;
     }
-    let source = &scenarios::one(&args.scenario)?;
+    let source = &ScenarioText {
+        jars: args.jars.bound.clone(),
+        ..scenarios::one(&args.scenario)?
+    };
     let jobs = Jobs::new(args.jobs)?;
-    let shrunk = match shrink(source, &jobs, args.effort.effort) {
+    let shrunk = shrink(source, &jobs, args.effort.effort);
+    jars_args::check(source.jars.iter().copied())?;
+    let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Ok(shrunk) => shrunk,
         Err(problem) => {
@@ -405,6 +422,7 @@ fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {
         path: source.path.clone(),
         name: source.name.clone(),
         text: text.to_owned(),
+        jars: source.jars.clone(),
     }
 }
 

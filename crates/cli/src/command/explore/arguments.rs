@@ -112,9 +112,13 @@ pub struct ExploreArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// The releases that the nodes run (kraftsim explain lists them); with several releases, each node gets one of them. The
-    /// default is the newest release, and releases from 3.9.1 on for profile upgrade
+    /// default is the newest release, and releases from 3.9.1 on for profile upgrade. jars:DIR is a release whose controllers are
+    /// Kafka's own classes in DIR, and needs a JDK 17 or later
     #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
+    /// Also run each seed on the jars in this directory, instead of those of --kafka. Only failures that they lack fail
+    #[arg(long, value_name = "DIR", value_parser = crate::jars_args::baseline)]
+    pub baseline: Option<releases::Release>,
     /// The situations into which the quorum may be brought; by default all of them
     #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = situation_parser())]
     pub situations: Vec<Situation>,
@@ -213,7 +217,16 @@ impl ExploreArgs {
             args.kafka
                 .push(ReleaseSet(published().pop().into_iter().collect()));
         }
+        let mut numbers = 1..=u8::MAX;
         for release in args.kafka.iter_mut().flat_map(|set| &mut set.0) {
+            if let Some(jars) = jvm::Jars::of(*release) {
+                // Scenarios tell the sets of jars apart by their names.
+                let number = numbers.next().ok_or_else(|| {
+                    terminal::Diagnosis::new("--kafka names too many sets of jars")
+                })?;
+                *release = jars.bind(jars.base().of_jars(number));
+                continue;
+            }
             *release = self.quirks.changed(*release)?;
             args.quirks.rules.clear();
         }
@@ -260,8 +273,16 @@ impl ExploreArgs {
         words.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
         words.push(format!("--seeds {seed}"));
         if !releases.is_empty() {
-            words.push(format!("--kafka {releases}"));
+            let quoted = self
+                .has_jars()
+                .then(|| engine::describe::shell::path(releases));
+            words.push(format!("--kafka {}", quoted.as_deref().unwrap_or(releases)));
         }
+        let baseline = self.baseline.and_then(jvm::Jars::of);
+        words.extend(
+            baseline
+                .map(|jars| format!("--baseline {}", engine::describe::shell::path(jars.path()))),
+        );
         words.extend(self.new_only.then(|| "--new-only".to_owned()));
         words.extend(
             (!self.accept.is_empty()).then(|| format!("--accept {}", self.accept.join(","))),

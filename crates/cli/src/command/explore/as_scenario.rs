@@ -96,6 +96,7 @@ pub(super) fn run_without_causes(
             Declaration::Title(visible(&title).into_owned()),
             outcome.scenario
         ),
+        jars: args.jars(),
     };
     let text = source.text.clone();
     let options = match args.report {

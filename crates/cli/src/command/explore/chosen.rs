@@ -27,6 +27,10 @@ impl ExploreArgs {
             return Err(Diagnosis::new(what).advice("remove it from --with or from --accept"));
         }
         let runs = self.runs(releases, selection)?;
+        let runs = self
+            .baseline
+            .into_iter()
+            .fold(runs, Campaign::with_baseline);
         Ok(accepted.into_iter().fold(runs, Campaign::accepting))
     }
 
@@ -77,9 +81,15 @@ impl ExploreArgs {
                     SeedKind::full_mix()
                 };
                 exploration(&SeedKind::Faults(Profile::Bootstrap))?;
-                let possible = mix.iter().filter_map(|(profile, turns)| {
-                    Some((profile.name(), exploration(profile).ok()?, *turns))
-                });
+                let needs_model = |profile: &SeedKind| {
+                    self.has_jars() && *profile == SeedKind::Faults(Profile::Combined)
+                };
+                let possible = mix
+                    .iter()
+                    .filter(|(profile, _)| !needs_model(profile))
+                    .filter_map(|(profile, turns)| {
+                        Some((profile.name(), exploration(profile).ok()?, *turns))
+                    });
                 Ok(Campaign::of_several(possible.collect(), self.new_only))
             }
             profile => Ok(Campaign::of_faults(exploration(profile)?, self.new_only)),

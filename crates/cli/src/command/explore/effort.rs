@@ -5,7 +5,7 @@ use clap::{ArgMatches, Args, Command, FromArgMatches};
 
 use crate::command::shrink::EffortArgs;
 
-/// The shrinking budget, in events, for a failure with a known cause.
+/// The shrinking budget, in events, for a failure with a known cause, or of real nodes, whose events are slow.
 const EFFORT_IF_KNOWN: u64 = 200_000;
 
 /// Whether `--effort` was given. It adds no argument.

@@ -107,9 +107,10 @@ fn shrinking<'a>(
         .any(|id| causes.iter().any(|it| it == id));
     Shrinking {
         jobs: &runner.jobs,
-        effort: args
-            .effort_source
-            .events(args.effort, !causes.is_empty() && !is_injected),
+        effort: args.effort_source.events(
+            args.effort,
+            args.has_jars() || !causes.is_empty() && !is_injected,
+        ),
         until: runner.until.map(share),
         what,
     }
@@ -337,8 +338,9 @@ impl KeptFailure {
     }
 
     /// The commands that repeat it from its folder, with what is known about that.
-    pub(super) fn commands(&self) -> Option<String> {
-        let file = shell::path(self.folder.as_ref()?.join(SHRUNK_NAME));
+    pub(super) fn commands(&self, args: &ExploreArgs) -> Option<String> {
+        let file = shell::path(self.folder.as_ref()?.join(SHRUNK_NAME))
+            + &crate::jars_args::options(&args.jars());
         Some(match &self.written {
             None => {
                 format!("kraftsim run {file}  # this folder exists already and was not changed")

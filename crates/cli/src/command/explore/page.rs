@@ -10,7 +10,6 @@ use terminal::{Console, progress_bar};
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;
 use super::document::by_invariant;
-use crate::command::run::report::describe_causes;
 
 /// How many failing seeds are printed in full.
 pub(super) const MAX_PRINTED: usize = 10;
@@ -57,7 +56,7 @@ pub(super) fn new_findings(
         .violations
         .iter()
         .filter(is_new)
-        .map(|one| format!("{found} ({}): {one}", describe_causes(&one.known_bugs)))
+        .map(|one| format!("{found} ({}): {one}", args.describe_causes(&one.known_bugs)))
         .collect();
     if let Some(path) = &result.path {
         let first = path.outcome.lines().next().filter(|_| {
@@ -97,7 +96,11 @@ pub(super) fn failures(
                 violation.says
             );
             writeln!(console.out, "{}", console.paint(Tone::Faint, &context))?;
-            writeln!(console.out, "  {}", describe_causes(&violation.known_bugs))?;
+            writeln!(
+                console.out,
+                "  {}",
+                args.describe_causes(&violation.known_bugs)
+            )?;
         }
         match &result.path {
             Some(path) => write!(console.out, "{bad}: {}", path.outcome)?,
@@ -141,6 +144,8 @@ pub(super) fn verdict(
     let failed = summary.failed;
     let verdict = if summary.ran() == 0 {
         "nothing was checked".to_owned()
+    } else if failed == 0 && args.baseline.is_some() {
+        console.paint(Tone::Good, "no introduced failure")
     } else if failed == 0 && args.new_only {
         console.paint(Tone::Good, "no new failure")
     } else if failed == 0 && summary.hidden > 0 {
@@ -150,11 +155,12 @@ pub(super) fn verdict(
     } else {
         let counts = by_invariant(summary).into_iter();
         let counts: Vec<String> = counts.map(|(id, count)| format!("{id}: {count}")).collect();
-        let text = format!(
-            "{failed} failed ({}), {} of them in a new way",
-            counts.join(", "),
-            summary.new
-        );
+        let which = match args.baseline {
+            Some(_) => ", unlike the baseline".to_owned(),
+            None if args.has_jars() => String::new(),
+            None => format!(", {} of them in a new way", summary.new),
+        };
+        let text = format!("{failed} failed ({}){which}", counts.join(", "));
         console.paint(Tone::Bad, &text)
     };
     let seeds = extent(args, summary, ended, "seed");

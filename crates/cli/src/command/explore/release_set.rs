@@ -1,7 +1,10 @@
 use std::fmt;
 use std::str::FromStr;
 
+use jvm::Jars;
 use releases::Release;
+
+use crate::jars_args::{PREFIX, open};
 
 /// The releases that run together in one cluster: `4.3.1,4.4.0`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,7 +30,12 @@ impl ReleaseSet {
 
 impl fmt::Display for ReleaseSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let names: Vec<&str> = self.0.iter().map(|one| one.name()).collect();
+        let name = |one: &Release| {
+            Jars::of(*one).map_or(one.to_string(), |jars| {
+                format!("{PREFIX}{}", jars.path().display())
+            })
+        };
+        let names: Vec<String> = self.0.iter().map(name).collect();
         f.write_str(&names.join(","))
     }
 }
@@ -37,10 +45,10 @@ impl FromStr for ReleaseSet {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let names = text.split(',').map(str::trim);
-        Ok(ReleaseSet(
-            names
-                .map(files::rule_files::release)
-                .collect::<Result<_, _>>()?,
-        ))
+        let release = |name: &str| match name.strip_prefix(PREFIX) {
+            Some(directory) => open(directory).map(|jars| jars.bind(jars.base().of_jars(1))),
+            None => files::rule_files::release(name),
+        };
+        Ok(ReleaseSet(names.map(release).collect::<Result<_, _>>()?))
     }
 }

@@ -6,7 +6,7 @@ use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
 use super::failures::{self, KeptFailure};
-use super::{as_scenario, coverage, document, page, upgrade, verdict};
+use super::{as_scenario, coverage, document, jars, page, upgrade, verdict};
 use crate::command::run;
 use crate::output_args::OutputForm;
 
@@ -21,6 +21,7 @@ pub(super) fn conclude(
 ) -> Result<Exit, CommandError> {
     // If something cannot be written, the results are printed first.
     let kept = failures::keep(args, campaign, summary, runner);
+    args.check_jars()?;
     let is_written =
         |all: &Vec<KeptFailure>| !args.writes_failures() || all.iter().all(KeptFailure::has_folder);
     let noted = ledger.finish(kept.as_ref().is_ok_and(is_written));
@@ -80,6 +81,7 @@ fn print(
         document["accept"] = json!(args.accept);
         document["excused"] = verdict::document(&summary.excused);
         document["skipped"] = verdict::document(&summary.skipped);
+        jars::document(args, summary, &mut document);
         document["failed_earlier"] = json!(earlier);
         document["passed"] = (exit == Exit::Held).into();
         if !is_upgrade {
@@ -100,6 +102,7 @@ fn print(
         page::verdict(console, args, summary, ended)?;
     }
     verdict::print(console, args, summary, failures)?;
+    jars::print(console, args, summary)?;
     let is_detailed = args.verbose || one.is_some();
     if is_detailed {
         writeln!(console.out)?;

@@ -11,7 +11,6 @@ use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
 use super::failures::KeptFailure;
-use crate::command::run::report::describe_causes;
 
 /// The entries end when they have this many lines, unless `--verbose` is given.
 const MAX_LINES: usize = 20;
@@ -28,7 +27,7 @@ struct Entry<'a> {
 }
 
 impl Entry<'_> {
-    fn lines(&self, console: &Console) -> Vec<String> {
+    fn lines(&self, console: &Console, args: &ExploreArgs) -> Vec<String> {
         let heading = format!(
             "{}, {}",
             self.subjects.join(", "),
@@ -48,7 +47,7 @@ impl Entry<'_> {
         let first = format!(
             "{}: {}{}",
             console.paint(Tone::Bad, &heading),
-            describe_causes(self.causes),
+            args.describe_causes(self.causes),
             explain.unwrap_or_default()
         );
         let example = self.example.map(invariants::standard_wording);
@@ -89,7 +88,7 @@ fn entries<'a>(
                 example: (!is_known).then_some(&violation.what),
                 repeat: kept
                     .get(at)
-                    .and_then(KeptFailure::commands)
+                    .and_then(|kept| kept.commands(args))
                     .unwrap_or_else(|| again(seeds.earliest)),
             }),
         }
@@ -152,7 +151,7 @@ pub(super) fn print(
     while (args.verbose || printed < MAX_LINES)
         && let Some(entry) = entries.next()
     {
-        for line in entry.lines(console) {
+        for line in entry.lines(console, args) {
             writeln!(console.out, "{line}")?;
             printed += 1;
         }

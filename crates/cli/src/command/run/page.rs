@@ -57,10 +57,10 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
         &mut sources.iter().map(|one| one.chars().count()),
         "bootstrap source",
     );
-    let verdict_width = match RunStatus::Interrupted.count(reports) {
-        0 => "verdict".len(),
-        _ => "interrupted".len(),
-    };
+    let verdict_width = width(
+        &mut reports.iter().map(|one| verdict(one).1.len()),
+        "verdict",
+    );
     let heading = format!(
         "{:<name_width$}  {:<verdict_width$}  {:<source_width$}  {}",
         "scenario", "verdict", "bootstrap source", "what it shows"
@@ -71,12 +71,7 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
         console.paint(Tone::Strong, heading.trim_end())
     )?;
     for (report, source) in reports.iter().zip(&sources) {
-        let (tone, word) = match report.status() {
-            RunStatus::Passed => (Tone::Good, "passed"),
-            RunStatus::Interrupted => (Tone::Warning, "interrupted"),
-            RunStatus::Failed if report.only_output_differs() => (Tone::Bad, "OUTPUT"),
-            RunStatus::Failed => (Tone::Bad, "FAILED"),
-        };
+        let (tone, word) = verdict(report);
         let verdict = console.paint(tone, &format!("{word:<verdict_width$}"));
         let title = visible(report.outcome.title.as_deref().unwrap_or(""));
         let name = visible(&report.source.name);
@@ -84,6 +79,21 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
         writeln!(console.out, "{}", line.trim_end())?;
     }
     Ok(())
+}
+
+fn verdict(report: &RunReport) -> (Tone, &'static str) {
+    match (report.status(), report.change) {
+        (RunStatus::Passed, Some(change)) => (Tone::Good, change.name()),
+        (RunStatus::Passed, _) if !report.source.jars.is_empty() && !report.has_real_node() => {
+            (Tone::Faint, "passed (model)")
+        }
+        (RunStatus::Passed, _) => (Tone::Good, "passed"),
+        (RunStatus::Interrupted, _) => (Tone::Warning, "interrupted"),
+        (RunStatus::Shared, _) => (Tone::Warning, "shared"),
+        (RunStatus::Failed, Some(super::baseline::Change::Introduced)) => (Tone::Bad, "INTRODUCED"),
+        (RunStatus::Failed, _) if report.only_output_differs() => (Tone::Bad, "OUTPUT"),
+        (RunStatus::Failed, _) => (Tone::Bad, "FAILED"),
+    }
 }
 
 /// The sources of the activations for each node, without repetition: `1: zero-checkpoint then none, 2: none`.
@@ -111,13 +121,22 @@ fn summary(
 ) -> Result<(), CommandError> {
     let passed = RunStatus::Passed.count(reports);
     let failed = RunStatus::Failed.count(reports);
-    let undecided = match RunStatus::Interrupted.count(reports) {
+    let others = [
+        (RunStatus::Shared, "shared with the baseline"),
+        (RunStatus::Interrupted, "interrupted"),
+    ];
+    let undecided = others.map(|(status, words)| match status.count(reports) {
         0 => String::new(),
-        count => format!(", {count} interrupted"),
-    };
+        count => format!(", {count} {words}"),
+    });
+    let (undecided, has_jars) = (
+        undecided.concat(),
+        reports.iter().any(|one| !one.source.jars.is_empty()),
+    );
     let events: u64 = reports.iter().map(|report| report.outcome.events).sum();
     let unread = match unreadable {
         0 => String::new(),
+        count if has_jars => format!(", {count} cannot run"),
         count => format!(", {count} cannot be read"),
     };
     let only_output = match reports
@@ -147,6 +166,15 @@ fn summary(
     let good = passed == reports.len() && unreadable == 0;
     let tone = if good { Tone::Good } else { Tone::Bad };
     writeln!(console.out, "\n{}", console.paint(tone, &line))?;
+    if has_jars {
+        let real = reports.iter().filter(|one| one.has_real_node()).count();
+        let limits = crate::jars_args::not_applied().join(" ");
+        writeln!(
+            console.out,
+            "real nodes ran in {real} of {}. {limits}",
+            counted(reports.len() as u64, "scenario")
+        )?;
+    }
     Ok(())
 }
 
@@ -191,8 +219,11 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
     }
     if !report.outcome.mismatches.is_empty() {
         let lines = "lines with - are only in the scenario, lines with + were printed";
-        let advice =
-            format!("if they are right, `kraftsim run --bless {file}` writes them into it");
+        let advice = if report.has_real_node() {
+            "real nodes have printed them".to_owned()
+        } else {
+            format!("if they are right, `kraftsim run --bless {file}` writes them into it")
+        };
         writeln!(console.out, "  {lines}; {advice}")?;
     }
     if report.only_output_differs() {

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use engine::describe::visible;
-use engine::observer::JournalEntry;
+use engine::observer::{EventData, JournalEntry};
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, Verdict, converted};
 use scenario::Scenario;
 use scenario::{Problem, versioned};
 
 use std::borrow::Borrow;
 
+use super::baseline::Change;
 use crate::command::outcomes::{self, Row, Tally};
 use campaign::runs_hash::RunsHash;
 use files::json::Secrets;
@@ -31,6 +32,8 @@ pub(crate) struct RunReport {
     /// The result of `--seeds`.
     pub(crate) schedules: Option<Schedules>,
     pub(crate) denies_warnings: bool,
+    /// The result of `--baseline`.
+    pub(crate) change: Option<Change>,
 }
 
 /// The runs of a scenario with other seeds.
@@ -55,6 +58,8 @@ pub(crate) enum RunStatus {
     Failed,
     /// Nothing has failed, but some seeds did not run.
     Interrupted,
+    /// It fails only as it does on the baseline.
+    Shared,
 }
 
 impl RunStatus {
@@ -93,8 +98,9 @@ impl RunReport {
     pub(crate) fn under(&self, seed: u64) -> String {
         let file = engine::describe::shell::path(&self.source.path);
         format!(
-            "kraftsim run --schedule {seed}{} {file}",
-            outcomes::flags(&self.options)
+            "kraftsim run --schedule {seed}{}{} {file}",
+            outcomes::flags(&self.options),
+            crate::jars_args::options(&self.source.jars)
         )
     }
 
@@ -146,10 +152,17 @@ impl RunReport {
             .extend(open.iter().map(|one| one.id).zip(causes));
     }
 
+    /// Whether Kafka's own classes have started as a node.
+    pub(crate) fn has_real_node(&self) -> bool {
+        let mut journal = self.outcome.journal.iter();
+        journal.any(|entry| matches!(entry.data, EventData::Start(release) if release.is_jars()))
+    }
+
     pub(crate) fn status(&self) -> RunStatus {
         match &self.schedules {
-            _ if self.outcome.verdict() != Verdict::Held => RunStatus::Failed,
             _ if self.fails_by_warnings() => RunStatus::Failed,
+            _ if self.change == Some(Change::Shared) => RunStatus::Shared,
+            _ if self.outcome.verdict() != Verdict::Held => RunStatus::Failed,
             Some(others) if !others.failed.is_empty() => RunStatus::Failed,
             Some(others) if others.is_interrupted => RunStatus::Interrupted,
             _ => RunStatus::Passed,

@@ -91,7 +91,7 @@ pub(super) fn not_consulted(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<
     })
 }
 
-fn rerun(
+pub(super) fn rerun(
     report: &RunReport,
     scenario: &Scenario,
     options: &Options,
