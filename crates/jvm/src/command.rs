@@ -66,6 +66,7 @@ pub(crate) fn format(target: Target, format: &Format<'_>, tree: &Tree) -> Vec<u8
     let mut out = Frame::new(FORMAT, target, format.moment);
     out.node(tree, format.properties);
     out.list(format.arguments.iter(), Frame::bytes);
+    out.bytes(format.first_directory.as_bytes());
     out.0
 }
 

@@ -19,11 +19,14 @@ macro_rules! sources {
 }
 
 const SOURCES: &[(&str, &str)] = sources!(
-    "Apis" "Bridge" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "Listeners" "Metadata" "Mirror"
-    "Outgoing" "Pipe" "Raft" "RaftThread" "Records" "Reflect" "Responses" "Server" "Timers" "TracedChannel" "TracedFileSystem" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
+    "Apis" "Bridge" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "Listeners" "MetaProperties"
+    "Metadata" "Mirror" "Outgoing" "Pipe" "Raft" "RaftThread" "Records" "Reflect" "Responses" "Server" "Timers" "TracedChannel"
+    "TracedFileSystem" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
 );
 
-const OPTIONS: [&str; 14] = [
+const OPTIONS: [&str; 15] = [
+    // The optimizing compiler needs more time than it saves, even in a run of several minutes.
+    "-XX:TieredStopAtLevel=1",
     "-XX:+UseSerialGC",
     "-Xms256m",
     "-Xmx2g",

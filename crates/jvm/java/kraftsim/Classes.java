@@ -2,7 +2,6 @@ package kraftsim;
 
 import java.io.File;
 import java.io.IOException;
-import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.InvocationTargetException;
@@ -130,7 +129,7 @@ final class Classes {
         Object[] args = new Object[types.length];
         boolean[] isUsed = new boolean[values.length];
         for (int at = 0; at < types.length; at++) {
-            Class<?> type = types[at].isPrimitive() ? MethodType.methodType(types[at]).wrap().returnType() : types[at];
+            Class<?> type = Reflect.BOXED.get(types[at]);
             for (int value = 0; args[at] == null && value < values.length; value++) {
                 if (!isUsed[value] && type.isInstance(values[value])) {
                     isUsed[value] = true;

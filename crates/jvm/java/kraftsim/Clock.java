@@ -18,6 +18,7 @@ final class Clock {
             case "milliseconds" -> wallMillis;
             case "nanoseconds" -> micros * 1_000;
             case "hiResClockMs" -> micros / 1_000;
+            case "timer" -> args[0] instanceof Long ? Classes.create("utils.Timer", self, args[0]) : Reflect.unexpected(self, method, args);
             default -> Reflect.unexpected(self, method, args);
         });
         // The formatter and several builders read this constant, and write its time into files.

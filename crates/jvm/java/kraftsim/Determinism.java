@@ -3,13 +3,18 @@ package kraftsim;
 import java.security.Provider;
 import java.security.SecureRandomSpi;
 import java.security.Security;
+import java.util.Collections;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Replaces the JVM's own sources of randomness. Identity hashes are fixed by an option of the JVM. */
 public final class Determinism {
     private static SplittableRandom ids = new SplittableRandom(0);
+    private static final Random SHUFFLES = new Random(0);
     private static long threadLocalSeed;
+    /** The bytes of the next random UUID, or null. */
+    private static byte[] nextUuid;
 
     /** The source of `UUID.randomUUID`, of salts, and of the names of temporary files. */
     public static final class SeededBytes extends SecureRandomSpi {
@@ -26,6 +31,10 @@ public final class Determinism {
         @Override
         protected void engineNextBytes(byte[] bytes) {
             ids.nextBytes(bytes);
+            if (nextUuid != null && bytes.length == nextUuid.length) {
+                System.arraycopy(nextUuid, 0, bytes, 0, bytes.length);
+                nextUuid = null;
+            }
         }
 
         @Override
@@ -56,6 +65,7 @@ public final class Determinism {
     static void install() throws NoSuchFieldException {
         fixedIteration();
         Security.insertProviderAt(new SeededProvider(), 1);
+        Reflect.overwrite(Collections.class, "r", "putObject", SHUFFLES);
         ThreadLocalRandom.current();
         threadLocalSeed = Reflect.unsafe("objectFieldOffset", Thread.class.getDeclaredField("threadLocalRandomSeed"));
     }
@@ -63,6 +73,12 @@ public final class Determinism {
     /** Every command has its own seed, so that a process does not depend on what else the JVM has run. */
     static void seed(long seed) {
         ids = new SplittableRandom(seed);
+        nextUuid = null;
+        SHUFFLES.setSeed(seed);
         Reflect.unsafe("putLong", Thread.currentThread(), threadLocalSeed, seed);
+    }
+
+    static void nextUuid(byte[] bytes) {
+        nextUuid = bytes;
     }
 }

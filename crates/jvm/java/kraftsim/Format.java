@@ -7,6 +7,7 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Properties;
 
@@ -26,6 +27,11 @@ final class Format {
         for (int left = in.getInt(); left > 0; left--) {
             args.add(Pipe.text(in));
         }
+        byte[] firstId = Pipe.bytes(in);
+        Determinism.nextUuid(firstId);
+        // `--standalone` draws a random UUID, which has other version bits than the given bytes may have.
+        String prefix = Base64.getUrlEncoder().encodeToString(firstId).substring(0, 8);
+        mirror.isGivenId = id -> id.startsWith(prefix) || args.stream().anyMatch(arg -> arg.contains(id));
         try {
             PrintStream quiet = new PrintStream(OutputStream.nullOutputStream());
             int status = Reflect.call(Classes.type("tools.StorageTool"), "execute", args.toArray(new String[0]), quiet);

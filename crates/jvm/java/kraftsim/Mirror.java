@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -34,12 +35,15 @@ final class Mirror {
     final List<TracedChannel> channels = new ArrayList<>();
     /** Whether the running thread has crashed or met a fatal fault. Nothing that it does afterwards has an effect. */
     boolean hasHalted;
+    /** Whether the running command has done more than append and sync. */
+    boolean hasChangedNames;
+    /** The directory ids that Kafka has not drawn itself. */
+    Predicate<String> isGivenId = id -> false;
     /** The size of each file on the simulated disk. */
     private final Map<String, Long> sizes = new TreeMap<>();
     private final Set<String> directories = new TreeSet<>();
     private IOException streamError;
     private boolean confirms;
-    private boolean hasChangedNames;
 
     /** Writes the directories and the files of a command. */
     Mirror(Path root, ByteBuffer in) throws IOException {
@@ -180,6 +184,9 @@ final class Mirror {
     void rename(String from, String to) throws IOException {
         // Kafka writes its small files through `FileOutputStream`, which no provider sees, and then renames them.
         if (streamError == null && sizes.getOrDefault(from, -1L) != Files.size(real(from))) {
+            if (to.endsWith("/meta.properties")) {
+                MetaProperties.fix(real(from), isGivenId);
+            }
             try {
                 create(from);
                 write(from, 0, ByteBuffer.wrap(Files.readAllBytes(real(from))));

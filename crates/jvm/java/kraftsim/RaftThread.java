@@ -3,6 +3,7 @@ package kraftsim;
 import static kraftsim.Reflect.call;
 import static kraftsim.Reflect.get;
 
+import java.lang.invoke.MethodHandle;
 import java.lang.reflect.Method;
 import java.util.ArrayDeque;
 import java.util.Optional;
@@ -35,6 +36,7 @@ final class RaftThread {
     long token = -1;
     private final ArrayDeque<Entry> inbox = new ArrayDeque<>();
     private Object client;
+    private MethodHandle poll;
     private long dueAt;
     private boolean isWaiting;
     private boolean isWoken;
@@ -50,6 +52,7 @@ final class RaftThread {
 
     void drive(Object client) {
         this.client = client;
+        poll = Reflect.bound(client, "poll");
     }
 
     Object queue() {
@@ -109,12 +112,14 @@ final class RaftThread {
         isWaiting = false;
         stateBefore = state();
         try {
-            call(client, "poll");
+            poll.invokeExact();
             dueAt = 0;
         } catch (Suspended waits) {
             isWaiting = true;
             waitMicros = Clock.micros;
             waitMillis = Clock.wallMillis;
+        } catch (Throwable thrown) {
+            throw Reflect.sneaky(thrown);
         }
     }
 

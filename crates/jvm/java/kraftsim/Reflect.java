@@ -1,5 +1,7 @@
 package kraftsim;
 
+import java.lang.invoke.MethodHandle;
+import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationHandler;
@@ -31,6 +33,13 @@ public final class Reflect {
         }
     }
 
+    static final ClassValue<Class<?>> BOXED = new ClassValue<>() {
+        @Override
+        protected Class<?> computeValue(Class<?> type) {
+            return type.isPrimitive() ? MethodType.methodType(type).wrap().returnType() : type;
+        }
+    };
+
     private static final ClassValue<Members> MEMBERS = new ClassValue<>() {
         @Override
         protected Members computeValue(Class<?> type) {
@@ -44,7 +53,7 @@ public final class Reflect {
                 }
                 for (Method method : next.getDeclaredMethods()) {
                     if (!method.isBridge() && method.trySetAccessible()) {
-                        Class<?>[] boxed = MethodType.methodType(void.class, method.getParameterTypes()).wrap().parameterArray();
+                        Class<?>[] boxed = Arrays.stream(method.getParameterTypes()).map(BOXED::get).toArray(Class<?>[]::new);
                         all.methods.computeIfAbsent(method.getName(), name -> new ArrayList<>()).add(new Callable(method, boxed));
                     }
                 }
@@ -56,6 +65,8 @@ public final class Reflect {
             return all;
         }
     };
+
+    private static final Object UNSAFE = get(maybeClass("sun.misc.Unsafe"), "theUnsafe");
 
     private Reflect() {
     }
@@ -142,6 +153,19 @@ public final class Reflect {
         }
     }
 
+    /** A method without parameters, bound to its target. Unlike `Method`, it does not wrap exceptions, which is slow. */
+    static MethodHandle bound(Object target, String name) {
+        Method method = method(target.getClass(), name, 0);
+        if (method == null) {
+            throw new Undrivable(target.getClass().getName() + " has no method " + name + "()");
+        }
+        try {
+            return MethodHandles.lookup().unreflect(method).bindTo(target).asType(MethodType.methodType(void.class));
+        } catch (IllegalAccessException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
     /** Throws a checked exception without declaring it. */
     @SuppressWarnings("unchecked")
     public static <E extends Throwable> RuntimeException sneaky(Throwable thrown) throws E {
@@ -176,7 +200,7 @@ public final class Reflect {
 
     /** Calls a method of `sun.misc.Unsafe`, which `javac` cannot name without a warning. */
     static <T> T unsafe(String name, Object... args) {
-        return call(get(maybeClass("sun.misc.Unsafe"), "theUnsafe"), name, args);
+        return call(UNSAFE, name, args);
     }
 
     /** Overwrites a static final field. `put` is the method of `Unsafe` for its type. */

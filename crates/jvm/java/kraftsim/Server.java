@@ -64,7 +64,12 @@ final class Server {
                 endpoints.add(create("common.Endpoint", name, protocol, Pipe.text(in), in.getInt()));
             }
             listenerInfo = call(type("ListenerInfo"), "create", endpoints);
-            Object found = call(type("KafkaRaftServer"), "initializeLogDirs", config, call(logContext, "logger", Server.class), "");
+            Object logger = call(logContext, "logger", Server.class);
+            Object found = call(type("KafkaRaftServer"), "initializeLogDirs", config, logger, "");
+            if (mirror.hasChangedNames) {
+                // Kafka has added a directory id, and `MetaProperties` has replaced it.
+                found = call(type("KafkaRaftServer"), "initializeLogDirs", config, logger, "");
+            }
             Object directories = call(found, "_1");
             clusterId = Reflect.<Optional<String>>call(directories, "clusterId").orElseThrow();
             Object meta = Reflect.<Map<String, ?>>call(directories, "logDirProps").get(Reflect.<String>call(config, "metadataLogDir"));

@@ -74,6 +74,8 @@ pub struct Format<'a> {
     pub directories: Vec<String>,
     /// The options other than the configuration file.
     pub arguments: Vec<String>,
+    /// The first id that the tool draws.
+    pub first_directory: Uuid,
 }
 
 /// The start of a process.

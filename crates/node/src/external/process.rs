@@ -208,7 +208,13 @@ impl ExternalNode {
                     self.observed.activated(now, &activated, &self.rules)?
                 }
                 Output::Fault(fault) => outcome = outcome.and(self.observed.fault(thread, fault)),
-                Output::State(state) => self.observed.state = state,
+                Output::State(mut state) => {
+                    // Kafka halts in its fault handler. Here the stack unwinds instead, and the controller renounces on the way.
+                    if outcome.is_err() {
+                        state.claim_epoch = state.claim_epoch.or(self.observed.state.claim_epoch);
+                    }
+                    self.observed.state = state;
+                }
                 Output::Crashed => outcome = Err(Ended::CrashedAtDisk),
                 Output::Stopped => self.lifecycle = Lifecycle::Stopped,
             }
@@ -292,7 +298,7 @@ impl Process for ExternalNode {
         _: &mut impl SeamWatcher,
     ) -> Result<(), Ended> {
         self.observed.heard.clear();
-        self.traffic.handled = None;
+        self.traffic.begin_step();
         self.step(thread, now, disk).unwrap_or_else(|error| {
             let reason = error.to_string();
             self.observed

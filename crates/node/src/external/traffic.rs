@@ -39,6 +39,8 @@ pub(crate) struct Traffic {
     pub(super) outbox: VecDeque<(Destination, Payload)>,
     /// The request that raft has taken in the last step, with its token.
     pub(crate) handled: Option<(u64, HandledRequest)>,
+    /// Raft's responses in the last step. A process reports them before it reports the request that it has taken.
+    responses: Vec<(u64, HandledRequest)>,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     cluster_id: String,
     /// Raft's requests by correlation id: the receiver and the header.
@@ -87,6 +89,7 @@ impl Traffic {
         Traffic {
             outbox: VecDeque::new(),
             handled: None,
+            responses: Vec::new(),
             request_versions: Vec::new(),
             cluster_id: meta.and_then(|meta| meta.cluster_id).unwrap_or_default(),
             sent: BTreeMap::new(),
@@ -293,13 +296,32 @@ impl Traffic {
         Ok(())
     }
 
-    pub(super) fn taken(&mut self, token: u64) {
-        if let Some(Payload::RaftRequest { request, .. }) =
-            self.received.get(&token).map(|one| &one.request)
-        {
-            self.handled =
-                HandledRequest::of(request, &self.cluster_id).map(|handled| (token, handled));
+    pub(super) fn begin_step(&mut self) {
+        self.handled = None;
+        self.responses.clear();
+    }
+
+    fn handled(&self, request: &Payload) -> Option<HandledRequest> {
+        match request {
+            Payload::RaftRequest { request, .. } => HandledRequest::of(request, &self.cluster_id),
+            _ => None,
         }
+    }
+
+    pub(super) fn taken(&mut self, token: u64) {
+        let waiting = self
+            .received
+            .get(&token)
+            .and_then(|one| self.handled(&one.request));
+        let answered = self.responses.iter().find(|(other, _)| *other == token);
+        // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so raft's own error is unknown then.
+        let is_hidden = |it: &HandledRequest| {
+            it.api == ApiKey::FetchSnapshot && it.error == Some(Errors::UNKNOWN_SERVER_ERROR)
+        };
+        self.handled = answered
+            .copied()
+            .or(waiting.map(|it| (token, it)))
+            .filter(|(_, it)| !is_hidden(it));
     }
 
     pub(super) fn responded(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {
@@ -319,10 +341,11 @@ impl Traffic {
             )));
         }
         let reply = transit::reply(&request, api, version, frame).map_err(undecodable)?;
-        if let (Payload::RaftResponse { response, .. }, Some((_, handled))) =
-            (&reply, self.handled.as_mut().filter(|it| it.0 == token))
+        if let (Payload::RaftResponse { response, .. }, Some(mut handled)) =
+            (&reply, self.handled(&request))
         {
             handled.responded(response);
+            self.responses.push((token, handled));
         }
         self.outbox.push_back((from, reply));
         Ok(())

@@ -12,7 +12,9 @@ use records::Uuid;
 use records::feature::{METADATA_VERSION, MetadataVersion, MetadataVersionInfo};
 use records::metadata::MetadataRecord;
 use releases::Rules;
-use storage_tool::{AlreadyFormatted, FormatRequest, Prescribed, QuorumFlag, SeededDraws};
+use storage_tool::{
+    AlreadyFormatted, Draws as _, FormatRequest, Prescribed, QuorumFlag, SeededDraws,
+};
 use world::{EPOCH_MS, SimDisk};
 
 use crate::observer::data_records;
@@ -50,6 +52,9 @@ impl Tool<'_> {
             properties: &self.config.lines,
             directories: self.config.all_directories(),
             arguments: arguments(self.request),
+            first_directory: self
+                .directory
+                .unwrap_or_else(|| SeededDraws::new(self.rng.clone(), EPOCH_MS).directory_id("")),
         };
         let before = (disk.operations(), disk.errors());
         let outputs = driver.format(&format, disk);
