@@ -70,6 +70,8 @@ impl ClusterImage {
         }
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
+        // Kafka sorts them (4.4:metadata/src/main/java/org/apache/kafka/metadata/BrokerRegistration.java).
+        entry.log_dirs.sort_unstable();
         let (listeners, features) = (entry.end_points.len(), entry.features.len());
         let listeners = HashTable::with_capacity(listeners);
         in_map_order(&mut entry.end_points, |e| &e.name, listeners);
@@ -186,6 +188,7 @@ impl ClusterImage {
             }
             if !record.log_dirs.is_empty() {
                 broker.log_dirs.clone_from(&record.log_dirs);
+                broker.log_dirs.sort_unstable();
             }
             if record.cordoned_log_dirs.is_some() {
                 broker
