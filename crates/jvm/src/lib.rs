@@ -10,6 +10,8 @@ mod jars;
 mod launch;
 mod mirror;
 mod process;
+#[cfg(test)]
+mod recorded;
 mod reply;
 
 pub use jars::Jars;

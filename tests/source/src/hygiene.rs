@@ -196,8 +196,8 @@ fn no_match_over_releases_elsewhere() {
 }
 
 /// Only these crates can read clocks and the environment, and can use threads.
-const EDGE: [&str; 7] = [
-    "terminal", "files", "campaign", "live", "tui", "cli", "kraftsim",
+const EDGE: [&str; 8] = [
+    "terminal", "files", "campaign", "live", "jvm", "tui", "cli", "kraftsim",
 ];
 
 /// Every crate must begin with a description. The core crates must share the file that forbids sources of differences

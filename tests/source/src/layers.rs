@@ -14,7 +14,7 @@ const LAYERS: &[&[&str]] = &[
     &["node"],
     &["world", "invariants", "server"],
     &["engine", "live"],
-    &["search", "files"],
+    &["search", "files", "jvm"],
     &["rehearse", "viewer"],
     &["drive", "campaign", "tui"],
     &["cli", "simulator"],

@@ -57,7 +57,7 @@ final class Faults {
             ofBridge(root);
         }
         String place = Arrays.stream(root.getStackTrace()).filter(Faults::isOfKafka).findFirst()
-            .map(frame -> frame.getClassName().replaceAll(".*\\.", "") + "." + frame.getMethodName()).orElse("Kafka");
+            .map(frame -> frame.getClassName().replaceAll(".*\\.", "") + "." + frame.getMethodName()).orElse("");
         String message = Objects.requireNonNullElse(root.getMessage(), context);
         Bridge.PIPE.item(Pipe.Item.FAULT).number(severity.ordinal()).string(wasThrown ? root.getClass().getSimpleName() : "")
             .string(place).string(mirror.simulated(message));

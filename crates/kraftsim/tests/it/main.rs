@@ -11,5 +11,6 @@ mod incidents;
 mod inputs;
 mod live_nodes;
 mod own_paths;
+mod real_nodes;
 mod rule_sets;
 mod terminal_and_signals;

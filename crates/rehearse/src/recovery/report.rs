@@ -201,6 +201,7 @@ mod tests {
             now: Trial::of(&results),
             findings: vec![Finding::new(Cause::EmptyLog, "the log is empty")],
             procedures: vec![Procedure {
+                are_all_logs_torn: false,
                 kind: ProcedureKind::CopyLog,
                 title: "copy the log".to_owned(),
                 only_if: None,
