@@ -88,6 +88,15 @@ impl Drop for JarsInUse {
     }
 }
 
+/// What the runs so far have shown about these jars, besides the verdict.
+pub(crate) fn notes(releases: impl IntoIterator<Item = Release>) -> Vec<String> {
+    releases
+        .into_iter()
+        .filter_map(Jars::of)
+        .flat_map(Jars::notes)
+        .collect()
+}
+
 /// The checks and the faults that do not apply to real nodes.
 pub(crate) fn not_applied() -> [&'static str; 2] {
     [Skip::RealNode.reason(), Skip::RealFault.reason()]

@@ -158,7 +158,11 @@ impl Observed {
 impl Fault {
     /// The exception and its place. The message is left out, because it has ids that differ between runs of the same failure.
     pub(super) fn summary(&self) -> String {
-        format!("{} in {}", self.exception.unwrap_or("a fault"), self.place)
+        let what = self.exception.unwrap_or("a fault");
+        match self.place {
+            "" => what.to_owned(),
+            place => format!("{what} in {place}"),
+        }
     }
 }
 
@@ -172,6 +176,10 @@ pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReaso
         }
         Severity::Fatal if fault.exception == Some("IOException") => ExitReason::DiskError,
         Severity::Fatal if LEVEL_CHECKS.contains(&fault.place) => ExitReason::LevelTooNew,
+        // Kafka's `ApiException`s have no stack trace.
+        Severity::Fatal if fault.place.is_empty() => {
+            ExitReason::Thrown(fault.exception.unwrap_or_default())
+        }
         Severity::Fatal => ExitReason::Thrown(fault.place),
     };
     let ended = Ended::Fault {

@@ -137,6 +137,7 @@ pub(super) fn print(
 pub(super) fn document(args: &ExploreArgs, summary: &Summary, document: &mut Value) {
     if args.has_jars() {
         document["not_on_real_nodes"] = jars_args::not_applied().to_vec().into();
+        document["jars_notes"] = jars_args::notes(args.jars()).into();
     }
     if args.baseline.is_some() {
         document["introduced"] = summary.failed.into();

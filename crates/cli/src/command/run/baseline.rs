@@ -17,7 +17,8 @@ use super::schedules::rerun;
 enum Failed {
     Violation(Failure),
     Command(usize),
-    Output(usize),
+    /// With the lines that were printed instead.
+    Output(usize, Vec<String>),
 }
 
 /// How a scenario compares with the baseline, if it fails on either build.
@@ -50,7 +51,7 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
     let outputs = outcome
         .mismatches
         .iter()
-        .map(|one| Failed::Output(one.span.start));
+        .map(|one| Failed::Output(one.span.start, one.printed.clone()));
     violations.chain(commands).chain(outputs).collect()
 }
 
@@ -70,7 +71,7 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Option<Change> {
     // Another schedule prints other lines, and one in which a command is impossible shows nothing.
     let under = |scenario: &Scenario, schedule| {
         let mut found = run(&scenario.with_schedule(schedule)).unwrap_or_default();
-        found.retain(|one| !matches!(one, Failed::Output(_)));
+        found.retain(|one| !matches!(one, Failed::Output(..)));
         found
     };
     let compared = Comparison::of(

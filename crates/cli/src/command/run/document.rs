@@ -50,6 +50,11 @@ impl Serialize for Document<'_> {
         map.serialize_entry("rules_not_consulted", self.not_consulted)?;
         if reports.iter().any(RunReport::has_real_node) {
             map.serialize_entry("not_on_real_nodes", &crate::jars_args::not_applied())?;
+            let jars = reports
+                .iter()
+                .take(1)
+                .flat_map(|report| report.source.jars.iter().copied());
+            map.serialize_entry("jars_notes", &crate::jars_args::notes(jars))?;
         }
         map.serialize_entry("unreadable", &self.unreadable)?;
         let hash = format!("{:016x}", super::report::hash(reports));
@@ -104,52 +109,52 @@ fn scenario(report: &RunReport) -> Value {
         })
     });
     json!({
-           "file": report.source.name,
-           "scenario": format!("{:016x}", report.scenario.digest()),
-           "title": outcome.title,
-           "verdict": match report.status() {
-               RunStatus::Passed => "held",
-               RunStatus::Failed => "failed",
-               RunStatus::Interrupted => "interrupted",
-    RunStatus::Shared => "shared",
-           },
-           "passed": report.status() == RunStatus::Passed,
-           "only_output_differs": report.only_output_differs(),
-           "schedules": seeds,
-           "seeds": seeds,
-           "hash": format!("{:016x}", outcome.hash),
-           "events": outcome.events,
-           "simulated_us": outcome.simulated.as_micros(),
-           "activations": outcome.activations.iter().map(|one| json!({
-               "node": one.node.0,
-               "release": one.release.name(),
-               "epoch": one.epoch,
-               "bootstrap_source": one.source.name(),
-               "bootstrap_records": one.bootstrap_records,
-               "activation": one.text,
-           })).collect::<Vec<_>>(),
-           "outcome": outcomes::of_one(&outcome.bootstrap),
-           "cause": report.cause_lines(),
-           "failures": problems(&outcome.failures),
-           "warnings": problems(&outcome.warnings),
-           "ineffective": outcome.ineffective.iter().map(|one| {
-               let mut problem = problem_of(&one.problem, text);
-               problem["refused"] = one.is_refusal().into();
-               problem
-           }).collect::<Vec<_>>(),
-           "violations": outcome.violations.iter().map(|one| {
-               let mut violation = json::violation(one);
-               violation["expected"] = outcome.expected_violations.iter().any(|id| id == one.id).into();
-               violation["known_bugs"] = json!(report.known_bugs.get(one.id));
-               violation
-           }).collect::<Vec<_>>(),
-           "mismatches": outcome.mismatches.iter().map(|one| json!({
-               "line": Place::of(text, one.span.start).line,
-               "command": text[one.span.clone()],
-               "expected": one.expected,
-               "printed": one.printed,
-           })).collect::<Vec<_>>(),
-       })
+        "file": report.source.name,
+        "scenario": format!("{:016x}", report.scenario.digest()),
+        "title": outcome.title,
+        "verdict": match report.status() {
+            RunStatus::Passed => "held",
+            RunStatus::Failed => "failed",
+            RunStatus::Interrupted => "interrupted",
+            RunStatus::Shared => "shared",
+        },
+        "passed": report.status() == RunStatus::Passed,
+        "only_output_differs": report.only_output_differs(),
+        "schedules": seeds,
+        "seeds": seeds,
+        "hash": format!("{:016x}", outcome.hash),
+        "events": outcome.events,
+        "simulated_us": outcome.simulated.as_micros(),
+        "activations": outcome.activations.iter().map(|one| json!({
+            "node": one.node.0,
+            "release": one.release.name(),
+            "epoch": one.epoch,
+            "bootstrap_source": one.source.name(),
+            "bootstrap_records": one.bootstrap_records,
+            "activation": one.text,
+        })).collect::<Vec<_>>(),
+        "outcome": outcomes::of_one(&outcome.bootstrap),
+        "cause": report.cause_lines(),
+        "failures": problems(&outcome.failures),
+        "warnings": problems(&outcome.warnings),
+        "ineffective": outcome.ineffective.iter().map(|one| {
+            let mut problem = problem_of(&one.problem, text);
+            problem["refused"] = one.is_refusal().into();
+            problem
+        }).collect::<Vec<_>>(),
+        "violations": outcome.violations.iter().map(|one| {
+            let mut violation = json::violation(one);
+            violation["expected"] = outcome.expected_violations.iter().any(|id| id == one.id).into();
+            violation["known_bugs"] = json!(report.known_bugs.get(one.id));
+            violation
+        }).collect::<Vec<_>>(),
+        "mismatches": outcome.mismatches.iter().map(|one| json!({
+            "line": Place::of(text, one.span.start).line,
+            "command": text[one.span.clone()],
+            "expected": one.expected,
+            "printed": one.printed,
+        })).collect::<Vec<_>>(),
+    })
 }
 
 /// The entries of the journal in order.

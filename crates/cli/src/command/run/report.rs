@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use engine::describe::visible;
 use engine::observer::{EventData, JournalEntry};
-use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, Verdict, converted};
+use engine::playback::{
+    Files, Left, Options, Refusals, ScenarioOutcome, States, Verdict, converted,
+};
 use scenario::Scenario;
 use scenario::{Problem, versioned};
 
@@ -154,8 +156,24 @@ impl RunReport {
 
     /// Whether Kafka's own classes have started as a node.
     pub(crate) fn has_real_node(&self) -> bool {
-        let mut journal = self.outcome.journal.iter();
-        journal.any(|entry| matches!(entry.data, EventData::Start(release) if release.is_jars()))
+        let is_controller = |left: &&Left| {
+            left.properties
+                .get("process.roles")
+                .is_some_and(|roles| roles.contains("controller"))
+        };
+        let controllers: Vec<_> = self
+            .outcome
+            .left
+            .iter()
+            .filter(is_controller)
+            .map(|left| Some(left.node))
+            .collect();
+        let mut starts = self
+            .outcome
+            .journal
+            .iter()
+            .filter(|entry| controllers.contains(&entry.node));
+        starts.any(|entry| matches!(entry.data, EventData::Start(release) if release.is_jars()))
     }
 
     pub(crate) fn status(&self) -> RunStatus {
