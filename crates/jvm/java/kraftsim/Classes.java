@@ -46,8 +46,8 @@ final class Classes {
 
     /** The class whose name ends with one of the alternatives in `suffixes`, which `|` separates; null if there is none. */
     static Class<?> find(String suffixes) {
-        if (!FOUND.containsKey(suffixes)) {
-            Class<?> found = null;
+        Class<?> found = FOUND.get(suffixes);
+        if (found == null && !FOUND.containsKey(suffixes)) {
             for (String suffix : suffixes.split("\\|")) {
                 List<String> names = NAMES.getOrDefault(simple(suffix), List.of()).stream()
                     .filter(name -> ("." + name).endsWith("." + suffix)).distinct().toList();
@@ -60,7 +60,7 @@ final class Classes {
             }
             FOUND.put(suffixes, found);
         }
-        return FOUND.get(suffixes);
+        return found;
     }
 
     static Class<?> type(String suffixes) {
@@ -75,13 +75,16 @@ final class Classes {
         return Reflect.get(type(type), name);
     }
 
-    private static final ClassValue<List<Constructor<?>>> CONSTRUCTORS = new ClassValue<>() {
+    private record Candidate(Constructor<?> constructor, Class<?>[] parameters) {
+    }
+
+    private static final ClassValue<List<Candidate>> CONSTRUCTORS = new ClassValue<>() {
         @Override
-        protected List<Constructor<?>> computeValue(Class<?> type) {
+        protected List<Candidate> computeValue(Class<?> type) {
             List<Constructor<?>> all = new ArrayList<>(Arrays.asList(type.getDeclaredConstructors()));
             all.removeIf(one -> one.isSynthetic() || !one.trySetAccessible());
             all.sort(Comparator.<Constructor<?>>comparingInt(one -> -one.getParameterCount()).thenComparing(Constructor::toString));
-            return all;
+            return all.stream().map(one -> new Candidate(one, Reflect.boxedParameters(one))).toList();
         }
     };
 
@@ -95,12 +98,12 @@ final class Classes {
         return create(CONSTRUCTORS.get(type(type)).subList(0, 1), values);
     }
 
-    private static Object create(List<Constructor<?>> candidates, Object[] values) {
-        for (Constructor<?> candidate : candidates) {
-            Object[] args = arguments(candidate, values);
+    private static Object create(List<Candidate> candidates, Object[] values) {
+        for (Candidate candidate : candidates) {
+            Object[] args = arguments(candidate.parameters, values);
             try {
                 if (!Arrays.asList(args).contains(null)) {
-                    return candidate.newInstance(args);
+                    return candidate.constructor.newInstance(args);
                 }
             } catch (InvocationTargetException e) {
                 throw Reflect.sneaky(e.getCause());
@@ -108,7 +111,7 @@ final class Classes {
                 throw new Undrivable(e.toString());
             }
         }
-        throw lacking(candidates.get(0), values);
+        throw lacking(candidates.get(0).constructor, values);
     }
 
     /** Calls a static method with those of the values that it takes. */
@@ -116,7 +119,7 @@ final class Classes {
         Method method = Arrays.stream(type(type).getMethods()).filter(one -> one.getName().equals(name))
             .max(Comparator.comparingInt(Method::getParameterCount))
             .orElseThrow(() -> new Undrivable(type(type).getName() + " has no method " + name));
-        Object[] args = arguments(method, values);
+        Object[] args = arguments(Reflect.boxedParameters(method), values);
         if (Arrays.asList(args).contains(null)) {
             throw lacking(method, values);
         }
@@ -124,14 +127,12 @@ final class Classes {
     }
 
     /** An argument for which there is no value is null. */
-    private static Object[] arguments(Executable target, Object[] values) {
-        Class<?>[] types = target.getParameterTypes();
+    private static Object[] arguments(Class<?>[] types, Object[] values) {
         Object[] args = new Object[types.length];
         boolean[] isUsed = new boolean[values.length];
         for (int at = 0; at < types.length; at++) {
-            Class<?> type = Reflect.BOXED.get(types[at]);
             for (int value = 0; args[at] == null && value < values.length; value++) {
-                if (!isUsed[value] && type.isInstance(values[value])) {
+                if (!isUsed[value] && types[at].isInstance(values[value])) {
                     isUsed[value] = true;
                     args[at] = values[value];
                 }
@@ -141,7 +142,7 @@ final class Classes {
     }
 
     private static Undrivable lacking(Executable target, Object[] values) {
-        int at = Arrays.asList(arguments(target, values)).indexOf(null);
+        int at = Arrays.asList(arguments(Reflect.boxedParameters(target), values)).indexOf(null);
         String name = target instanceof Method ? target.getDeclaringClass().getName() + "." + target.getName()
             : "the constructor of " + target.getName();
         return new Undrivable("kraftsim has no value for parameter " + (at + 1) + " of " + name + ", which has the type "

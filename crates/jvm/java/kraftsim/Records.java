@@ -14,6 +14,7 @@ final class Records {
         Object serde = Classes.constant("MetadataRecordSerde", "INSTANCE");
         Bridge.PIPE.number(records.size());
         for (Object record : records) {
+            // A shared cache would be slow, because it is keyed by identity hashes, which are all equal in this JVM.
             Object cache = Classes.create("ObjectSerializationCache");
             ByteBuffer bytes = ByteBuffer.allocate(Reflect.<Integer>call(serde, "recordSize", record, cache));
             call(serde, "write", record, cache, Classes.create("protocol.ByteBufferAccessor", bytes));

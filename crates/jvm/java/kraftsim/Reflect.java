@@ -3,14 +3,14 @@ package kraftsim;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -19,11 +19,15 @@ import java.util.Map;
 /** Access to members by name, including private ones. Kafka's internal classes change in every release. */
 public final class Reflect {
     /** The members of a class and of its supertypes, the most specific first. */
-    private record Members(Map<String, Field> fields, Map<String, List<Callable>> methods) {
+    private record Members(Map<String, Field> fields, Map<String, Callable> methods) {
     }
 
-    /** A method with its parameter types boxed, because `Method` copies them on every call. */
-    private record Callable(Method method, Class<?>[] parameters) {
+    /** A method with its parameter types boxed, because `Method` copies them on every call. `next` has the same name. */
+    private record Callable(Method method, Class<?>[] parameters, Callable next) {
+        Callable followedBy(Callable last) {
+            return new Callable(method, parameters, next == null ? last : next.followedBy(last));
+        }
+
         boolean accepts(Object[] args) {
             boolean fits = parameters.length == args.length;
             for (int i = 0; fits && i < args.length; i++) {
@@ -33,10 +37,14 @@ public final class Reflect {
         }
     }
 
-    static final ClassValue<Class<?>> BOXED = new ClassValue<>() {
+    /** `Proxy` keeps these in a map whose keys have identity hashes, which are all equal in this JVM. */
+    private static final ClassValue<Constructor<?>> PROXIES = new ClassValue<>() {
         @Override
-        protected Class<?> computeValue(Class<?> type) {
-            return type.isPrimitive() ? MethodType.methodType(type).wrap().returnType() : type;
+        protected Constructor<?> computeValue(Class<?> type) {
+            Object one = Proxy.newProxyInstance(Reflect.class.getClassLoader(), new Class<?>[] {type}, (self, method, args) -> null);
+            Constructor<?> constructor = one.getClass().getDeclaredConstructors()[0];
+            constructor.trySetAccessible();
+            return constructor;
         }
     };
 
@@ -53,8 +61,7 @@ public final class Reflect {
                 }
                 for (Method method : next.getDeclaredMethods()) {
                     if (!method.isBridge() && method.trySetAccessible()) {
-                        Class<?>[] boxed = Arrays.stream(method.getParameterTypes()).map(BOXED::get).toArray(Class<?>[]::new);
-                        all.methods.computeIfAbsent(method.getName(), name -> new ArrayList<>()).add(new Callable(method, boxed));
+                        all.methods.merge(method.getName(), new Callable(method, boxedParameters(method), null), Callable::followedBy);
                     }
                 }
                 if (next.getSuperclass() != null) {
@@ -81,6 +88,12 @@ public final class Reflect {
             }
         }
         return null;
+    }
+
+    static Class<?>[] boxedParameters(Executable target) {
+        Class<?>[] types = target.getParameterTypes();
+        Arrays.setAll(types, at -> types[at].isPrimitive() ? MethodType.methodType(types[at]).wrap().returnType() : types[at]);
+        return types;
     }
 
     private static Class<?> typeOf(Object target) {
@@ -115,7 +128,7 @@ public final class Reflect {
 
     /** A method with this number of parameters, or null. */
     public static Method method(Class<?> type, String name, int parameters) {
-        for (Callable one : MEMBERS.get(type).methods.getOrDefault(name, List.of())) {
+        for (Callable one = MEMBERS.get(type).methods.get(name); one != null; one = one.next) {
             if (one.parameters.length == parameters) {
                 return one.method;
             }
@@ -127,9 +140,9 @@ public final class Reflect {
     @SuppressWarnings("unchecked")
     public static <T> T call(Object target, String name, Object... args) {
         Class<?> type = typeOf(target);
-        for (Callable one : MEMBERS.get(type).methods.getOrDefault(name, List.of())) {
+        for (Callable one = MEMBERS.get(type).methods.get(name); one != null; one = one.next) {
             if (one.accepts(args)) {
-                return (T) invoke(one.method, Modifier.isStatic(one.method.getModifiers()) ? null : target, args);
+                return (T) invoke(one.method, target, args);
             }
         }
         List<String> types = Arrays.stream(args).map(arg -> arg == null ? "null" : arg.getClass().getSimpleName()).toList();
@@ -174,7 +187,7 @@ public final class Reflect {
 
     /** An implementation of an interface whose hash code is the same in every JVM. */
     public static <T> T proxy(Class<T> type, InvocationHandler handler) {
-        return type.cast(Proxy.newProxyInstance(Reflect.class.getClassLoader(), new Class<?>[] {type}, (self, method, args) -> {
+        InvocationHandler whole = (self, method, args) -> {
             if (method.getDeclaringClass() == Object.class) {
                 return switch (method.getName()) {
                     case "equals" -> self == args[0];
@@ -187,7 +200,12 @@ public final class Reflect {
             } catch (InvocationTargetException e) {
                 throw e.getCause();
             }
-        }));
+        };
+        try {
+            return type.cast(PROXIES.get(type).newInstance(whole));
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
     }
 
     /** Handles a call that a proxy does not expect. Returning null would hide a new duty of the interface. */
