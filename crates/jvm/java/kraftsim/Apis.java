@@ -4,6 +4,7 @@ import static kraftsim.Classes.constant;
 import static kraftsim.Classes.create;
 import static kraftsim.Classes.type;
 import static kraftsim.Reflect.call;
+import static kraftsim.Reflect.get;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -11,6 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** Kafka's `ControllerApis` with the publishers that it reads. Every request of another process passes through it. */
@@ -20,6 +25,12 @@ final class Apis {
     }
 
     private static final Object NONE = call(Reflect.maybeClass("scala.Option"), "empty");
+    private static final Executor SAME_THREAD = new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>()) {
+        @Override
+        public void execute(Runnable task) {
+            task.run();
+        }
+    };
     private static Shared shared;
 
     final List<Object> publishers;
@@ -63,8 +74,13 @@ final class Apis {
     }
 
     private Object controllerApis(Object authorizer) {
-        return create("ControllerApis", shared.channel, authorizer, shared.quotas, Clock.time, server.controller.instance, raftManager,
-            server.config, server.clusterId, registrations, versions, cache, Optional.empty());
+        Object apis = create("ControllerApis", shared.channel, authorizer, shared.quotas, Clock.time, server.controller.instance,
+            raftManager, server.config, server.clusterId, registrations, versions, cache, Optional.empty());
+        // The responses about ACLs would come from two real threads: one for results, and one for timeouts.
+        Object purgatory = get(get(apis, "aclApis"), "alterAclsPurgatory");
+        Reflect.set(purgatory, "executor", SAME_THREAD);
+        call(get(get(purgatory, "purgatory"), "expirationReaper"), "initiateShutdown");
+        return apis;
     }
 
     /** Kafka changes ACLs only through an authorizer. This one allows everything, as the model does. */
