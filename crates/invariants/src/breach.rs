@@ -206,6 +206,8 @@ breaches! {
     LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}");
 
     Own "own-invariant" { what: String } => ("{what}");
+    EarlierEpochCommitted "earlier-epoch-committed" { offset: i64, epoch: i32, found: i32 } => (
+        "it leads epoch {epoch} with the high watermark {offset}, and the record before that is of epoch {found}");
 }
 
 impl Breach {

@@ -18,6 +18,8 @@ use crate::observation::KnownUpTo;
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Inspection<'a> {
+    /// A leader whose release must first commit a record of its own epoch has a new high watermark.
+    Committed { offset: i64, epoch: i32 },
     /// A process has exited without being stopped, or has refused to start.
     Exited {
         reason: ExitReason,

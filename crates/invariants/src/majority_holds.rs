@@ -2,6 +2,7 @@
 
 use records::NodeId;
 
+use super::inspection::Inspection;
 use super::logs::Logs;
 use super::{Breach, Checker, Observation, Observed};
 
@@ -39,14 +40,55 @@ impl Checker for MajorityHolds {
             voters: voters.count,
         })
     }
+
+    /// A later leader can still overwrite records of earlier epochs that a majority has (Raft §5.4.2).
+    #[inline]
+    fn inspect(&mut self, logs: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+        let Inspection::Committed { offset, epoch } = *seen else {
+            return Ok(());
+        };
+        let last = logs.of(id).and_then(|log| log.batch_at(offset - 1));
+        match last.map(|last| last.batch.leader_epoch()) {
+            Some(found) if found < epoch => Err(Breach::EarlierEpochCommitted {
+                offset,
+                epoch,
+                found,
+            }),
+            _ => Ok(()),
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::observation::Voters;
     use super::super::testing::{Bench, data, no_op};
-    use super::{MajorityHolds, Observed};
+    use super::{Breach, Checker as _, Inspection, MajorityHolds, Observed};
     use records::NodeId;
+
+    #[test]
+    fn a_leader_commits_no_earlier_epoch_before_its_own() {
+        let mut bench = Bench::<MajorityHolds>::new();
+        for batch in [data(0, 1, &[no_op()]), data(1, 2, &[no_op()])] {
+            bench.see(1, Observed::Appended(&batch)).unwrap();
+        }
+        let check = |offset| {
+            MajorityHolds.inspect(
+                &bench.logs,
+                NodeId(1),
+                &Inspection::Committed { offset, epoch: 2 },
+            )
+        };
+        assert_eq!(
+            check(1),
+            Err(Breach::EarlierEpochCommitted {
+                offset: 1,
+                epoch: 2,
+                found: 1
+            })
+        );
+        assert_eq!(check(2), Ok(()));
+    }
 
     #[test]
     fn a_minority_is_not_enough() {

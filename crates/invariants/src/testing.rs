@@ -72,7 +72,7 @@ pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
 /// An invariant with its logs, and helper functions for nodes.
 pub(super) struct Bench<I> {
     invariant: I,
-    logs: Logs,
+    pub(super) logs: Logs,
 }
 
 impl<I: Invariant + Default> Bench<I> {

@@ -8,13 +8,14 @@ use node::{Callback, Listener, NodeView};
 use records::{NodeId, OffsetAndEpoch};
 use releases::controller::CheckpointState;
 use releases::listener::LeaderPromise;
-use releases::raft::VoteMemory;
+use releases::raft::{CommitEpoch, VoteMemory};
 
 use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
 use super::seen::{Leading, Seen};
 use invariants::Observed;
+use invariants::inspection::Inspection;
 use invariants::leader_is_heard::LOOK_MS;
 use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Voters};
 
@@ -246,6 +247,13 @@ impl MachineObserver<'_> {
                 at_home: &at_home,
             },
         });
+        if self.notes.causes.is_some()
+            && self.machine.rules().raft.commit_epoch == CommitEpoch::OwnEpochFirst
+        {
+            let epoch = node.epoch();
+            self.notes
+                .inspect(self.now, self.id, &Inspection::Committed { offset, epoch });
+        }
     }
 
     /// Reports changes to the metadata of the loader and of the controller.
