@@ -23,7 +23,10 @@ final class Controller {
         givenBootstrap = bootstrap;
         Object client = server.raft.client;
         Object watched = Reflect.proxy(type("raft.RaftClient"), (self, method, args) -> {
-            if (method.getName().equals("register")) {
+            if (server.mirror.hasHalted) {
+                // Kafka halts in its fault handler. Here the stack unwinds instead, and the controller would resign on the way.
+                throw new Faults.Halt();
+            } else if (method.getName().equals("register")) {
                 args[0] = Listeners.watched(Listeners.Listener.CONTROLLER, args[0]);
             } else if (method.getName().equals("prepareAppend") && appended != null) {
                 appended.addAll((List<?>) args[1]);

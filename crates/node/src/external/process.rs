@@ -208,13 +208,7 @@ impl ExternalNode {
                     self.observed.activated(now, &activated, &self.rules)?
                 }
                 Output::Fault(fault) => outcome = outcome.and(self.observed.fault(thread, fault)),
-                Output::State(mut state) => {
-                    // Kafka halts in its fault handler. Here the stack unwinds instead, and the controller renounces on the way.
-                    if outcome.is_err() {
-                        state.claim_epoch = state.claim_epoch.or(self.observed.state.claim_epoch);
-                    }
-                    self.observed.state = state;
-                }
+                Output::State(state) => self.observed.state = state,
                 Output::Crashed => outcome = Err(Ended::CrashedAtDisk),
                 Output::Stopped => self.lifecycle = Lifecycle::Stopped,
             }
