@@ -62,7 +62,10 @@ impl Run {
             if until(self) {
                 return Ok(true);
             }
-            if self.turns.is_multiple_of(EVENTS) {
+            if self.stops_at_endless_loop && self.has_endless_real_node() {
+                self.horizon = self.now();
+                self.check_stopped(deadline)?;
+            } else if self.turns.is_multiple_of(EVENTS) {
                 self.check_stopped(deadline)?;
             }
             let event = self.world.next_at().unwrap_or(Time::MAX);
@@ -103,6 +106,12 @@ impl Run {
     #[doc(hidden)]
     pub fn stop_at(&mut self, horizon: Time) {
         self.horizon = horizon;
+    }
+
+    /// Interrupts the run at the first endless loop of a real node. Each one takes seconds, and the node would be restarted.
+    #[doc(hidden)]
+    pub fn stop_at_endless_loop(&mut self) {
+        self.stops_at_endless_loop = true;
     }
 
     /// Whether [`until_stopped`](super::until_stopped) has ended the last [`Self::advance`].

@@ -25,6 +25,15 @@ impl Run {
         self.world().machines().any(is_real)
     }
 
+    /// Whether a real node is in an endless loop, and the run has failed. EXIT-1 excuses such a loop after a disk fault.
+    pub(super) fn has_endless_real_node(&self) -> bool {
+        let mut endless = self
+            .world()
+            .machines()
+            .filter(|machine| machine.exit_reason() == Some(node::ExitReason::EndlessLoop));
+        endless.any(is_real) && self.observer().reported_violations().next().is_some()
+    }
+
     fn release_at_start(&self, id: NodeId, named: Option<Release>) -> Release {
         let before = self
             .world()

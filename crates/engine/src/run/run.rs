@@ -72,6 +72,7 @@ pub struct Run {
     pub(super) registered: RegisteredBrokers,
     /// See [`Self::stop_at`].
     pub(super) horizon: Time,
+    pub(super) stops_at_endless_loop: bool,
     /// The position of the first metadata request, and the counts of LIN-3 before it.
     pub(super) first_metadata_request: Option<(Span, (u64, u64))>,
     pub(super) pace: Pace,
@@ -126,6 +127,7 @@ impl Run {
             skipped_to: None,
             registered: RegisteredBrokers::default(),
             horizon: Time::MAX,
+            stops_at_endless_loop: false,
             first_metadata_request: None,
             pace: Pace::default(),
         }

@@ -42,6 +42,9 @@ impl ClusterShape {
 
     fn over(&self, mut run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
         run.stop_at(self.horizon);
+        if self.releases().any(|(_, release)| release.is_jars()) {
+            run.stop_at_endless_loop();
+        }
         let releases = self.releases().chain(self.brokers.iter().copied());
         Cluster::over(run, preamble, releases.collect(), supervision)
     }

@@ -105,12 +105,16 @@ fn shrinking<'a>(
         .planted
         .iter()
         .any(|id| causes.iter().any(|it| it == id));
+    let effort = args.effort_source.events(
+        args.effort,
+        args.has_jars() || !causes.is_empty() && !is_injected,
+    );
+    // Every trial would wait for the watchdog.
+    let is_endless = args.has_jars()
+        && seeds.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
     Shrinking {
         jobs: &runner.jobs,
-        effort: args.effort_source.events(
-            args.effort,
-            args.has_jars() || !causes.is_empty() && !is_injected,
-        ),
+        effort: if is_endless { 0 } else { effort },
         until: runner.until.map(share),
         what,
     }
