@@ -1,7 +1,5 @@
 //! [`Jars`]: a build of Kafka, with the JVMs that run it.
 
-use std::collections::BTreeSet;
-use std::panic::RefUnwindSafe;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -11,20 +9,16 @@ use releases::Release;
 
 use crate::command;
 use crate::directory::Directory;
-use crate::launch::{self, Jvm, Pipe};
+use crate::launch::{self, Jvm};
 use crate::mirror::Tree;
-use crate::process::{Process, Slot, lock};
-
-type Connect = dyn Fn() -> Result<Box<dyn Pipe>, DriverError> + Send + Sync + RefUnwindSafe;
+use crate::process::{Connect, Process, Shared, Slot, lock};
 
 /// A directory of Kafka's jars. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] ends its JVMs.
 pub struct Jars {
     path: PathBuf,
     base: Release,
-    connect: Box<Connect>,
+    shared: Shared,
     slots: Mutex<Vec<Arc<Mutex<Slot>>>>,
-    failure: OnceLock<DriverError>,
-    notes: Mutex<BTreeSet<String>>,
 }
 
 impl Jars {
@@ -43,10 +37,12 @@ impl Jars {
         Box::leak(Box::new(Jars {
             path,
             base,
-            connect,
+            shared: Shared {
+                connect,
+                failure: OnceLock::new(),
+                notes: Mutex::default(),
+            },
             slots: Mutex::default(),
-            failure: OnceLock::new(),
-            notes: Mutex::default(),
         }))
     }
 
@@ -72,7 +68,7 @@ impl Jars {
 
     /// Fails if any run could not be simulated. All results with these jars are unknown then.
     pub fn check(&self) -> Result<(), DriverError> {
-        self.failure.get().cloned().map_or(Ok(()), Err)
+        self.shared.check()
     }
 
     /// Whether they have run a tool or a node.
@@ -82,7 +78,7 @@ impl Jars {
 
     /// What the user should know about the runs so far, and what no verdict says.
     pub fn notes(&self) -> Vec<String> {
-        lock(&self.notes).iter().cloned().collect()
+        lock(&self.shared.notes).iter().cloned().collect()
     }
 
     /// Kills the JVMs, and waits for them.
@@ -90,14 +86,6 @@ impl Jars {
         for slot in lock(&self.slots).iter() {
             lock(slot).pipe = None;
         }
-    }
-
-    pub(crate) fn note(&self, note: String) {
-        lock(&self.notes).insert(note);
-    }
-
-    pub(crate) fn connect(&self) -> Result<Box<dyn Pipe>, DriverError> {
-        (self.connect)()
     }
 
     /// A process in the JVM of this thread, or else in one that no process uses.
@@ -121,7 +109,7 @@ impl Jars {
             new
         });
         lock(&slot).owner = owner;
-        Process::new(self, slot)
+        Process::new(&self.shared, slot)
     }
 }
 
@@ -146,7 +134,7 @@ impl Driver for Jars {
     }
 
     fn fail(&self, error: DriverError) {
-        self.failure.get_or_init(|| error);
+        self.shared.failure.get_or_init(|| error);
     }
 
     fn failure(&self) -> Option<DriverError> {

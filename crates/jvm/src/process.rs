@@ -1,16 +1,38 @@
 //! [`Process`]: one node, or one call of the storage tool, in a JVM.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::collections::BTreeSet;
+use std::panic::RefUnwindSafe;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
 
 use disk::{Disk, DiskError};
 use node::external::{DriverError, Fault, Handle, Output, Severity, Step};
 
 use crate::command::{self, Target};
-use crate::jars::Jars;
 use crate::launch::Pipe;
 use crate::mirror;
 use crate::reply::{Item, Reader};
+
+pub(crate) type Connect =
+    dyn Fn() -> Result<Box<dyn Pipe>, DriverError> + Send + Sync + RefUnwindSafe;
+
+/// What all processes of one build share.
+pub(crate) struct Shared {
+    /// Starts a JVM.
+    pub(crate) connect: Box<Connect>,
+    pub(crate) failure: OnceLock<DriverError>,
+    pub(crate) notes: Mutex<BTreeSet<String>>,
+}
+
+impl Shared {
+    pub(crate) fn check(&self) -> Result<(), DriverError> {
+        self.failure.get().cloned().map_or(Ok(()), Err)
+    }
+
+    fn note(&self, note: String) {
+        lock(&self.notes).insert(note);
+    }
+}
 
 /// A JVM, or its place after an endless loop has ended it. All processes of a run share one, so that they share its compiled code.
 pub(crate) struct Slot {
@@ -26,7 +48,7 @@ pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 pub(crate) struct Process {
-    jars: &'static Jars,
+    jars: &'static Shared,
     slot: Arc<Mutex<Slot>>,
     id: u32,
     /// The JVM in which it lives; `None` before its first command, and after it has hung.
@@ -36,7 +58,7 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    pub(crate) fn new(jars: &'static Jars, slot: Arc<Mutex<Slot>>) -> Self {
+    pub(crate) fn new(jars: &'static Shared, slot: Arc<Mutex<Slot>>) -> Self {
         let id = {
             let mut slot = lock(&slot);
             slot.next_id += 1;
@@ -89,13 +111,20 @@ impl Process {
                     Item::Disk(operation) => {
                         result = operation.apply(disk);
                         match &result {
-                            Err(error) if !confirms => return Err(DriverError(format!("the simulated disk refuses an operation: {error}"))),
+                            Err(error) if !confirms => return Err(refused(error)),
                             Err(DiskError::Crash) => outputs.push(Output::Crashed),
                             _ => {}
                         }
                     }
-                    Item::Listing(files) => files.iter().try_for_each(|(path, size)| mirror::compare(disk, path, *size))?,
-                    Item::NewerVersion(api, used) => self.jars.note(format!("{api} requests are sent in version {used}, so newer versions are not tested")),
+                    Item::Listing(files) => files
+                        .iter()
+                        .try_for_each(|(path, size)| mirror::compare(disk, path, *size))?,
+                    Item::NewerVersion(api, used) => {
+                        let limit = "so newer versions are not tested";
+                        self.jars.note(format!(
+                            "{api} requests are sent in version {used}, {limit}"
+                        ));
+                    }
                     Item::Output(output) => outputs.push(output),
                 }
             };
@@ -109,7 +138,7 @@ impl Process {
             pipe
         } else {
             slot.generation += 1;
-            slot.pipe.insert(self.jars.connect()?)
+            slot.pipe.insert((self.jars.connect)()?)
         };
         if self.generation.replace(slot.generation) != Some(slot.generation) {
             for frame in &self.history {
@@ -118,6 +147,10 @@ impl Process {
         }
         Ok(())
     }
+}
+
+fn refused(error: &DiskError) -> DriverError {
+    DriverError(format!("the simulated disk refuses an operation: {error}"))
 }
 
 /// The stack is left out, because the moment at which it was taken is not deterministic.

@@ -42,14 +42,16 @@ pub struct LoaderView<'a> {
 macro_rules! getters {
     ($($(#[$doc:meta])* $name:ident -> $result:ty { $node:ident => $model:expr, $external:expr })*) => {
         impl<'a> NodeView<'a> {
-            $($(#[$doc])*
-            #[inline]
-            pub fn $name(self) -> $result {
-                match self {
-                    NodeView::Model($node) => $model,
-                    NodeView::External($node) => $external,
+            $(
+                $(#[$doc])*
+                #[inline]
+                pub fn $name(self) -> $result {
+                    match self {
+                        NodeView::Model($node) => $model,
+                        NodeView::External($node) => $external,
+                    }
                 }
-            })*
+            )*
         }
     };
 }
@@ -90,11 +92,15 @@ getters! {
     /// What the controller has logged as a warning; for an external process, every fault.
     warnings -> &'a [String] { node => node.controller().map_or(&[], Controller::warnings), &node.observed.warnings }
     /// The last fault that the controller has survived.
-    controller_fault -> Option<&'a str> { node => Some(&node.controller()?.faults().last()?.text), node.observed.controller_fault.as_deref() }
+    controller_fault -> Option<&'a str> {
+        node => Some(&node.controller()?.faults().last()?.text), node.observed.controller_fault.as_deref()
+    }
     /// The listener events of the last run, in order.
     heard -> &'a [(Listener, Callback)] { node => node.heard(), &node.observed.heard }
     /// The request that raft has handled in the last run.
-    handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.traffic.handled.as_ref().map(|(_, request)| request) }
+    handled_request -> Option<&'a HandledRequest> {
+        node => node.handled_request(), node.traffic.handled.as_ref().map(|(_, request)| request)
+    }
     /// The versions in which requests of raft have reached this process, each once.
     request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.traffic.request_versions }
     /// The kind of the first fatal fault.

@@ -6,6 +6,7 @@ use records::feature::Line;
 
 mod custom;
 mod jars;
+mod runner;
 mod unknown;
 
 pub use custom::CustomRelease;

@@ -146,10 +146,9 @@ pub(crate) fn run_with(
     if let Some(path) = &args.write {
         check_new_file(path, "--write")?;
     }
-    let source = &ScenarioText {
-        jars: args.jars.bound.clone(),
-        ..scenarios::one(&args.scenario)?
-    };
+    let mut source = scenarios::one(&args.scenario)?;
+    source.jars.clone_from(&args.jars.bound);
+    let source = &source;
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = shrink(source, &jobs, args.effort.effort);
     jars_args::check(source.jars.iter().copied())?;

@@ -101,7 +101,7 @@ impl Executor<'_, '_> {
 
     fn log_end(&self, id: NodeId) -> i64 {
         let node = self.run.world().machine(id).and_then(Machine::process);
-        node.map_or(0, |node| node.log_end_offset())
+        node.map_or(0, node::NodeView::log_end_offset)
     }
 }
 

@@ -116,7 +116,7 @@ impl Run {
     /// The highest high watermark that any process knows; 0 if there is none.
     pub fn high_watermark(&self) -> i64 {
         let known = self.world().machines().filter_map(Machine::process);
-        let known = known.filter_map(|node| node.high_watermark());
+        let known = known.filter_map(node::NodeView::high_watermark);
         known.max().unwrap_or(0)
     }
 

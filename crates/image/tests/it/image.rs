@@ -486,36 +486,3 @@ fn measured_order_of_features_in_a_snapshot() {
         expected
     );
 }
-
-/// Real 4.4.0 nodes have shown this order.
-#[test]
-fn the_directories_of_a_broker_are_sorted_as_signed_numbers() {
-    let dialect = Dialect::of(&Release::V4_4_0.rules());
-    let (negative, small, large) = (uuid(200), uuid(1), uuid(2));
-    let register = RegisterBrokerRecord {
-        broker_id: 1,
-        log_dirs: vec![small, negative],
-        ..Default::default()
-    };
-    let change = BrokerRegistrationChangeRecord {
-        broker_id: 1,
-        log_dirs: vec![large, small],
-        ..Default::default()
-    };
-    let records = [
-        VersionedRecord::new(4, register),
-        VersionedRecord::new(2, change),
-    ];
-    let directories = |count| {
-        fold(&dialect, &records[..count])
-            .cluster()
-            .broker(NodeId(1))
-            .unwrap()
-            .log_dirs
-            .clone()
-    };
-    assert_eq!(
-        (directories(1), directories(2)),
-        (vec![negative, small], vec![small, large])
-    );
-}

@@ -139,8 +139,8 @@ impl Observed {
         Ok(())
     }
 
-    pub(super) fn fault(&mut self, thread: Thread, fault: Fault) -> Result<(), Ended> {
-        let exit = exit_of(thread, &fault);
+    pub(super) fn fault(&mut self, thread: Thread, fault: &Fault) -> Result<(), Ended> {
+        let exit = exit_of(thread, fault);
         if exit.is_none() && thread == Thread::Controller {
             self.controller_fault = Some(fault.summary());
         }

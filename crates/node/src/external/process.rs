@@ -192,7 +192,7 @@ impl ExternalNode {
                 Output::Registration(frame) => self.traffic.registers(now, &frame)?,
                 Output::Taken(token) => self.traffic.taken(token),
                 Output::Callback(listener, callback) => {
-                    self.observed.heard.push((listener, callback))
+                    self.observed.heard.push((listener, callback));
                 }
                 Output::Voters(nodes) => self.observed.voters = raft::VoterSet::from_record(nodes),
                 Output::Epochs(epochs) => self.observed.epochs = epochs,
@@ -205,9 +205,9 @@ impl ExternalNode {
                     self.observed.is_image_complete = is_complete;
                 }
                 Output::Activated(activated) => {
-                    self.observed.activated(now, &activated, &self.rules)?
+                    self.observed.activated(now, &activated, &self.rules)?;
                 }
-                Output::Fault(fault) => outcome = outcome.and(self.observed.fault(thread, fault)),
+                Output::Fault(fault) => outcome = outcome.and(self.observed.fault(thread, &fault)),
                 Output::State(state) => self.observed.state = state,
                 Output::Crashed => outcome = Err(Ended::CrashedAtDisk),
                 Output::Stopped => self.lifecycle = Lifecycle::Stopped,

@@ -3,7 +3,7 @@
 use std::cmp::Ordering;
 
 use super::Release;
-use super::jars::Jars;
+use super::runner::Jars;
 use crate::RuleChange;
 use crate::interned::Interned;
 

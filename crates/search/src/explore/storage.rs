@@ -133,7 +133,7 @@ fn dispensable(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
         let own = cluster
             .machine(voter.id)
             .process()
-            .map(|node| node.directory_id());
+            .map(node::NodeView::directory_id);
         voter.directory_id.is_none() || voter.directory_id == own
     });
     let followers = cluster.others(cluster.run.leader()?);

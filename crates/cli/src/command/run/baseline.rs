@@ -9,7 +9,7 @@ use scenario::{Problem, Scenario, parse};
 use search::Failure;
 use search::explore::Comparison;
 
-use super::report::RunReport;
+use super::report::{Change, RunReport};
 use super::schedules::rerun;
 
 /// A way in which a scenario fails. Commands are named by their position in the text.
@@ -19,24 +19,6 @@ enum Failed {
     Command(usize),
     /// With the lines that were printed instead.
     Output(usize, Vec<String>),
-}
-
-/// How a scenario compares with the baseline, if it fails on either build.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Change {
-    Introduced,
-    Fixed,
-    Shared,
-}
-
-impl Change {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Change::Introduced => "introduced",
-            Change::Fixed => "fixed",
-            Change::Shared => "shared",
-        }
-    }
 }
 
 fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {

@@ -79,7 +79,7 @@ impl Serialize for Traced<'_> {
             map.serialize_entry("real_nodes", &self.report.has_real_node())?;
             map.serialize_entry(
                 "change",
-                &self.report.change.map(super::baseline::Change::name),
+                &self.report.change.map(super::report::Change::name),
             )?;
         }
         if self.transcript {

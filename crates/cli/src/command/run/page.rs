@@ -90,7 +90,7 @@ fn verdict(report: &RunReport) -> (Tone, &'static str) {
         (RunStatus::Passed, _) => (Tone::Good, "passed"),
         (RunStatus::Interrupted, _) => (Tone::Warning, "interrupted"),
         (RunStatus::Shared, _) => (Tone::Warning, "shared"),
-        (RunStatus::Failed, Some(super::baseline::Change::Introduced)) => (Tone::Bad, "INTRODUCED"),
+        (RunStatus::Failed, Some(super::report::Change::Introduced)) => (Tone::Bad, "INTRODUCED"),
         (RunStatus::Failed, _) if report.only_output_differs() => (Tone::Bad, "OUTPUT"),
         (RunStatus::Failed, _) => (Tone::Bad, "FAILED"),
     }

@@ -12,7 +12,6 @@ use scenario::{Problem, versioned};
 
 use std::borrow::Borrow;
 
-use super::baseline::Change;
 use crate::command::outcomes::{self, Row, Tally};
 use campaign::runs_hash::RunsHash;
 use files::json::Secrets;
@@ -67,6 +66,24 @@ pub(crate) enum RunStatus {
 impl RunStatus {
     pub(crate) fn count(self, reports: &[RunReport]) -> usize {
         reports.iter().filter(|one| one.status() == self).count()
+    }
+}
+
+/// How a scenario compares with the baseline, if it fails on either build.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Change {
+    Introduced,
+    Fixed,
+    Shared,
+}
+
+impl Change {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Change::Introduced => "introduced",
+            Change::Fixed => "fixed",
+            Change::Shared => "shared",
+        }
     }
 }
 

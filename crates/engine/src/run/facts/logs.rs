@@ -55,7 +55,7 @@ impl Run {
         self.number_on(("log end", count), on, found, |machine| {
             Ok(machine.process().map_or_else(
                 || log_reader::end_offset(machine),
-                |node| node.log_end_offset(),
+                node::NodeView::log_end_offset,
             ))
         })
     }

@@ -1,0 +1,34 @@
+//! Tests the form in which an image stores a broker.
+
+use image::{Delta, Dialect, MetadataImage};
+use records::metadata::{BrokerRegistrationChangeRecord, RegisterBrokerRecord, VersionedRecord};
+use records::{NodeId, Uuid};
+use releases::Release;
+
+/// Real 4.4.0 nodes have shown this order.
+#[test]
+fn the_directories_of_a_broker_are_sorted_as_signed_numbers() {
+    let (mut image, dialect) = (
+        MetadataImage::empty(),
+        Dialect::of(&Release::V4_4_0.rules()),
+    );
+    let mut after = |record| {
+        image
+            .apply(&record, &dialect, &mut Delta::default())
+            .unwrap();
+        image.cluster().broker(NodeId(1)).unwrap().log_dirs.clone()
+    };
+    let [negative, small, large] = [200, 1, 2].map(|byte| Uuid::from_bytes([byte; 16]));
+    let register = RegisterBrokerRecord {
+        broker_id: 1,
+        log_dirs: vec![small, negative],
+        ..Default::default()
+    };
+    assert_eq!(after(VersionedRecord::new(4, register)), [negative, small]);
+    let change = BrokerRegistrationChangeRecord {
+        broker_id: 1,
+        log_dirs: vec![large, small],
+        ..Default::default()
+    };
+    assert_eq!(after(VersionedRecord::new(2, change)), [small, large]);
+}

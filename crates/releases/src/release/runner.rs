@@ -1,0 +1,50 @@
+//! [`Jars`]: the reference from a release to what runs its classes.
+
+use std::any::Any;
+use std::fmt;
+use std::panic::RefUnwindSafe;
+
+/// What runs the jars. It is opaque here, because its interface needs the crates that depend on this one.
+pub(super) type Runner = dyn Any + Send + Sync + RefUnwindSafe;
+
+/// The jars of a release. A name alone gives no runner, so that a scenario file can never choose code to execute.
+#[derive(Clone, Copy)]
+pub(super) struct Jars(pub(super) Option<&'static Runner>);
+
+impl Jars {
+    fn identity(self) -> Option<usize> {
+        self.0.map(|runner| std::ptr::from_ref(runner).addr())
+    }
+}
+
+impl PartialEq for Jars {
+    fn eq(&self, other: &Self) -> bool {
+        self.identity() == other.identity()
+    }
+}
+
+impl Eq for Jars {}
+
+impl Ord for Jars {
+    fn cmp(&self, other: &Self) -> std::cmp::Ordering {
+        self.identity().cmp(&other.identity())
+    }
+}
+
+impl PartialOrd for Jars {
+    fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl std::hash::Hash for Jars {
+    fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
+        self.0.is_some().hash(state);
+    }
+}
+
+impl fmt::Debug for Jars {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.0.is_some() { "bound" } else { "unbound" })
+    }
+}
