@@ -274,9 +274,15 @@ impl Setting {
                 });
             Ok::<_, Infallible>(self.forced_bugs.applied(rules.clone()).unwrap_or(rules))
         };
-        let Ok(mut rules) = BUILT.with(|recent| recent.get_or(&self.rules_key(release), build));
-        // The cache has only the name, which jars can share with a modelled release.
-        rules.release = release;
+        // The key has only the name, which jars can share with a modelled release. They stay jars if a rule is changed.
+        let Ok(mut rules) = if release.is_jars() {
+            build().map(|mut rules| {
+                rules.release = release;
+                rules
+            })
+        } else {
+            BUILT.with(|recent| recent.get_or(&self.rules_key(release), build))
+        };
         rules.vary(&self.variation);
         for change in &self.changes {
             let before = rules.clone();
