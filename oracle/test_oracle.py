@@ -176,7 +176,7 @@ class DirectoriesOfJars(unittest.TestCase):
         self.assertEqual(len({before, home.cache(one), home.cache(other), home.cache("4.4.0")}), 4)
         self.assertEqual(home.class_archive(one, "kafka.Kafka").parent, home.cache(one))
 
-    def test_the_driver_is_compiled_into_the_cache_and_anew_for_a_shared_source(self) -> None:
+    def test_the_driver_is_compiled_into_the_cache_and_recompiled_for_a_shared_source(self) -> None:
         release, shared = self.build("build/libs"), self.root / "Shared.java"
         before, targets = sorted((self.root / "build").rglob("*")), set()
         with (

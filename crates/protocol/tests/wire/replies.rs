@@ -70,19 +70,19 @@ pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
 
 /// Removes the options that an old version lacks.
 fn for_version(mut request: ControllerRequest, version: i16) -> ControllerRequest {
-    use ControllerRequest as Asked;
+    use ControllerRequest as Req;
     match (&mut request, version) {
-        (Asked::CreateConfiguredTopics(it), 0) => it.execution = Execution::Apply,
-        (Asked::ElectLeaders(it), 0) => it.kind = ElectionKind::Preferred,
-        (Asked::Reassign(it), 0) => it.replication_factor = FactorChange::Allowed,
-        (Asked::BrokerHeartbeat(it), 0) => it.offline_log_dirs.clear(),
-        (Asked::CreateAcls(it), 0) => it[0].pattern_type = 3,
-        (Asked::DeleteAcls(it), 0) => it[0].pattern_type = 3,
-        (Asked::UpdateFeatures(it), 0) => {
+        (Req::CreateConfiguredTopics(it), 0) => it.execution = Execution::Apply,
+        (Req::ElectLeaders(it), 0) => it.kind = ElectionKind::Preferred,
+        (Req::Reassign(it), 0) => it.replication_factor = FactorChange::Allowed,
+        (Req::BrokerHeartbeat(it), 0) => it.offline_log_dirs.clear(),
+        (Req::CreateAcls(it), 0) => it[0].pattern_type = 3,
+        (Req::DeleteAcls(it), 0) => it[0].pattern_type = 3,
+        (Req::UpdateFeatures(it), 0) => {
             it.execution = Execution::Apply;
             it.updates[0].upgrade_type = UpgradeType::Upgrade;
         }
-        (Asked::AlterPartition(it), 0 | 1) => {
+        (Req::AlterPartition(it), 0 | 1) => {
             it.form = AlterPartitionForm::ByName;
             "orders".clone_into(&mut it.topics[0].name);
             it.topics[0].partitions[0].recovery_state = 0;
@@ -119,7 +119,7 @@ pub(crate) fn result(
     version: i16,
     part: &Result<(), ApiError>,
 ) -> ControllerResponse {
-    use ControllerRequest as Asked;
+    use ControllerRequest as Req;
     use ControllerResponse as Done;
     let (name, part) = (|| "orders".to_owned(), || part.clone());
     let named = |names: [&str; 2]| names.map(|it| (it.to_owned(), part())).to_vec();
@@ -135,33 +135,33 @@ pub(crate) fn result(
         Done::TopicsCreated(vec![CreatedTopic { name, outcome }])
     };
     match request {
-        Asked::CreateTopics(_) => topic(3),
-        Asked::CreateConfiguredTopics(_) => topic(1),
-        Asked::DeleteTopics(_) => Done::TopicsDeleted(vec![(name(), part())]),
-        Asked::CreatePartitions(_) => Done::PartitionsCreated(named(["b", "a"])),
-        Asked::AlterScramCredentials(_) => Done::ScramCredentialsAltered(named(["b", "a"])),
-        Asked::SetConfigs(it) => Done::Configs {
+        Req::CreateTopics(_) => topic(3),
+        Req::CreateConfiguredTopics(_) => topic(1),
+        Req::DeleteTopics(_) => Done::TopicsDeleted(vec![(name(), part())]),
+        Req::CreatePartitions(_) => Done::PartitionsCreated(named(["b", "a"])),
+        Req::AlterScramCredentials(_) => Done::ScramCredentialsAltered(named(["b", "a"])),
+        Req::SetConfigs(it) => Done::Configs {
             resource: it.resource.clone(),
             outcome: part(),
         },
-        Asked::AlterConfigs(it) => Done::ConfigsAltered(vec![(it.resources[0].0.clone(), part())]),
-        Asked::AlterClientQuotas(it) => {
+        Req::AlterConfigs(it) => Done::ConfigsAltered(vec![(it.resources[0].0.clone(), part())]),
+        Req::AlterClientQuotas(it) => {
             Done::ClientQuotasAltered(vec![(it.entries[0].0.clone(), part())])
         }
-        Asked::CreateAcls(_) => Done::AclsCreated(vec![part()]),
-        Asked::DeleteAcls(_) => {
+        Req::CreateAcls(_) => Done::AclsCreated(vec![part()]),
+        Req::DeleteAcls(_) => {
             let acl = Acl::new((2, name(), 3), ("User:b".to_owned(), "*".to_owned(), 5, 2));
             Done::AclsDeleted(vec![part().map(|()| vec![acl])])
         }
-        Asked::ElectLeaders(_) => Done::LeadersElected(vec![(name(), partitions([0, 2]))]),
-        Asked::Reassign(it) => Done::Reassigned {
+        Req::ElectLeaders(_) => Done::LeadersElected(vec![(name(), partitions([0, 2]))]),
+        Req::Reassign(it) => Done::Reassigned {
             replication_factor: it.replication_factor,
             topics: vec![(name(), partitions([0, 1]))],
         },
-        Asked::AssignReplicas(_) => {
+        Req::AssignReplicas(_) => {
             Done::ReplicasAssigned(vec![(ID, vec![(ID, partitions([1, 2]))])])
         }
-        Asked::AlterPartition(_) => {
+        Req::AlterPartition(_) => {
             let outcome = part().map(|()| PartitionStanding {
                 leader: 11,
                 leader_epoch: 2,
@@ -177,7 +177,7 @@ pub(crate) fn result(
                 }],
             )])
         }
-        Asked::UpdateFeatures(_) if version < 2 => {
+        Req::UpdateFeatures(_) if version < 2 => {
             Done::Features([(name(), part().map_err(RequestError::Refused))].into())
         }
         _ => result_without_parts(request),
@@ -185,16 +185,16 @@ pub(crate) fn result(
 }
 
 fn result_without_parts(request: &ControllerRequest) -> ControllerResponse {
-    use ControllerRequest as Asked;
+    use ControllerRequest as Req;
     use ControllerResponse as Done;
     match request {
-        Asked::UpdateFeatures(_) => Done::FeaturesUpdated,
-        Asked::RegisterBroker(_) => Done::BrokerRegistered { epoch: 17 },
-        Asked::AllocateProducerIds { .. } => Done::ProducerIds {
+        Req::UpdateFeatures(_) => Done::FeaturesUpdated,
+        Req::RegisterBroker(_) => Done::BrokerRegistered { epoch: 17 },
+        Req::AllocateProducerIds { .. } => Done::ProducerIds {
             first: 2000,
             count: 1000,
         },
-        Asked::BrokerHeartbeat(_) => Done::Heartbeat(HeartbeatReply {
+        Req::BrokerHeartbeat(_) => Done::Heartbeat(HeartbeatReply {
             is_caught_up: true,
             is_fenced: false,
             in_controlled_shutdown: true,

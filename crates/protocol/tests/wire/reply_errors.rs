@@ -102,14 +102,14 @@ fn any_request_can_fail_as_a_whole() {
 
 #[test]
 fn a_request_that_is_too_large_fails_as_a_whole() {
-    use ControllerRequest as Asked;
+    use ControllerRequest as Req;
     for case in cases() {
         let has_limit = !matches!(
             case.0,
-            Asked::DeleteTopics(_)
-                | Asked::SetConfigs(_)
-                | Asked::DeleteAcls(_)
-                | Asked::AlterScramCredentials(_)
+            Req::DeleteTopics(_)
+                | Req::SetConfigs(_)
+                | Req::DeleteAcls(_)
+                | Req::AlterScramCredentials(_)
         );
         let outcome = read(&case.0, case.1, failure(&case, Errors::POLICY_VIOLATION));
         assert_eq!(outcome.unwrap().is_err(), has_limit, "{}", case.0.name());

@@ -78,54 +78,52 @@ fn request_error(request: &ControllerRequest, status: Status) -> Read<RequestErr
 
 fn answer(request: &ControllerRequest, response: &ControllerMessage, version: i16) -> Answer {
     use ControllerMessage as Form;
-    use ControllerRequest as Asked;
+    use ControllerRequest as Req;
     match (request, response) {
-        (Asked::CreateTopics(it), Form::CreateTopicsResponse(form)) => {
+        (Req::CreateTopics(it), Form::CreateTopicsResponse(form)) => {
             created_topics(&it.as_slice().into(), form, version)
         }
-        (Asked::CreateConfiguredTopics(it), Form::CreateTopicsResponse(form)) => {
+        (Req::CreateConfiguredTopics(it), Form::CreateTopicsResponse(form)) => {
             created_topics(it, form, version)
         }
-        (Asked::DeleteTopics(it), Form::DeleteTopicsResponse(form)) => deleted_topics(it, form),
-        (Asked::CreatePartitions(it), Form::CreatePartitionsResponse(form)) => {
+        (Req::DeleteTopics(it), Form::DeleteTopicsResponse(form)) => deleted_topics(it, form),
+        (Req::CreatePartitions(it), Form::CreatePartitionsResponse(form)) => {
             created_partitions(it, form)
         }
-        (Asked::SetConfigs(it), Form::IncrementalAlterConfigsResponse(form)) => {
-            set_configs(it, form)
-        }
-        (Asked::AlterConfigs(it), Form::IncrementalAlterConfigsResponse(form)) => {
+        (Req::SetConfigs(it), Form::IncrementalAlterConfigsResponse(form)) => set_configs(it, form),
+        (Req::AlterConfigs(it), Form::IncrementalAlterConfigsResponse(form)) => {
             altered_configs(it, form)
         }
-        (Asked::CreateAcls(it), Form::CreateAclsResponse(form)) => created_acls(it, form),
-        (Asked::DeleteAcls(it), Form::DeleteAclsResponse(form)) => deleted_acls(it, form),
-        (Asked::AlterClientQuotas(it), Form::AlterClientQuotasResponse(form)) => {
+        (Req::CreateAcls(it), Form::CreateAclsResponse(form)) => created_acls(it, form),
+        (Req::DeleteAcls(it), Form::DeleteAclsResponse(form)) => deleted_acls(it, form),
+        (Req::AlterClientQuotas(it), Form::AlterClientQuotasResponse(form)) => {
             altered_quotas(it, form)
         }
-        (Asked::AlterScramCredentials(it), Form::AlterUserScramCredentialsResponse(form)) => {
+        (Req::AlterScramCredentials(it), Form::AlterUserScramCredentialsResponse(form)) => {
             altered_credentials(it, form)
         }
-        (Asked::ElectLeaders(it), Form::ElectLeadersResponse(form)) => elected(it, form, version),
-        (Asked::Reassign(it), Form::AlterPartitionReassignmentsResponse(form)) => {
+        (Req::ElectLeaders(it), Form::ElectLeadersResponse(form)) => elected(it, form, version),
+        (Req::Reassign(it), Form::AlterPartitionReassignmentsResponse(form)) => {
             reassigned(it, form)
         }
-        (Asked::AlterPartition(it), Form::AlterPartitionResponse(form)) => altered(it, form),
-        (Asked::AssignReplicas(it), Form::AssignReplicasToDirsResponse(form)) => assigned(it, form),
-        (Asked::UpdateFeatures(it), Form::UpdateFeaturesResponse(form)) => {
+        (Req::AlterPartition(it), Form::AlterPartitionResponse(form)) => altered(it, form),
+        (Req::AssignReplicas(it), Form::AssignReplicasToDirsResponse(form)) => assigned(it, form),
+        (Req::UpdateFeatures(it), Form::UpdateFeaturesResponse(form)) => {
             updated_features(it, form, version)
         }
-        (Asked::BrokerHeartbeat(it), Form::BrokerHeartbeatResponse(form)) => heartbeat(it, form),
-        (Asked::RegisterBroker(_), Form::BrokerRegistrationResponse(form)) => {
+        (Req::BrokerHeartbeat(it), Form::BrokerHeartbeatResponse(form)) => heartbeat(it, form),
+        (Req::RegisterBroker(_), Form::BrokerRegistrationResponse(form)) => {
             Status::new(form.error_code, None).of_request()?;
             let epoch = form.broker_epoch;
             Ok(ControllerResponse::BrokerRegistered { epoch })
         }
-        (Asked::AllocateProducerIds { .. }, Form::AllocateProducerIdsResponse(form)) => {
+        (Req::AllocateProducerIds { .. }, Form::AllocateProducerIdsResponse(form)) => {
             Status::new(form.error_code, None).of_request()?;
             let (first, count) = (form.producer_id_start, form.producer_id_len);
             Ok(ControllerResponse::ProducerIds { first, count })
         }
-        (Asked::UnregisterBroker(_), Form::UnregisterBrokerResponse(form)) => done(status!(form)),
-        (Asked::UnregisterController(_), Form::UnregisterControllerResponse(form)) => {
+        (Req::UnregisterBroker(_), Form::UnregisterBrokerResponse(form)) => done(status!(form)),
+        (Req::UnregisterController(_), Form::UnregisterControllerResponse(form)) => {
             done(status!(form))
         }
         _ => Err(other_api(request.name()).into()),
