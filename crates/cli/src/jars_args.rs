@@ -21,7 +21,7 @@ pub struct JarsArgs {
     pub bound: Vec<Release>,
 }
 
-pub(crate) fn open(directory: &str) -> Result<&'static Jars, String> {
+fn open(directory: &str) -> Result<&'static Jars, String> {
     Jars::open(Path::new(directory))
         .map_err(|error| format!("{error}; name the directory `libs` of a build of Kafka"))
 }
@@ -40,8 +40,8 @@ fn binding(text: &str) -> Result<Release, String> {
     Ok(open(directory)?.bind(release))
 }
 
-/// Parses the directory of `--baseline`.
-pub(crate) fn baseline(text: &str) -> Result<Release, String> {
+/// The release for a directory of jars, with or without [`PREFIX`].
+pub(crate) fn release(text: &str) -> Result<Release, String> {
     let jars = open(text.strip_prefix(PREFIX).unwrap_or(text))?;
     Ok(jars.bind(jars.base().of_jars(1)))
 }

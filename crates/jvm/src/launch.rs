@@ -25,7 +25,7 @@ const SOURCES: &[(&str, &str)] = sources!(
 );
 
 const OPTIONS: [&str; 15] = [
-    // The optimizing compiler needs more time than it saves, even in a run of several minutes.
+    // The optimizing compiler needs more time than it saves in runs of up to a minute.
     "-XX:TieredStopAtLevel=1",
     "-XX:+UseSerialGC",
     "-Xms256m",

@@ -98,9 +98,7 @@ getters! {
     /// The listener events of the last run, in order.
     heard -> &'a [(Listener, Callback)] { node => node.heard(), &node.observed.heard }
     /// The request that raft has handled in the last run.
-    handled_request -> Option<&'a HandledRequest> {
-        node => node.handled_request(), node.traffic.handled.as_ref().map(|(_, request)| request)
-    }
+    handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.traffic.handled.as_ref() }
     /// The versions in which requests of raft have reached this process, each once.
     request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.traffic.request_versions }
     /// The kind of the first fatal fault.

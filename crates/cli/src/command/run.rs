@@ -76,7 +76,7 @@ pub struct RunArgs {
     #[command(flatten)]
     pub jars: JarsArgs,
     /// Also run each scenario on the jars in this directory, instead of those of --jars. Only failures that they lack fail
-    #[arg(long, value_name = "DIR", value_parser = jars_args::baseline, requires = "bound", conflicts_with_all = ["seeds", "schedule"])]
+    #[arg(long, value_name = "DIR", value_parser = jars_args::release, requires = "bound", conflicts_with_all = ["seeds", "schedule"])]
     pub baseline: Option<Release>,
     /// The known bugs; with any, output is not compared.
     #[command(flatten)]

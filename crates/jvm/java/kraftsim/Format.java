@@ -17,8 +17,7 @@ final class Format {
     }
 
     static void run(Mirror mirror, ByteBuffer in) throws IOException {
-        Properties properties = new Properties();
-        properties.putAll(mirror.relocated(Pipe.properties(in)));
+        Properties properties = Server.toProperties(mirror.relocated(Pipe.properties(in)));
         File config = new File(mirror.root + ".properties");
         try (OutputStream out = new FileOutputStream(config)) {
             properties.store(out, null);

@@ -85,7 +85,7 @@ final class Server {
         report();
     }
 
-    private static Properties toProperties(Map<String, String> lines) {
+    static Properties toProperties(Map<String, String> lines) {
         Properties properties = new Properties();
         properties.putAll(lines);
         return properties;

@@ -37,8 +37,8 @@ struct Received {
 #[derive(Clone, Debug)]
 pub(crate) struct Traffic {
     pub(super) outbox: VecDeque<(Destination, Payload)>,
-    /// The request that raft has taken in the last step, with its token.
-    pub(crate) handled: Option<(u64, HandledRequest)>,
+    /// The request that raft has taken in the last step.
+    pub(crate) handled: Option<HandledRequest>,
     /// Raft's responses in the last step. A process reports them before it reports the request that it has taken.
     responses: Vec<(u64, HandledRequest)>,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
@@ -319,9 +319,9 @@ impl Traffic {
             it.api == ApiKey::FetchSnapshot && it.error == Some(Errors::UNKNOWN_SERVER_ERROR)
         };
         self.handled = answered
-            .copied()
-            .or(waiting.map(|it| (token, it)))
-            .filter(|(_, it)| !is_hidden(it));
+            .map(|(_, it)| *it)
+            .or(waiting)
+            .filter(|it| !is_hidden(it));
     }
 
     pub(super) fn responded(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {

@@ -117,7 +117,7 @@ pub struct ExploreArgs {
     #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
     /// Also run each seed on the jars in this directory, instead of those of --kafka. Only failures that they lack fail
-    #[arg(long, value_name = "DIR", value_parser = crate::jars_args::baseline)]
+    #[arg(long, value_name = "DIR", value_parser = crate::jars_args::release)]
     pub baseline: Option<releases::Release>,
     /// The situations into which the quorum may be brought; by default all of them
     #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = situation_parser())]

@@ -56,15 +56,14 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Option<Change> {
         found.retain(|one| !matches!(one, Failed::Output(..)));
         found
     };
+    let own = failures(&report.outcome);
     let compared = Comparison::of(
-        (failures(&report.outcome), |schedule| {
-            under(&report.scenario, schedule)
-        }),
+        (own.clone(), |schedule| under(&report.scenario, schedule)),
         (run(&theirs).unwrap_or_default(), |schedule| {
             under(&theirs, schedule)
         }),
     );
-    let fails = |all: &BTreeSet<Failed>| !all.is_disjoint(&failures(&report.outcome));
+    let fails = |all: &BTreeSet<Failed>| !all.is_disjoint(&own);
     match compared {
         _ if fails(&compared.introduced) => Some(Change::Introduced),
         _ if fails(&compared.shared) => Some(Change::Shared),

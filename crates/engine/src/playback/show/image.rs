@@ -26,13 +26,7 @@ pub(crate) fn abridged_image(node: NodeView<'_>, max: usize) -> Vec<String> {
     {
         table.row([name.to_owned(), level.to_string()]);
     }
-    let mut voters: Vec<i32> = node
-        .voters()
-        .voter_ids()
-        .collect::<Vec<_>>()
-        .iter()
-        .map(|id| id.0)
-        .collect();
+    let mut voters: Vec<i32> = node.voters().voter_ids().map(|id| id.0).collect();
     voters.sort_unstable();
     table.row(["voters".to_owned(), list(&voters)]);
     let cluster = image.cluster();
