@@ -5,7 +5,6 @@ use std::sync::Arc;
 
 use determinism::Digest;
 use raft_log::batch::{Batch, partition_point_near_end};
-use records::feature::METADATA_VERSION;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 /// A committed batch. Its records are decoded once for all invariants.
@@ -69,7 +68,7 @@ fn decoded(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
 
 /// Whether a record sets metadata.version.
 pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
-    matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.name == METADATA_VERSION)
+    record.record.metadata_version().is_some()
 }
 
 /// Whether a batch contains only no-op records.

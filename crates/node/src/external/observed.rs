@@ -8,7 +8,6 @@ use image::{Delta, Dialect, MetadataImage};
 use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
 use raft::VoterSet;
 use records::OffsetAndEpoch;
-use records::feature::{METADATA_VERSION, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Rules;
 use releases::bootstrap::DefaultSource;
@@ -75,7 +74,7 @@ impl Observed {
     ) -> Result<(), DriverError> {
         let (mut image, dialect) = (MetadataImage::empty(), Dialect::of(rules));
         for record in decoded(records)? {
-            if has_version || version_of(&record).is_none() {
+            if has_version || record.record.metadata_version().is_none() {
                 let applied = image.apply(&record, &dialect, &mut Delta::default());
                 applied.map_err(|error| {
                     DriverError(format!("kraftsim cannot load the node's metadata: {error}"))
@@ -96,7 +95,10 @@ impl Observed {
         let is_bootstrap = records
             .iter()
             .any(|one| matches!(one.record, MetadataRecord::FeatureLevel(_)));
-        let version = records.iter().rev().find_map(version_of);
+        let version = records
+            .iter()
+            .rev()
+            .find_map(|one| one.record.metadata_version());
         let version = version.or(self.image.features().metadata_version());
         let name = version.and_then(|version| rules.features.metadata_version(version));
         let name = name.map_or_else(String::new, |info| info.name.to_owned());
@@ -187,15 +189,6 @@ pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReaso
         reason: fault.summary(),
     };
     Some((ended, reason))
-}
-
-fn version_of(record: &VersionedRecord) -> Option<MetadataVersion> {
-    match &record.record {
-        MetadataRecord::FeatureLevel(it) if it.name == METADATA_VERSION => {
-            Some(MetadataVersion(it.feature_level))
-        }
-        _ => None,
-    }
 }
 
 fn decoded(records: &[Bytes]) -> Result<Vec<VersionedRecord>, DriverError> {

@@ -1,5 +1,6 @@
 //! [`MetadataRecord`]: any record of the metadata log; [`RecordKind`]: its type.
 
+use crate::feature::{METADATA_VERSION, MetadataVersion};
 use crate::visit::Visitor;
 use crate::wire::{Described, Layout, Path, Reader, StructSchema};
 use crate::{DecodeError, EncodeError};
@@ -155,6 +156,16 @@ impl MetadataRecord {
     /// The type number in the frame.
     pub const fn api_key(&self) -> u32 {
         self.kind().api_key()
+    }
+
+    /// The metadata.version that this record sets.
+    pub fn metadata_version(&self) -> Option<MetadataVersion> {
+        match self {
+            MetadataRecord::FeatureLevel(it) if it.name == METADATA_VERSION => {
+                Some(MetadataVersion(it.feature_level))
+            }
+            _ => None,
+        }
     }
 
     /// `FeatureLevelRecord`

@@ -10,8 +10,6 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state::{self, QuorumStateFile};
 use raft_log::{Corrupt, legacy};
 use records::control::{ControlRecord, Voter};
-use records::feature::METADATA_VERSION;
-use records::metadata::MetadataRecord;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
 use crate::plan::PlannedNode;
@@ -332,10 +330,8 @@ impl QuorumChanges {
                 .extend(records.map(|record| (batch.base_offset(), record)));
         }
         for (offset, record) in (batch.base_offset()..).zip(records(batch)) {
-            if let MetadataRecord::FeatureLevel(level) = &record.record
-                && level.name == METADATA_VERSION
-            {
-                self.metadata_versions.push((offset, level.feature_level));
+            if let Some(version) = record.record.metadata_version() {
+                self.metadata_versions.push((offset, version.0));
             }
         }
     }

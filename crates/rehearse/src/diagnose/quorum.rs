@@ -6,8 +6,6 @@ use disk::path;
 use node::Node;
 use raft::VoterNode;
 use raft_log::legacy::{self, LegacyFile};
-use records::feature::METADATA_VERSION;
-use records::metadata::MetadataRecord;
 use records::{NodeId, Uuid};
 use releases::Release;
 
@@ -117,12 +115,9 @@ pub(super) fn formatted_level(machine: &Machine) -> Option<i16> {
     machine.config().server().log_dirs.iter().find_map(|dir| {
         let file = path::join(dir, legacy::FILE_NAME);
         let content = LegacyFile::parse(&file, &machine.disk().look(&file)?).ok()?;
-        content.records().find_map(|one| match &one.record {
-            MetadataRecord::FeatureLevel(level) if level.name == METADATA_VERSION => {
-                Some(level.feature_level)
-            }
-            _ => None,
-        })
+        content
+            .records()
+            .find_map(|one| Some(one.record.metadata_version()?.0))
     })
 }
 

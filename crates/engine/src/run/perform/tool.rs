@@ -9,8 +9,7 @@ use node::external::{DriverError, Format, Moment, Output, Runner};
 use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::Uuid;
-use records::feature::{METADATA_VERSION, MetadataVersion, MetadataVersionInfo};
-use records::metadata::MetadataRecord;
+use records::feature::MetadataVersionInfo;
 use releases::Rules;
 use storage_tool::{
     AlreadyFormatted, Draws as _, FormatRequest, Prescribed, QuorumFlag, SeededDraws,
@@ -108,12 +107,7 @@ impl Tool<'_> {
         let mut records = paths
             .filter_map(|path| disk.look(&path))
             .flat_map(|file| data_records(&file));
-        let level = records.find_map(|one| match one.record {
-            MetadataRecord::FeatureLevel(it) if it.name == METADATA_VERSION => {
-                Some(MetadataVersion(it.feature_level))
-            }
-            _ => None,
-        });
+        let level = records.find_map(|one| one.record.metadata_version());
         // A tool that writes no bootstrap records for a node has still formatted it.
         let level = level.unwrap_or(self.rules.features.latest_production);
         let known = self.rules.features.metadata_version(level);
