@@ -14,7 +14,7 @@ use super::scenarios::ScenarioText;
 /// The parsed scenario, and the files that its `load` commands name. They are read only once.
 pub fn with_files(source: &ScenarioText) -> Result<(Scenario, Given), LocatedProblem> {
     let locate = |problem| LocatedProblem::new(source, problem);
-    let scenario = parse(&source.text).map_err(locate)?.with_jars(&source.jars);
+    let scenario = parse(&source.text).map_err(locate)?;
     let given = load_inputs(&scenario, &source.path).map_err(locate)?;
     Ok((scenario, given))
 }

@@ -23,8 +23,6 @@ pub struct ScenarioText {
     /// The path for messages.
     pub name: String,
     pub text: String,
-    /// The releases that are bound to jars when it runs.
-    pub jars: Vec<releases::Release>,
 }
 
 impl ScenarioText {
@@ -56,7 +54,6 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
             name: path.display().to_string(),
             path,
             text,
-            jars: Vec::new(),
         });
     }
     Ok(sources)

@@ -33,7 +33,6 @@ fn named(path: &str, text: String) -> Stepper {
         path: PathBuf::from(path),
         name: path.to_owned(),
         text,
-        jars: Vec::new(),
     };
     Stepper::new(&source, files::json::Secrets::Redacted)
         .map_err(|problem| problem.message)
@@ -306,7 +305,6 @@ fn a_password_is_edited_only_if_secrets_are_shown() {
         path: PathBuf::from("a.scenario"),
         name: "a.scenario".to_owned(),
         text: "controllers 1\nset ssl.key.password hunter2\nformat 1\n".to_owned(),
-        jars: Vec::new(),
     };
     for secrets in [Secrets::Redacted, Secrets::Shown] {
         let mut stepper = Stepper::new(&source, secrets).unwrap();

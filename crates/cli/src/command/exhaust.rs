@@ -356,7 +356,6 @@ fn replayed(
             path: source.path.clone(),
             name: source.name.clone(),
             text,
-            jars: Vec::new(),
         },
         options,
     )

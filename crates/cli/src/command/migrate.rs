@@ -147,7 +147,6 @@ fn reseeded(run: &RunReport) -> Option<(u64, RunReport)> {
             text: run
                 .scenario
                 .with_declaration(&run.source.text, &Declaration::Seed(seed)),
-            jars: Vec::new(),
         };
         let other = report(source, &Options::default()).ok()?;
         other.outcome.expectations_hold().then_some((seed, other))

@@ -131,7 +131,7 @@ pub(crate) fn run_with(
     let run = |options: &Options| -> Result<Replayed, Refusal> {
         let source = scenarios::one(&args.scenario)?;
         let load = files::loader::Loader::beside(&source.path);
-        let report = run::report_under(source, options, load, None, secrets)?;
+        let report = run::report_under(source, options, load, secrets)?;
         Ok(Replayed::of(report))
     };
     let runs = || {

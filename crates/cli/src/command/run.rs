@@ -201,16 +201,25 @@ fn run_each(
         args.insert
             .iter()
             .try_for_each(|commands| inserted::insert(&mut source, commands))?;
-        source.jars.clone_from(&args.jars.bound);
-        let load = loader::Loader::beside(&source.path);
-        let report = report_under(source, options, load, args.schedule, secrets);
+        let mut load = loader::Loader::beside(&source.path);
+        let report = unexplained(
+            (source, &args.jars.bound),
+            options,
+            &mut load,
+            args.schedule,
+            secrets,
+        );
         jars_args::check(args.all_jars())?;
         match report {
             Ok(mut report) => {
+                explain(&mut report, load);
                 report.denies_warnings = args.deny_warnings;
                 report.outcome.mismatches.retain(|_| args.insert.is_none());
                 let baseline = args.baseline.filter(|_| report.has_real_node());
-                report.change = baseline.and_then(|baseline| baseline::compare(&report, baseline));
+                report.change = baseline
+                    .map(|baseline| baseline::compare(&report, baseline))
+                    .transpose()?
+                    .flatten();
                 reports.push(report);
             }
             Err(problem) => {
@@ -314,18 +323,17 @@ pub(crate) fn report_with(
     options: &Options,
     load: loader::Loader,
 ) -> Result<RunReport, problems::LocatedProblem> {
-    report_under(source, options, load, None, json::Secrets::Redacted)
+    report_under(source, options, load, json::Secrets::Redacted)
 }
 
-/// Like [`report_with`], but with one of the seeds of `--seeds` if `schedule` is given.
+/// Like [`report_with`], but the secrets may be shown.
 pub(crate) fn report_under(
     source: ScenarioText,
     options: &Options,
     mut load: loader::Loader,
-    schedule: Option<u64>,
     secrets: json::Secrets,
 ) -> Result<RunReport, problems::LocatedProblem> {
-    let mut report = unexplained(source, options, &mut load, schedule, secrets)?;
+    let mut report = unexplained((source, &[]), options, &mut load, None, secrets)?;
     explain(&mut report, load);
     Ok(report)
 }
@@ -344,23 +352,28 @@ pub(crate) fn explain(report: &mut RunReport, load: loader::Loader) {
 /// Runs a scenario once, without the reruns that explain a violation.
 pub(crate) fn report_without_causes(
     source: ScenarioText,
+    jars: &[Release],
     options: &Options,
 ) -> Result<RunReport, problems::LocatedProblem> {
     let mut load = loader::Loader::beside(&source.path);
-    unexplained(source, options, &mut load, None, json::Secrets::Redacted)
+    unexplained(
+        (source, jars),
+        options,
+        &mut load,
+        None,
+        json::Secrets::Redacted,
+    )
 }
 
 fn unexplained(
-    source: ScenarioText,
+    (source, jars): (ScenarioText, &[Release]),
     options: &Options,
     load: &mut loader::Loader,
     schedule: Option<u64>,
     secrets: json::Secrets,
 ) -> Result<RunReport, problems::LocatedProblem> {
     let located = |problem| problems::LocatedProblem::new(&source, problem);
-    let mut scenario = parse(&source.text)
-        .map_err(located)?
-        .with_jars(&source.jars);
+    let mut scenario = parse(&source.text).map_err(located)?.with_jars(jars);
     if let Some(seed) = schedule {
         scenario = scenario.with_schedule(seed);
     }
@@ -379,6 +392,7 @@ fn unexplained(
         schedules: None,
         denies_warnings: false,
         change: None,
+        jars: jars.to_vec(),
         source,
         scenario,
         outcome,

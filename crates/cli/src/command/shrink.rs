@@ -23,6 +23,7 @@ use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, moved, write_new};
+use releases::Release;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use terminal::{progress_bar, until_interrupted};
 
@@ -146,12 +147,10 @@ pub(crate) fn run_with(
     if let Some(path) = &args.write {
         check_new_file(path, "--write")?;
     }
-    let mut source = scenarios::one(&args.scenario)?;
-    source.jars.clone_from(&args.jars.bound);
-    let source = &source;
+    let (source, jars) = (&scenarios::one(&args.scenario)?, &args.jars.bound);
     let jobs = Jobs::new(args.jobs)?;
-    let shrunk = shrink(source, &jobs, args.effort.effort);
-    jars_args::check(source.jars.iter().copied())?;
+    let shrunk = shrink(source, jars, &jobs, args.effort.effort);
+    jars_args::check(jars.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Ok(shrunk) => shrunk,
@@ -161,12 +160,12 @@ pub(crate) fn run_with(
         }
     };
     let Some(shrunk) = shrunk else {
-        return nothing_to_shrink(source, console);
+        return nothing_to_shrink(source, jars, console);
     };
     let text = if shrunk.is_given {
         source.text.clone()
     } else {
-        plain_run(source, &shrunk.text)?.written()
+        plain_run(source, jars, &shrunk.text)?.written()
     };
     let written = match &args.write {
         Some(path) => moved(&text, &source.path, path)
@@ -215,8 +214,12 @@ pub(crate) fn run_with(
     Ok(Exit::interrupted_if(interrupted))
 }
 
-fn nothing_to_shrink(source: &ScenarioText, console: &mut Console) -> Result<Exit, CommandError> {
-    let failures = plain_run(source, &source.text)?.outcome.failures;
+fn nothing_to_shrink(
+    source: &ScenarioText,
+    jars: &[Release],
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let failures = plain_run(source, jars, &source.text)?.outcome.failures;
     let why = failures.first().map_or_else(
             || "no invariant is violated, and no expectation fails".to_owned(),
             |first| format!("only a violation or a false expectation can be shrunk, and this fails otherwise: {}", first.message),
@@ -252,7 +255,7 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
     let mut rows = Vec::new();
     for source in &sources {
         let began = Instant::now();
-        let shrunk = match shrink(source, &jobs, args.effort.effort) {
+        let shrunk = match shrink(source, &[], &jobs, args.effort.effort) {
             Ok(shrunk) => shrunk,
             Err(problem) => {
                 write!(console.err, "{}", problem.rendered(console.style))?;
@@ -299,10 +302,12 @@ fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError>
 /// The shortest scenario. `None` if Ctrl-C came before a failure, or there is none.
 fn shrink(
     source: &ScenarioText,
+    jars: &[Release],
     jobs: &Jobs,
     effort: u64,
 ) -> Result<Option<Shortest>, LocatedProblem> {
     let (scenario, given) = with_files(source)?;
+    let scenario = scenario.with_jars(jars);
     let located = |problem| LocatedProblem::new(source, problem);
     let Some(failures) = until_interrupted(|| triage(&scenario, &given)) else {
         return Ok(None);
@@ -386,11 +391,15 @@ impl Shrinking<'_> {
 /// Runs the shrunk scenario, with its violation as a comment above it. The causes of that violation are known already.
 pub(crate) fn report_of(
     shrunk: &Shrunk,
-    source: &ScenarioText,
+    original: &RunReport,
     causes: Vec<&'static str>,
 ) -> Result<RunReport, Diagnosis> {
-    let report =
-        run::report_without_causes(with_text(source, &commented(shrunk)), &viewer::options());
+    let source = &original.source;
+    let report = run::report_without_causes(
+        with_text(source, &commented(shrunk)),
+        &original.jars,
+        &viewer::options(),
+    );
     let mut report = report.map_err(|_| unreadable())?;
     report.known_bugs.insert(shrunk.violation.id, causes);
     run::explain(&mut report, files::loader::Loader::beside(&source.path));
@@ -411,8 +420,8 @@ fn commented(shrunk: &Shrunk) -> String {
     )
 }
 
-fn plain_run(source: &ScenarioText, text: &str) -> Result<RunReport, Diagnosis> {
-    run::report_without_causes(with_text(source, text), &Options::default())
+fn plain_run(source: &ScenarioText, jars: &[Release], text: &str) -> Result<RunReport, Diagnosis> {
+    run::report_without_causes(with_text(source, text), jars, &Options::default())
         .map_err(|_| unreadable())
 }
 
@@ -421,7 +430,6 @@ fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {
         path: source.path.clone(),
         name: source.name.clone(),
         text: text.to_owned(),
-        jars: source.jars.clone(),
     }
 }
 

@@ -405,15 +405,7 @@ fn reports(
             quirks: sweep.options().quirks.clone(),
             ..viewer::options()
         };
-        let report = run::report(
-            ScenarioText {
-                path,
-                name,
-                text,
-                jars: Vec::new(),
-            },
-            &options,
-        );
+        let report = run::report(ScenarioText { path, name, text }, &options);
         report.map_err(|problem| {
             Diagnosis::new("a run with a fault cannot be repeated")
                 .found(problem.rendered(terminal::Style::Plain))

@@ -96,7 +96,6 @@ pub(super) fn run_without_causes(
             Declaration::Title(visible(&title).into_owned()),
             outcome.scenario
         ),
-        jars: args.jars(),
     };
     let text = source.text.clone();
     let options = match args.report {
@@ -107,7 +106,7 @@ pub(super) fn run_without_causes(
         },
     };
     let _log = args.log.begin();
-    let report = run::report_without_causes(source, &options)
+    let report = run::report_without_causes(source, &args.jars(), &options)
         .map_err(|_| defect(outcome, "it cannot be read again").found(text))?;
     if report.outcome.hash == outcome.hash {
         Ok(report)

@@ -201,7 +201,7 @@ fn shortened(
         Diagnosis::new(format!("seed {} does not fail as a scenario", outcome.seed))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")
     })?;
-    let report = report_of(&shrunk, &original.source, bugs)?;
+    let report = report_of(&shrunk, &original, bugs)?;
     Ok((original, shrunk, report))
 }
 

@@ -199,7 +199,6 @@ impl Shown<'_> {
             path: PathBuf::new(),
             name: "cell.scenario".to_owned(),
             text,
-            jars: Vec::new(),
         };
         let defect = |found: String| {
             Diagnosis::new(format!(

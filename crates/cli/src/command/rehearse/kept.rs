@@ -226,7 +226,6 @@ fn replays(
             path: name.clone().into(),
             name,
             text: as_scenario(plan, &group.example, &loads),
-            jars: Vec::new(),
         };
         let mut loader = Loader::of_files(&source.path, found.clone());
         loader.shared = shared.clone();

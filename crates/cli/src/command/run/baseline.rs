@@ -8,6 +8,7 @@ use releases::Release;
 use scenario::{Problem, Scenario, parse};
 use search::Failure;
 use search::explore::Comparison;
+use terminal::Diagnosis;
 
 use super::report::{Change, RunReport};
 use super::schedules::rerun;
@@ -38,15 +39,16 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
 }
 
 /// Runs the scenario of a report with `baseline` in the place of its jars.
-pub(super) fn compare(report: &RunReport, baseline: Release) -> Option<Change> {
-    let jars = Jars::of(baseline)?;
+pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Change>, Diagnosis> {
+    let jars = Jars::of(baseline).expect("the option's parser has opened them");
     let theirs: Vec<Release> = report
-        .source
         .jars
         .iter()
         .map(|release| jars.bind(*release))
         .collect();
-    let theirs = parse(&report.source.text).ok()?.with_jars(&theirs);
+    let theirs = parse(&report.source.text)
+        .expect("this text has just been run")
+        .with_jars(&theirs);
     let run = |scenario: &Scenario| -> Result<_, Problem> {
         Ok(failures(&rerun(report, scenario, &report.options)?))
     };
@@ -56,17 +58,23 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Option<Change> {
         found.retain(|one| !matches!(one, Failed::Output(..)));
         found
     };
+    let first = run(&theirs);
+    crate::jars_args::check([baseline])?;
+    let first = first.map_err(|problem| {
+        Diagnosis::new("the scenario cannot run on the baseline, so there is no comparison")
+            .at(report.source.name.clone())
+            .found(problem.message)
+            .advice("run it with the baseline's directory in --jars, to see the place")
+    })?;
     let own = failures(&report.outcome);
     let compared = Comparison::of(
         (own.clone(), |schedule| under(&report.scenario, schedule)),
-        (run(&theirs).unwrap_or_default(), |schedule| {
-            under(&theirs, schedule)
-        }),
+        (first, |schedule| under(&theirs, schedule)),
     );
     let fails = |all: &BTreeSet<Failed>| !all.is_disjoint(&own);
-    match compared {
+    Ok(match compared {
         _ if fails(&compared.introduced) => Some(Change::Introduced),
         _ if fails(&compared.shared) => Some(Change::Shared),
         _ => (!compared.fixed.is_empty()).then_some(Change::Fixed),
-    }
+    })
 }

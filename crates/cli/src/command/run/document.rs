@@ -53,7 +53,7 @@ impl Serialize for Document<'_> {
             let jars = reports
                 .iter()
                 .take(1)
-                .flat_map(|report| report.source.jars.iter().copied());
+                .flat_map(|report| report.jars.iter().copied());
             map.serialize_entry("jars_notes", &crate::jars_args::notes(jars))?;
         }
         map.serialize_entry("unreadable", &self.unreadable)?;
@@ -75,7 +75,7 @@ impl Serialize for Traced<'_> {
         for (name, value) in scenario(self.report).as_object().into_iter().flatten() {
             map.serialize_entry(name, value)?;
         }
-        if !self.report.source.jars.is_empty() {
+        if !self.report.jars.is_empty() {
             map.serialize_entry("real_nodes", &self.report.has_real_node())?;
             map.serialize_entry(
                 "change",

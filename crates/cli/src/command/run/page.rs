@@ -84,7 +84,7 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
 fn verdict(report: &RunReport) -> (Tone, &'static str) {
     match (report.status(), report.change) {
         (RunStatus::Passed, Some(change)) => (Tone::Good, change.name()),
-        (RunStatus::Passed, _) if !report.source.jars.is_empty() && !report.has_real_node() => {
+        (RunStatus::Passed, _) if !report.jars.is_empty() && !report.has_real_node() => {
             (Tone::Faint, "passed (model)")
         }
         (RunStatus::Passed, _) => (Tone::Good, "passed"),
@@ -131,7 +131,7 @@ fn summary(
     });
     let (undecided, has_jars) = (
         undecided.concat(),
-        reports.iter().any(|one| !one.source.jars.is_empty()),
+        reports.iter().any(|one| !one.jars.is_empty()),
     );
     let events: u64 = reports.iter().map(|report| report.outcome.events).sum();
     let unread = match unreadable {

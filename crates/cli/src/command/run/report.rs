@@ -20,6 +20,8 @@ use files::scenarios::ScenarioText;
 /// A scenario that was run.
 pub(crate) struct RunReport {
     pub(crate) source: ScenarioText,
+    /// The releases that are bound to jars.
+    pub(crate) jars: Vec<releases::Release>,
     pub(crate) scenario: Scenario,
     pub(crate) outcome: ScenarioOutcome,
     pub(crate) options: Options,
@@ -119,7 +121,7 @@ impl RunReport {
         format!(
             "kraftsim run --schedule {seed}{}{} {file}",
             outcomes::flags(&self.options),
-            crate::jars_args::options(&self.source.jars)
+            crate::jars_args::options(&self.jars)
         )
     }
 
