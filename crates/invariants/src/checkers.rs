@@ -200,6 +200,11 @@ impl Invariants {
         self.reports.remarks.skipped.insert(skip);
     }
 
+    /// Whether [`Self::skip`] has recorded this.
+    pub fn has_skipped(&self, skip: Skip) -> bool {
+        self.reports.remarks.skipped.contains(&skip)
+    }
+
     /// The results of the checks other than [`Self::violations`].
     pub fn remarks(&self) -> Remarks {
         let (checked, sent) = self.exact_checks();

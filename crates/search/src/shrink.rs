@@ -160,11 +160,7 @@ impl Found {
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
             is_clean: trial.failures.is_empty(),
-            has_real_node: trial
-                .run
-                .remarks()
-                .skipped
-                .contains(&invariants::Skip::RealNode),
+            has_real_node: trial.run.has_real_node(),
             began: trial.began.clone(),
         })
     }

@@ -424,7 +424,7 @@ pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
 /// The statements whose printed output differs from the expected output.
 fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
     let echo = run.setting().echo;
-    let is_real = run.remarks().skipped.contains(&invariants::Skip::RealNode);
+    let is_real = run.has_real_node();
     let shown = |line: &String| {
         if echo == Echo::Verbatim {
             line.clone()

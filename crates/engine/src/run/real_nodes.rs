@@ -2,7 +2,7 @@
 
 use config::ProcessRole;
 use disk::Operation;
-use node::external::Runner;
+use node::external::{ExternalNode, Runner};
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, ClientAction, DiskAction, DiskPoint, ProcessAction};
@@ -12,7 +12,7 @@ use world::Machine;
 use super::Run;
 
 fn is_real(machine: &Machine) -> bool {
-    machine.rules().release.is_jars() && machine.has_role(ProcessRole::Controller)
+    ExternalNode::is_needed(machine.config(), machine.rules())
 }
 
 fn reads(point: &DiskPoint) -> bool {
@@ -20,9 +20,11 @@ fn reads(point: &DiskPoint) -> bool {
 }
 
 impl Run {
-    /// Whether any node runs, or last ran, Kafka's own classes.
-    pub(crate) fn has_real_node(&self) -> bool {
-        self.world().machines().any(is_real)
+    /// Whether Kafka's own classes have started as a node.
+    pub fn has_real_node(&self) -> bool {
+        self.observer()
+            .invariants()
+            .has_skipped(invariants::Skip::RealNode)
     }
 
     /// Whether a real node is in an endless loop, and the run has failed. EXIT-1 excuses such a loop after a disk fault.
