@@ -1,5 +1,9 @@
 //! DUR-1.
 
+use node::HandledRequest;
+use records::NodeId;
+
+use super::inspection::Inspection;
 use super::logs::Logs;
 use super::{Breach, Checker, Observation, Observed};
 
@@ -29,6 +33,51 @@ impl Checker for AcknowledgedIsDurable {
         match seen.what {
             Observed::NotDurable(what) => Err(Breach::NotDurable { what }),
             _ => Ok(()),
+        }
+    }
+
+    #[inline]
+    fn inspect(&mut self, _: &Logs, _: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+        let Inspection::RaftRequest { node, .. } = *seen else {
+            return Ok(());
+        };
+        let stored = node.voted_key().map(|key| key.id);
+        node.handled_request()
+            .map_or(Ok(()), |request| is_recorded(request, node.epoch(), stored))
+    }
+}
+
+/// A granted vote must be the one that the replica remembers for its epoch. DUR-2 compares that with quorum-state.
+fn is_recorded(request: &HandledRequest, epoch: i32, stored: Option<NodeId>) -> Result<(), Breach> {
+    let vote = request
+        .candidate
+        .filter(|_| request.is_granted && request.epoch >= Some(epoch));
+    if vote.is_some() && vote != stored {
+        return Err(Breach::VoteNotStored {
+            epoch,
+            vote,
+            stored,
+        });
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use raft::message::ApiKey;
+
+    use super::*;
+
+    #[test]
+    fn a_granted_vote_is_recorded_until_the_next_epoch() {
+        let mut vote = HandledRequest::new(ApiKey::Vote);
+        (vote.epoch, vote.candidate) = (Some(5), Some(NodeId(2)));
+        assert!(is_recorded(&vote, 5, None).is_ok());
+        vote.is_granted = true;
+        assert!(is_recorded(&vote, 5, Some(NodeId(2))).is_ok());
+        assert!(is_recorded(&vote, 6, None).is_ok());
+        for (epoch, stored) in [(5, None), (5, Some(NodeId(3))), (4, None)] {
+            assert!(is_recorded(&vote, epoch, stored).is_err());
         }
     }
 }

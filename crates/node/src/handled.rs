@@ -17,6 +17,8 @@ pub struct HandledRequest {
     pub receiver: Option<ReplicaKey>,
     /// The end of the candidate's log, in a request for a vote.
     pub candidate_log: Option<OffsetAndEpoch>,
+    /// The candidate, in a request for a vote that is not a pre-vote.
+    pub candidate: Option<NodeId>,
     /// The first error code of the response; `None` while that waits.
     pub error: Option<Errors>,
     /// Whether the response grants a vote.
@@ -32,6 +34,7 @@ impl HandledRequest {
             epoch: None,
             receiver: None,
             candidate_log: None,
+            candidate: None,
             error: None,
             is_granted: false,
         }
@@ -47,6 +50,7 @@ impl HandledRequest {
                 handled.receiver = key(it.voter_id, it.voter_directory_id);
                 handled.candidate_log =
                     Some(OffsetAndEpoch::new(it.last_offset, it.last_offset_epoch));
+                handled.candidate = (!it.pre_vote).then_some(NodeId(it.replica_id));
                 (&it.cluster_id, Some(it.replica_epoch))
             }
             Request::BeginQuorumEpoch(it) => {
