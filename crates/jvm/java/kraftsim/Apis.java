@@ -91,7 +91,8 @@ final class Apis {
             call(authorizer, "setAclMutator", server.controller.instance);
             call(authorizer, "completeInitialLoad");
             if (Reflect.method(type("ControllerApis"), "authorizerPlugin", 0) != null) {
-                authorizer = call(type("internals.Plugin"), "wrapInstance", authorizer, null, "authorizer.class.name");
+                authorizer = call(type("internals.Plugin"), "wrapInstance", authorizer, create("metrics.Metrics", Clock.time),
+                    "authorizer.class.name");
             }
             authorizing = controllerApis(call(Reflect.maybeClass("scala.Option"), "apply", authorizer));
         }
