@@ -20,8 +20,8 @@ macro_rules! sources {
 
 const SOURCES: &[(&str, &str)] = sources!(
     "Apis" "Bridge" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "Listeners" "MetaProperties"
-    "Metadata" "Mirror" "Outgoing" "Pipe" "Raft" "RaftThread" "Records" "Reflect" "Responses" "Server" "Timers" "TracedChannel"
-    "TracedFileSystem" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
+    "Metadata" "Mirror" "Outgoing" "Pipe" "Raft" "RaftThread" "Records" "Reflect" "Responses" "Server" "StreamSyncs" "Timers"
+    "TracedChannel" "TracedFileSystem" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
 );
 
 const OPTIONS: [&str; 15] = [

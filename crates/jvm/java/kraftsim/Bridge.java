@@ -48,7 +48,7 @@ public final class Bridge {
         }
     }
 
-    private static void execute(Command command, int id, ByteBuffer in) throws IOException {
+    private static void execute(Command command, int id, ByteBuffer in) throws IOException, IllegalAccessException {
         if (command == Command.DROP) {
             Server server = SERVERS.remove(id);
             if (server != null) {
@@ -58,6 +58,7 @@ public final class Bridge {
         }
         if (Clock.time == null) {
             Clock.install();
+            StreamSyncs.install();
         }
         Clock.micros = in.getLong();
         Clock.wallMillis = in.getLong();

@@ -37,6 +37,8 @@ final class Mirror {
     boolean hasHalted;
     /** Whether the running command has done more than append and sync. */
     boolean hasChangedNames;
+    /** The size of the temporary `quorum-state` at its last sync; 0 if it had none. */
+    long syncedStreamBytes;
     /** The directory ids that Kafka has not drawn itself. */
     Predicate<String> isGivenId = id -> false;
     /** The size of each file on the simulated disk. */
@@ -188,9 +190,7 @@ final class Mirror {
                 MetaProperties.fix(real(from), isGivenId);
             }
             try {
-                create(from);
-                write(from, 0, ByteBuffer.wrap(Files.readAllBytes(real(from))));
-                sync(from);
+                copyStream(from, to.endsWith("/quorum-state") ? syncedStreamBytes : Long.MAX_VALUE);
             } catch (IOException error) {
                 streamError = error;
                 throw error;
@@ -205,6 +205,20 @@ final class Mirror {
         sizes.put(to, sizes.remove(from));
         follow(to, null);
         follow(from, to);
+    }
+
+    private void copyStream(String name, long syncedBytes) throws IOException {
+        byte[] content = Files.readAllBytes(real(name));
+        int synced = (int) Math.min(syncedBytes, content.length);
+        syncedStreamBytes = 0;
+        create(name);
+        if (synced > 0) {
+            write(name, 0, ByteBuffer.wrap(content, 0, synced));
+            sync(name);
+        }
+        if (synced < content.length) {
+            write(name, synced, ByteBuffer.wrap(content, synced, content.length - synced));
+        }
     }
 
     void remove(String name) throws IOException {
