@@ -45,6 +45,7 @@ pub enum Inspection<'a> {
         node: NodeView<'a>,
         /// The ids of the voters in its files, sorted.
         stored_voters: &'a [i32],
+        files: LogFiles,
     },
     /// Raft has taken a request from its queue.
     RaftRequest {
@@ -93,12 +94,23 @@ pub enum Inspection<'a> {
 /// The time between two [`Inspection::Periodic`]. Time limits count periods, so a pause does not count against a process.
 pub const PERIOD: Time = Time::from_secs(1);
 
+/// The segments and the complete snapshots of a metadata log.
+#[derive(Clone, Copy, Debug)]
+pub struct LogFiles {
+    /// The total size of the segments.
+    pub bytes: u64,
+    pub earliest_snapshot: Option<OffsetAndEpoch>,
+    pub latest_snapshot: Option<OffsetAndEpoch>,
+}
+
 /// The active controller of an epoch at one moment.
 #[derive(Clone, Debug)]
 pub struct ActiveController<'a> {
     pub epoch: i32,
     pub state: ControllerState,
     pub config: &'a ServerConfig,
+    /// The offset of its last change that no request has caused. A modelled controller makes none in runs without brokers.
+    pub last_periodic_change: Option<i64>,
 }
 
 /// The response of a controller that is still active.

@@ -83,8 +83,8 @@ impl Skip {
                 "An upgrade path is audited only if it is supported and finishes as requested."
             }
             Skip::RealNode => {
-                "A real node does not show what CB-2, CB-3, LIN-3 and SNAP-6 need. On it, CB-1 checks only the moment of a leader change, \
-                 SNAP-3 not the controller's own state, and DUR-1 not the sync of a small file before its rename."
+                "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change, \
+                 and SNAP-3 not the controller's own state. Small files other than quorum-state count as synced."
             }
             Skip::RealFault => {
                 "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model."

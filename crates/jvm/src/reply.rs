@@ -234,6 +234,8 @@ impl Reader {
             is_registered: self.flag()?,
             claim_epoch: known(self.small()?),
             next_write_offset: known(self.number()?),
+            last_change: self.number()?,
+            last_periodic_change: known(self.number()?),
         })
     }
 }

@@ -87,6 +87,8 @@ getters! {
     claim_epoch -> Option<i32> { node => node.controller()?.claim_epoch(), node.observed.state.claim_epoch }
     /// The offset of the next record of an active controller.
     next_write_offset -> Option<i64> { node => node.controller()?.offsets().next_write_offset(), node.observed.state.next_write_offset }
+    /// The last offset at which a periodic task of an external controller has changed the metadata.
+    last_periodic_change -> Option<i64> { _node => None, _node.observed.state.last_periodic_change }
     /// The decisions of all activations in this process, in order.
     activations -> &'a [Activation] { node => node.activations(), &node.observed.activations }
     /// What the controller has logged as a warning; for an external process, every fault.
@@ -192,6 +194,20 @@ impl<'a> NodeView<'a> {
     pub fn newest_image(self) -> &'a MetadataImage {
         let controller = self.model().and_then(Node::controller);
         controller.map_or(self.image(), Controller::image)
+    }
+
+    /// The metadata of an active controller, with its uncommitted records. Those of an external one are known only while its loader
+    /// has all of its changes.
+    pub fn active_image(self) -> Option<&'a MetadataImage> {
+        self.claim_epoch()?;
+        match self {
+            NodeView::Model(node) => node.controller().map(Controller::image),
+            NodeView::External(node) => {
+                let seen = &node.observed;
+                (seen.is_image_complete && seen.state.loaded >= seen.state.last_change)
+                    .then_some(&seen.image)
+            }
+        }
     }
 
     /// The epoch of an offset according to the leader epoch cache.

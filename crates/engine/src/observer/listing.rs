@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use invariants::inspection::LogFiles;
 use raft_log::checkpoint::{SnapshotState, parse_name};
 use raft_log::quorum_state;
 use records::OffsetAndEpoch;
@@ -96,6 +97,15 @@ impl Listing {
             .collect();
         all.sort_unstable();
         all
+    }
+
+    pub(super) fn files(&self) -> LogFiles {
+        let id = |((id, _), _): (&(OffsetAndEpoch, String), _)| *id;
+        LogFiles {
+            bytes: self.segments.values().map(|(_, size, _)| size).sum(),
+            earliest_snapshot: self.snapshots.first_key_value().map(id),
+            latest_snapshot: self.snapshots.last_key_value().map(id),
+        }
     }
 
     pub(super) fn first_segment(&self) -> i64 {

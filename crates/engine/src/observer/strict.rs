@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use invariants::Observed;
 use invariants::Skip;
-use invariants::inspection::{Inspection, PERIOD};
+use invariants::inspection::{Inspection, LogFiles, PERIOD};
 use invariants::known_failures::Circumstance;
 use node::NodeView;
 use raft::Role;
@@ -13,6 +13,7 @@ use records::control::ControlRecord;
 use records::feature::METADATA_VERSION;
 use releases::raft::PreVote;
 
+use super::listing::Listing;
 use super::log_reader;
 use super::machine_observer::MachineObserver;
 use super::notes::Causes;
@@ -160,8 +161,21 @@ impl MachineObserver<'_> {
                 self.inspect(&Inspection::Periodic {
                     node,
                     stored_voters: &stored,
+                    files: self.log_files(node),
                 });
             }
+        }
+    }
+
+    /// A modelled log knows its files, which is faster than listing them.
+    fn log_files(&self, node: NodeView<'_>) -> LogFiles {
+        let Some(log) = node.model().map(|node| node.replica().log()) else {
+            return Listing::of(self.machine).files();
+        };
+        LogFiles {
+            bytes: log.size(),
+            earliest_snapshot: log.earliest_snapshot_id(),
+            latest_snapshot: log.latest_snapshot_id(),
         }
     }
 

@@ -23,14 +23,10 @@ fn general_form(admin_request: &AdminRequest) -> AdminRequest {
     .unwrap_or_else(|| admin_request.clone())
 }
 
-fn active_controller(world: &World, id: NodeId) -> Option<(&node::Node, ActiveController<'_>)> {
-    let node = world.machine(id)?.node()?;
-    let controller = node.controller()?;
-    let (epoch, next_offset) = (
-        controller.claim_epoch()?,
-        controller.offsets().next_write_offset()?,
-    );
-    let state = ControllerState::new(world.now(), controller.image().clone(), next_offset);
+fn active_controller(world: &World, id: NodeId) -> Option<(NodeView<'_>, ActiveController<'_>)> {
+    let node = world.machine(id)?.process()?;
+    let (epoch, next_offset) = (node.claim_epoch()?, node.next_write_offset()?);
+    let state = ControllerState::new(world.now(), node.active_image()?.clone(), next_offset);
     let config = node.config().server();
     Some((
         node,
@@ -38,6 +34,7 @@ fn active_controller(world: &World, id: NodeId) -> Option<(&node::Node, ActiveCo
             epoch,
             state,
             config,
+            last_periodic_change: node.last_periodic_change(),
         },
     ))
 }

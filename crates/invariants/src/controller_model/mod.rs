@@ -75,6 +75,12 @@ impl Sessions {
         let sessions = self
             .0
             .get_or_insert_with(|| brokers::at_activation(&before, exchange.times().start));
+        // An expired session fences its broker between two requests, which ends a controlled shutdown.
+        for (id, session) in &mut *sessions {
+            session
+                .shutdown
+                .take_if(|_| before.brokers.get(id).is_some_and(|it| it.is_fenced));
+        }
         let mut step = Step {
             exchange,
             before: &before,
@@ -83,7 +89,11 @@ impl Sessions {
             after: before.clone(),
             sessions,
         };
-        let (expected, request) = (step.take(), command.to_owned());
+        let (mut expected, request) = (step.take(), command.to_owned());
+        if let Ok(Response::Heartbeat(reply)) = &mut expected {
+            // The RPC has no such field, so only the metadata show the controlled shutdown of a real node's broker.
+            reply.in_controlled_shutdown &= !exchange.config.release.is_jars();
+        }
         let difference = match expected {
             Err(Stop::NotModelled) => return Verdict::NotModelled,
             Err(Stop::Forbidden(what)) => Some(what.to_owned()),

@@ -99,7 +99,8 @@ impl Effects {
 
     fn verdict(&mut self, open: &Open, reply: Reply<'_>) -> Verdict {
         let after = reply.controller;
-        if after.epoch != open.epoch || *reply.outcome == Err(RequestError::TimedOut) {
+        let was_idle = after.last_periodic_change < Some(open.before.next_offset);
+        if after.epoch != open.epoch || !was_idle || *reply.outcome == Err(RequestError::TimedOut) {
             return Verdict::NotModelled;
         }
         if std::mem::replace(&mut self.epoch, open.epoch) != open.epoch {

@@ -17,6 +17,7 @@ impl Checker for MemoryMatchesLog {
         let Inspection::Periodic {
             node,
             stored_voters,
+            ..
         } = *seen
         else {
             return Ok(());

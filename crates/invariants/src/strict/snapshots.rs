@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use node::{Callback, Node, Thread};
+use node::{Callback, NodeView, Thread};
 use records::{NodeId, OffsetAndEpoch};
 
-use crate::inspection::{Inspection, PERIOD};
+use crate::inspection::{Inspection, LogFiles, PERIOD};
 use crate::logs::Logs;
+use crate::replica_log::ReplicaLog;
 use crate::{Breach, Checker, Observation, Observed};
 
 /// The number of periods after which cleaning is overdue. Raft cleans its log once a minute.
@@ -101,30 +102,29 @@ impl Checker for SnapshotsContinue {
     }
 
     #[inline]
-    fn inspect(&mut self, _: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
-        let Inspection::Periodic { node, .. } = *seen else {
-            return Ok(());
-        };
-        // See `Skip::RealNode`.
-        let Some(node) = node.model() else {
+    fn inspect(&mut self, logs: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+        let Inspection::Periodic { node, files, .. } = *seen else {
             return Ok(());
         };
         let writer = self.0.entry(id).or_default();
-        let written = writer.writes(node);
-        written.and(writer.cleans(node))
+        let written = logs
+            .of(id)
+            .map_or(Ok(()), |log| writer.writes(node, files, log));
+        written.and(writer.cleans(node, files))
     }
 }
 
 impl Writer {
-    fn writes(&mut self, node: &Node) -> Result<(), Breach> {
-        let Some(loader) = node.loader().filter(|loader| !loader.is_catching_up()) else {
+    fn writes(
+        &mut self,
+        node: NodeView<'_>,
+        files: LogFiles,
+        log: &ReplicaLog,
+    ) -> Result<(), Breach> {
+        let Some(loader) = node.loader().filter(|loader| !loader.is_catching_up) else {
             return Ok(());
         };
-        let (log, position) = (
-            node.replica().log(),
-            loader.provenance().last_contained_offset,
-        );
-        let latest = log.latest_snapshot_id();
+        let (position, latest) = (loader.offset, files.latest_snapshot);
         let before = std::mem::replace(&mut self.loaded, position);
         let known = self.since_snapshot.filter(|(id, ..)| *id == latest);
         let (_, from, periods) = known.unwrap_or((latest, position, 0));
@@ -135,16 +135,17 @@ impl Writer {
         let millis = periods * PERIOD.as_millis();
         let may_be_late = max_ms > 0 && millis > 2 * max_ms;
         if node.next_at(Thread::Snapshots) != Time::MAX
-            || (!may_be_late && log.size() <= 2 * max_bytes)
+            || (!may_be_late && files.bytes <= 2 * max_bytes)
         {
             return Ok(());
         }
-        let mut since = log
-            .batches()
-            .rev()
-            .take_while(|batch| batch.base_offset() > from)
-            .filter(|batch| batch.last_offset() <= position && !batch.is_control())
-            .peekable();
+        let batch_at = |offset| log.batch_at(offset).map(|stored| &stored.batch);
+        let mut since = std::iter::successors(batch_at(position), |batch| {
+            batch_at(batch.base_offset() - 1)
+        })
+        .take_while(|batch| batch.base_offset() > from)
+        .filter(|batch| batch.last_offset() <= position && !batch.is_control())
+        .peekable();
         // Only a new record triggers a snapshot.
         let has_new_records = since
             .peek()
@@ -156,14 +157,13 @@ impl Writer {
         Ok(())
     }
 
-    fn cleans(&mut self, node: &Node) -> Result<(), Breach> {
-        let log = node.replica().log();
+    fn cleans(&mut self, node: NodeView<'_>, files: LogFiles) -> Result<(), Breach> {
         let retention = u64::try_from(node.config().server().metadata_log.max_retention_bytes);
-        let is_due = retention.is_ok_and(|max| log.size() > max)
-            && log.snapshot_ids().nth(1).is_some()
-            && node.replica().high_watermark().is_some();
+        let is_due = retention.is_ok_and(|max| files.bytes > max)
+            && files.earliest_snapshot != files.latest_snapshot
+            && node.high_watermark().is_some();
         let before = self.uncleaned;
-        self.uncleaned = log.earliest_snapshot_id().filter(|_| is_due).map(|id| {
+        self.uncleaned = files.earliest_snapshot.filter(|_| is_due).map(|id| {
             let same = before.filter(|(old, _)| *old == id);
             (id, same.map_or(0, |(_, periods)| periods + 1))
         });

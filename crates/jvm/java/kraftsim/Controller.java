@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.function.Supplier;
 
 /** Kafka's `QuorumController`, configured as `ControllerServer` does, and its activations. */
 final class Controller {
@@ -18,6 +19,10 @@ final class Controller {
     private final Object givenBootstrap;
     /** The records of the running activation; null during other events. */
     private List<Object> appended;
+    /** The last offsets of a change of the metadata, and of one by a periodic task. */
+    private long lastChange = -1;
+    private long lastPeriodicChange = -1;
+    private boolean isPeriodic;
 
     Controller(Server server, Object bootstrap, Random placement) {
         givenBootstrap = bootstrap;
@@ -28,8 +33,8 @@ final class Controller {
                 throw new Faults.Halt();
             } else if (method.getName().equals("register")) {
                 args[0] = Listeners.watched(Listeners.Listener.CONTROLLER, args[0]);
-            } else if (method.getName().equals("prepareAppend") && appended != null) {
-                appended.addAll((List<?>) args[1]);
+            } else if (method.getName().equals("prepareAppend")) {
+                return append((List<?>) args[1], () -> Reflect.invoke(method, client, args));
             }
             return Reflect.invoke(method, client, args);
         });
@@ -61,8 +66,21 @@ final class Controller {
         events = new EventLoop(get(instance, "queue"));
     }
 
+    private Object append(List<?> records, Supplier<Object> append) {
+        if (appended != null) {
+            appended.addAll(records);
+        }
+        long last = (Long) append.get();
+        if (!type("metadata.NoOpRecord").isInstance(call(records.get(0), "message"))) {
+            lastChange = last;
+            lastPeriodicChange = isPeriodic ? last : lastPeriodicChange;
+        }
+        return last;
+    }
+
     void runNext(Mirror mirror) {
         Object event = events.peek();
+        isPeriodic = events.isNextDeferred();
         if (!type("QuorumController$ControllerWriteEvent").isInstance(event)
                 || !type("QuorumController$CompleteActivationEvent").isInstance(get(event, "op"))) {
             events.runNext();
@@ -72,6 +90,8 @@ final class Controller {
         long openTransaction = call(get(instance, "offsetControl"), "transactionStartOffset");
         List<Object> records = new ArrayList<>();
         appended = records;
+        lastChange = nextWriteOffset() - 1;
+        lastPeriodicChange = -1;
         try {
             events.runNext();
         } finally {
@@ -88,7 +108,10 @@ final class Controller {
 
     /** Writes the controller's part of a STATE item. */
     void writeState() {
-        PIPE.number(Reflect.<Integer>call(instance, "curClaimEpoch"))
-            .number(Reflect.<Long>call(get(instance, "offsetControl"), "nextWriteOffset"));
+        PIPE.number(Reflect.<Integer>call(instance, "curClaimEpoch")).number(nextWriteOffset()).number(lastChange).number(lastPeriodicChange);
+    }
+
+    private long nextWriteOffset() {
+        return call(get(instance, "offsetControl"), "nextWriteOffset");
     }
 }

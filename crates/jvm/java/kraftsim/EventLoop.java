@@ -47,13 +47,18 @@ final class EventLoop {
         return get(nextContext(), "event");
     }
 
+    /** Whether that event was scheduled for a later time. */
+    boolean isNextDeferred() {
+        return hasExpired() && Reflect.<Enum<?>>get(nextContext(), "insertionType").name().equals("DEFERRED");
+    }
+
     /** Runs the next event, if one is due. An event that has waited beyond its deadline gets a timeout instead. */
     void runNext() {
         Object context = nextContext();
         if (context == head) {
             return;
         }
-        boolean isLate = hasExpired() && !Reflect.<Enum<?>>get(context, "insertionType").name().equals("DEFERRED");
+        boolean isLate = hasExpired() && !isNextDeferred();
         call(handler, "remove", context);
         try {
             call(context, "run", log, isLate ? Classes.create("errors.TimeoutException") : null);

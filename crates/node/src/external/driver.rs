@@ -210,4 +210,8 @@ pub struct State {
     pub is_registered: bool,
     pub claim_epoch: Option<i32>,
     pub next_write_offset: Option<i64>,
+    /// The last offset at which the active controller's metadata may have changed.
+    pub last_change: i64,
+    /// The last offset of a change by a periodic task, such as the fencing of a broker whose session has expired.
+    pub last_periodic_change: Option<i64>,
 }
