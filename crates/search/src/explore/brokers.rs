@@ -137,7 +137,28 @@ fn sessions_are_kept(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     }
     cluster.let_go(id, Time::ZERO);
     cluster.run_for(HEARTBEAT);
+    // Modelled seeds must keep their hashes.
+    if cluster.run.has_real_node() {
+        serve(cluster)?;
+        cluster.director.hold(id);
+        session_expires_after_a_failover(cluster, id);
+        cluster.let_go(id, Time::ZERO);
+        cluster.run_for(HEARTBEAT);
+    }
     serve(cluster)
+}
+
+/// The next controller never hears from the broker, and must start its session itself.
+fn session_expires_after_a_failover(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
+    cluster.act(ProcessAction::Crash(Nodes::some([
+        id,
+        cluster.run.leader()?,
+    ])));
+    cluster.wait(
+        Fact::Fenced(Nodes::one(id)),
+        LIVENESS_BOUND,
+        Some(BROKERS_SERVE),
+    )
 }
 
 fn no_broker_is_fenced(cluster: &mut Cluster) {
@@ -252,10 +273,11 @@ mod tests {
         serve(&mut cluster).unwrap();
         cluster.director.hold(BROKER);
         for line in commands.replace('B', &BROKER.to_string()).lines() {
-            let Ok(Command::Action(action)) = parse_command(line) else {
-                panic!("{line} is not an action");
-            };
-            cluster.act(action);
+            match parse_command(line) {
+                Ok(Command::Action(action)) => cluster.act(action),
+                Ok(Command::Declaration(declaration)) => cluster.declare(declaration),
+                _ => panic!("{line} is not an action or a declaration"),
+            }
             cluster.run_for(Time::from_millis(100));
         }
         check(&mut cluster);
@@ -266,11 +288,16 @@ mod tests {
 
     #[test]
     fn each_check_of_a_broker_at_rest_can_fail() {
-        let checks: [(fn(&mut Cluster), _, _); 4] = [
+        let checks: [(fn(&mut Cluster), _, _); 5] = [
             (no_broker_is_fenced, "isolate B", BROKERS_SERVE),
             (
                 |it| _ = session_expires(it, BROKER),
                 "pause 1",
+                BROKERS_SERVE,
+            ),
+            (
+                |it| _ = session_expires_after_a_failover(it, BROKER),
+                "set 1 broker.session.timeout.ms 90000",
                 BROKERS_SERVE,
             ),
             (

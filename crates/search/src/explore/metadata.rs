@@ -28,12 +28,20 @@ const SETTINGS: [(&str, &[&str]); 6] = [
 ];
 /// Versions from before SCRAM and the unchanged leader epoch, before directory assignments, and before eligible leader replicas.
 const OLD_VERSIONS: [&str; 3] = ["3.4-IV0", "3.6-IV2", "3.9-IV0"];
+/// Raft deletes old segments once a minute.
+const CLEANING_INTERVAL: Time = Time::from_secs(61);
 
 pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("metadata");
     let settings =
         SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
     let mut shape = shape.with_settings(&settings);
+    if rules.iter().any(|rules| rules.release.is_jars()) {
+        // A real controller fences the scripted brokers when their sessions expire.
+        shape = shape
+            .with_short_logs(rules)
+            .with_settings(&[("broker.session.timeout.ms", "9000")]);
+    }
     let oldest = rules.iter().map(|rules| rules.release).min();
     if let Some(oldest) = oldest.filter(|oldest| *oldest >= Release::V3_9_0 && rng.chance(1, 4)) {
         let is_static = shape.quorum() == scenario::action::QuorumKind::Static;
@@ -69,13 +77,7 @@ fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
         .collect();
     kinds.extend([MetadataRequests::TOPIC, MetadataRequests::PLAIN_HEARTBEAT]);
     for _ in 0..rng.range(60, 200) {
-        let image = cluster.run.leading_process()?.image();
-        let kind = if image.topics().is_empty() && rng.chance(1, 2) {
-            MetadataRequests::TOPIC
-        } else {
-            *rng.pick(&kinds)?
-        };
-        let request = MetadataRequests { rng, image }.drawn(kind);
+        let request = drawn_request(cluster, rng, &kinds)?;
         match rng.below(80) {
             0 | 1 => failover(cluster, rng, request)?,
             2 => send_and_wait(cluster, feature_update(rng))?,
@@ -83,7 +85,43 @@ fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
         };
         cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
     }
+    // Modelled seeds must keep their hashes, and mutants cover this path of the model.
+    if cluster.run.has_real_node() && cluster.ids().len() >= 3 {
+        follower_loads_a_snapshot(cluster, rng, &kinds)?;
+    }
     Some(())
+}
+
+fn drawn_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<ClientAction> {
+    let image = cluster.run.leading_process()?.image();
+    let kind = if image.topics().is_empty() && rng.chance(1, 2) {
+        MetadataRequests::TOPIC
+    } else {
+        *rng.pick(kinds)?
+    };
+    Some(MetadataRequests { rng, image }.drawn(kind))
+}
+
+/// A running follower misses changes that the leader then removes from its log, so a snapshot replaces the metadata that it has.
+/// After a failover, it may have to serve requests from them.
+fn follower_loads_a_snapshot(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<()> {
+    let mut requests = |cluster: &mut Cluster| {
+        (0..40).try_for_each(|_| {
+            cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+            let request = drawn_request(cluster, rng, kinds)?;
+            send_and_wait(cluster, request).map(drop)
+        })
+    };
+    let follower = *cluster.others(cluster.run.leader()?).first()?;
+    cluster.act(NetworkAction::Isolate(Nodes::one(follower)));
+    requests(cluster)?;
+    cluster.run_for(CLEANING_INTERVAL);
+    cluster.act(NetworkAction::Heal);
+    liveness::all_catch_up(cluster)?;
+    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+    cluster.act(ProcessAction::Crash(Nodes::one(cluster.run.leader()?)));
+    cluster.run_for(Time::from_secs(4));
+    requests(cluster)
 }
 
 fn feature_update(rng: &mut Rng) -> ClientAction {
