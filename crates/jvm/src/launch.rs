@@ -21,14 +21,15 @@ macro_rules! sources {
 const SOURCES: &[(&str, &str)] = sources!(
     "Apis" "Bridge" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "Listeners" "MetaProperties"
     "Metadata" "Mirror" "Outgoing" "Pipe" "Raft" "RaftThread" "Records" "Reflect" "Responses" "Server" "StreamSyncs" "Timers"
-    "TracedChannel" "TracedFileSystem" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
+    "TracedChannel" "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
 );
 
-const OPTIONS: [&str; 15] = [
+const OPTIONS: [&str; 16] = [
     // The optimizing compiler needs more time than it saves in runs of up to a minute.
     "-XX:TieredStopAtLevel=1",
     "-XX:+UseSerialGC",
-    "-Xms256m",
+    "-Xms512m",
+    "-XX:+UseTransparentHugePages",
     "-Xmx2g",
     "-XX:-UsePerfData",
     // Kafka iterates over maps whose keys have identity hashes, such as its listeners. This makes all of those hashes equal.
@@ -58,6 +59,13 @@ pub(crate) trait Pipe: Send {
 fn tool(name: &str) -> Command {
     let home = std::env::var_os("JAVA_HOME").filter(|home| !home.is_empty());
     Command::new(home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name)))
+}
+
+/// The first line of standard error that is not a notice.
+fn first_error(text: &str) -> Option<&str> {
+    const NOTICES: [&str; 4] = ["SLF4J", "WARNING", "Picked up ", "NOTE: "];
+    text.lines()
+        .find(|line| !NOTICES.iter().any(|notice| line.starts_with(notice)))
 }
 
 /// The directory with the compiled Java side. It is compiled once for each user and version of the sources.
@@ -111,7 +119,7 @@ pub(crate) fn compiled() -> Result<PathBuf, DriverError> {
         let errors = String::from_utf8_lossy(&output.stderr);
         return Err(DriverError(format!(
             "javac fails: {}; {NEEDS_JDK}",
-            errors.lines().next().unwrap_or_default()
+            first_error(&errors).unwrap_or_default()
         )));
     }
     // Another process may have been faster.
@@ -203,10 +211,7 @@ impl Pipe for Jvm {
         self.transfer(frame).map_err(|error| {
             let log =
                 std::fs::read_to_string(self.directory.path().join("stderr")).unwrap_or_default();
-            let said = log
-                .lines()
-                .find(|line| !line.starts_with("SLF4J") && !line.starts_with("WARNING"));
-            let why = said.map_or(error.to_string(), str::to_owned);
+            let why = first_error(&log).map_or(error.to_string(), str::to_owned);
             DriverError(format!("the JVM has failed: {why}; {NEEDS_JDK}"))
         })
     }

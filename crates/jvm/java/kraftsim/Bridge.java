@@ -78,7 +78,7 @@ public final class Bridge {
         } finally {
             mirror.end();
             if (command == Command.FORMAT) {
-                Mirror.delete(mirror.root);
+                Mirror.delete(mirror.root.toFile());
             }
         }
     }
@@ -86,7 +86,7 @@ public final class Bridge {
     /** Exits without shutdown hooks, which could wait for Kafka's threads. */
     static void exit() {
         try {
-            Mirror.delete(root);
+            Mirror.delete(root.toFile());
         } catch (IOException | RuntimeException ignored) {
             // kraftsim deletes the directory too, unless it was killed.
         }

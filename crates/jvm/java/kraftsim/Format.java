@@ -40,6 +40,6 @@ final class Format {
         } catch (Throwable thrown) {
             Faults.uncaught(mirror, thrown);
         }
-        Mirror.delete(config.toPath());
+        Mirror.delete(config);
     }
 }

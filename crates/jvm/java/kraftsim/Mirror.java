@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -26,7 +25,7 @@ final class Mirror {
     enum Operation { CREATE_DIRECTORY, CREATE, APPEND, SYNC, SYNC_DIRECTORY, TRUNCATE, RENAME, REMOVE }
 
     /** Kafka rebuilds these at every start. Indexes are written through memory maps, which cannot be traced. */
-    private static final Pattern DERIVED = Pattern.compile("\\.(index|timeindex|txnindex|snapshot|lock)(\\.[a-z]+)?$");
+    private static final Set<String> DERIVED = Set.of("index", "timeindex", "txnindex", "snapshot", "lock");
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
     /** The mirror of the process that is running, or null. */
     static Mirror current;
@@ -44,12 +43,14 @@ final class Mirror {
     /** The size of each file on the simulated disk. */
     private final Map<String, Long> sizes = new TreeMap<>();
     private final Set<String> directories = new TreeSet<>();
+    private final String prefix;
     private IOException streamError;
     private boolean confirms;
 
     /** Writes the directories and the files of a command. */
     Mirror(Path root, ByteBuffer in) throws IOException {
         this.root = Files.createDirectories(root);
+        prefix = root.toString();
         for (int left = in.getInt(); left > 0; left--) {
             String name = Pipe.text(in);
             Files.createDirectories(real(name));
@@ -58,7 +59,7 @@ final class Mirror {
         for (int left = in.getInt(); left > 0; left--) {
             String name = Pipe.text(in);
             byte[] content = Pipe.bytes(in);
-            if (!DERIVED.matcher(name).find()) {
+            if (!isDerived(name)) {
                 Files.write(real(name), content);
                 sizes.put(name, (long) content.length);
             }
@@ -79,26 +80,35 @@ final class Mirror {
         if (hasChangedNames && !confirms && !hasHalted) {
             Map<String, Long> real = new TreeMap<>();
             sizes.keySet().forEach(name -> real.put(name, -1L));
-            list(root.toFile(), real);
+            list("/", real);
             Bridge.PIPE.item(Pipe.Item.LISTING).number(real.size());
             real.forEach((name, size) -> Bridge.PIPE.string(name).number(size));
         }
         hasChangedNames = false;
     }
 
-    private void list(File directory, Map<String, Long> into) {
-        for (File entry : directory.listFiles()) {
-            String name = nameOf(entry.toPath());
-            if (entry.isDirectory()) {
-                list(entry, into);
-            } else if (name != null) {
-                into.put(name, entry.length());
+    private void list(String directory, Map<String, Long> into) {
+        for (String entry : new File(prefix + directory).list()) {
+            String name = directory + entry;
+            if (!isDerived(name)) {
+                File file = new File(prefix + name);
+                if (!has(name) && file.isDirectory()) {
+                    list(name + "/", into);
+                } else {
+                    into.put(name, file.length());
+                }
             }
         }
     }
 
+    private static boolean isDerived(String name) {
+        int last = name.lastIndexOf('.');
+        int before = name.lastIndexOf('.', last - 1);
+        return DERIVED.contains(name.substring(last + 1)) || before >= 0 && DERIVED.contains(name.substring(before + 1, last)) && name.indexOf('/', last) < 0;
+    }
+
     private Path real(String name) {
-        Path path = Path.of(root + "/" + name).normalize();
+        Path path = Path.of(prefix + "/" + name).normalize();
         if (!name.startsWith("/") || !path.startsWith(root)) {
             throw new Undrivable("a real node needs absolute directories without `..`, and has " + name);
         }
@@ -118,14 +128,13 @@ final class Mirror {
 
     /** A text with the paths that the simulated disk has. */
     String simulated(String text) {
-        return text.replace(root.toString(), "");
+        return text.replace(prefix, "");
     }
 
     /** The path on the simulated disk; null for a file that is not mirrored. */
     String nameOf(Path path) {
         String name = path.toAbsolutePath().normalize().toString();
-        String prefix = root + "/";
-        return name.startsWith(prefix) && !DERIVED.matcher(name).find() ? name.substring(prefix.length() - 1) : null;
+        return name.startsWith(prefix) && name.startsWith("/", prefix.length()) && !isDerived(name) ? name.substring(prefix.length()) : null;
     }
 
     private void report(Operation operation, String name, ByteBuffer argument, long size) throws IOException {
@@ -233,12 +242,15 @@ final class Mirror {
         channels.stream().filter(channel -> from.equals(channel.name)).forEach(channel -> channel.name = to);
     }
 
-    static void delete(Path tree) throws IOException {
-        File[] entries = tree.toFile().listFiles();
-        for (File entry : entries == null ? new File[0] : entries) {
-            delete(entry.toPath());
+    static void delete(File tree) throws IOException {
+        if (tree.delete()) {
+            return;
         }
-        if (!tree.toFile().delete() && Files.exists(tree)) {
+        File[] entries = tree.listFiles();
+        for (File entry : entries == null ? new File[0] : entries) {
+            delete(entry);
+        }
+        if (!tree.delete() && tree.exists()) {
             throw new IOException("cannot delete " + tree);
         }
     }

@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -96,6 +97,17 @@ final class Pipe {
     Pipe uuid(Object id) {
         return id == null ? number(0).number(0)
             : number(Reflect.<Long>call(id, "getMostSignificantBits")).number(Reflect.<Long>call(id, "getLeastSignificantBits"));
+    }
+
+    /** Sends what `write` writes, and returns those bytes; or sends `known` instead, unless that is null. */
+    byte[] reusing(byte[] known, Runnable write) {
+        if (known != null) {
+            room(known.length).put(known);
+            return known;
+        }
+        int start = reply.position();
+        write.run();
+        return Arrays.copyOfRange(reply.array(), start, reply.position());
     }
 
     /** Drops the items that were not sent, of which the last one may be incomplete. */

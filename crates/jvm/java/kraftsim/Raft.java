@@ -22,12 +22,18 @@ import java.util.TreeMap;
 
 /** Kafka's raft client and metadata log, and what kraftsim observes of them. */
 final class Raft {
+    /** All processes share it, because each buffer has 8 MiB. */
+    private static Object pool;
+
     final RaftThread thread = new RaftThread();
     final Timers timers = new Timers();
     Object client;
     Object log;
     Map<Integer, InetSocketAddress> staticVoters;
     private Object directoryId;
+    /** The role's object, with the encoding of its election state, which never changes. */
+    private Object reportedState;
+    private byte[] election;
     private Object reportedVoters;
     private Map<Integer, Object> reportedEpochs = Map.of();
 
@@ -36,6 +42,7 @@ final class Raft {
         File directory = new File(Reflect.<String>call(server.config, "metadataLogDir"), "__cluster_metadata-0");
         Files.createDirectories(directory.toPath());
         int maxBatchBytes = get(type("KafkaRaftClient"), "MAX_BATCH_SIZE_BYTES");
+        pool = pool == null ? create("BatchMemoryPool", 5, maxBatchBytes) : pool;
         Object logConfig = Reflect.method(type("MetadataLogConfig"), "apply", 3) == null ? create("MetadataLogConfig", server.config)
             : call(type("MetadataLogConfig"), "apply", server.config, maxBatchBytes, constant("KafkaRaftClient", "MAX_FETCH_SIZE_BYTES"));
         log = Classes.callWith("KafkaRaftLog|KafkaMetadataLog", Classes.find("KafkaRaftLog") == null ? "apply" : "createLog",
@@ -52,7 +59,7 @@ final class Raft {
         Class<?> quorumConfig = type("raft.QuorumConfig");
         client = Classes.createWithAllParts("KafkaRaftClient", OptionalInt.of(server.id), directoryId,
             constant("MetadataRecordSerde", "INSTANCE"), server.outgoing.raftChannel(server.listenerName), thread.queue(), log,
-            create("BatchMemoryPool", 5, maxBatchBytes), Clock.time, timers.expirationService(),
+            pool, Clock.time, timers.expirationService(),
             constant("KafkaRaftClient", "MAX_FETCH_WAIT_MS"), true, server.clusterId,
             call(quorumConfig, "parseBootstrapServers", server.setting("controller.quorum.bootstrap.servers")),
             call(type("raft.Endpoints"), "fromInetSocketAddresses", addresses),
@@ -99,14 +106,19 @@ final class Raft {
             : PIPE.number(Reflect.<Integer>call(key, "id")).uuid(Reflect.<Optional<?>>call(key, "directoryId").orElse(null));
     }
 
+    private void writeElection(Object state) {
+        Object current = call(state, "election");
+        PIPE.uuid(directoryId).string(call(state, "name")).number(Reflect.<Integer>call(current, "leaderIdOrSentinel"))
+            .number(Reflect.<Integer>call(current, "epoch"));
+        key(Reflect.<Optional<?>>call(current, "optionalVotedKey").orElse(null));
+    }
+
     /** Writes raft's part of a STATE item. */
     void writeState() {
         Object state = get(get(client, "quorum"), "state");
-        Object election = call(state, "election");
         Object partition = get(client, "partitionState");
-        PIPE.uuid(directoryId).string(call(state, "name")).number(Reflect.<Integer>call(election, "leaderIdOrSentinel"))
-            .number(Reflect.<Integer>call(election, "epoch"));
-        key(Reflect.<Optional<?>>call(election, "optionalVotedKey").orElse(null));
+        election = PIPE.reusing(state == reportedState ? election : null, () -> writeElection(state));
+        reportedState = state;
         PIPE.number(Reflect.<OptionalLong>call(client, "highWatermark").orElse(-1)).number(Reflect.<Long>call(log, "startOffset"))
             .number(Reflect.<Long>call(client, "logEndOffset"));
         Object snapshot = Reflect.<Optional<?>>call(log, "latestSnapshotId").orElse(null);

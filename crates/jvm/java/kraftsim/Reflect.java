@@ -73,6 +73,13 @@ public final class Reflect {
         }
     };
 
+    /** A lookup of a name in a class. */
+    private record Found(Class<?> type, String name, Field field, Callable methods, Found next) {
+    }
+
+    /** Chains of lookups, by the hash code of the name. This is faster than {@link #MEMBERS}, and every step makes dozens. */
+    private static final Found[] FOUND = new Found[1 << 12];
+
     private static final Object UNSAFE = get(maybeClass("sun.misc.Unsafe"), "theUnsafe");
 
     private Reflect() {
@@ -100,8 +107,20 @@ public final class Reflect {
         return target instanceof Class<?> type ? type : target.getClass();
     }
 
+    private static Found find(Class<?> type, String name) {
+        int slot = name.hashCode() & FOUND.length - 1;
+        for (Found one = FOUND[slot]; one != null; one = one.next) {
+            if (one.type == type && one.name.equals(name)) {
+                return one;
+            }
+        }
+        Members members = MEMBERS.get(type);
+        FOUND[slot] = new Found(type, name, members.fields.get(name), members.methods.get(name), FOUND[slot]);
+        return FOUND[slot];
+    }
+
     public static Field field(Class<?> type, String name) {
-        Field field = MEMBERS.get(type).fields.get(name);
+        Field field = find(type, name).field;
         if (field == null) {
             throw new Undrivable(type.getName() + " has no field " + name);
         }
@@ -128,7 +147,7 @@ public final class Reflect {
 
     /** A method with this number of parameters, or null. */
     public static Method method(Class<?> type, String name, int parameters) {
-        for (Callable one = MEMBERS.get(type).methods.get(name); one != null; one = one.next) {
+        for (Callable one = find(type, name).methods; one != null; one = one.next) {
             if (one.parameters.length == parameters) {
                 return one.method;
             }
@@ -140,7 +159,7 @@ public final class Reflect {
     @SuppressWarnings("unchecked")
     public static <T> T call(Object target, String name, Object... args) {
         Class<?> type = typeOf(target);
-        for (Callable one = MEMBERS.get(type).methods.get(name); one != null; one = one.next) {
+        for (Callable one = find(type, name).methods; one != null; one = one.next) {
             if (one.accepts(args)) {
                 return (T) invoke(one.method, target, args);
             }

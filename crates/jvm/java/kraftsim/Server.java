@@ -42,6 +42,10 @@ final class Server {
     private Metadata metadata;
     private Apis apis;
     private boolean hasStopped;
+    /** The parts of the last STATE item; null if a thread that can change them has run. */
+    private byte[] raftState;
+    private byte[] metadataState;
+    private byte[] controllerState;
 
     Server(Mirror mirror) {
         this.mirror = mirror;
@@ -124,6 +128,10 @@ final class Server {
     /** Passes in the inputs of a thread, and runs its next event. */
     void step(ByteBuffer in) {
         Worker worker = WORKERS[in.get()];
+        boolean isOfMetadata = worker == Worker.LOADER || worker == Worker.REGISTRATION;
+        raftState = isOfMetadata ? raftState : null;
+        metadataState = isOfMetadata ? null : metadataState;
+        controllerState = worker == Worker.CONTROLLER ? null : controllerState;
         try {
             if (worker == Worker.RAFT) {
                 raft.timers.runAllDue();
@@ -174,13 +182,17 @@ final class Server {
             PIPE.item(Pipe.Item.STOPPED);
             return;
         }
-        raft.reportChanges();
-        metadata.reportChanges();
+        if (raftState == null) {
+            raft.reportChanges();
+        }
+        if (metadataState == null) {
+            metadata.reportChanges();
+        }
         PIPE.item(Pipe.Item.STATE).number(Math.min(raft.thread.nextAt(), raft.timers.nextAt())).number(metadata.loading.nextAt())
             .number(controller.events.nextAt()).number(metadata.registering.nextAt()).number(metadata.snapshots.nextAt());
-        raft.writeState();
-        metadata.writeState();
-        controller.writeState();
+        raftState = PIPE.reusing(raftState, raft::writeState);
+        metadataState = PIPE.reusing(metadataState, metadata::writeState);
+        controllerState = PIPE.reusing(controllerState, controller::writeState);
     }
 
     /** Frees the files of a process that has exited. The simulated disk does not see what this writes. */
@@ -195,6 +207,6 @@ final class Server {
         for (TracedChannel channel : List.copyOf(mirror.channels)) {
             channel.close();
         }
-        Mirror.delete(mirror.root);
+        Mirror.delete(mirror.root.toFile());
     }
 }

@@ -1,9 +1,6 @@
 package kraftsim;
 
 import java.io.IOException;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
 import java.nio.file.Path;
@@ -20,35 +17,17 @@ final class TracedFileSystem extends FileSystem {
     private final FileSystemProvider provider;
     private final FileSystem real;
 
-    private record TracedPath(TracedFileSystem system, Path real) implements InvocationHandler {
-        @Override
-        public Object invoke(Object self, Method method, Object[] args) throws Throwable {
-            if (method.getName().equals("getFileSystem")) {
-                return system;
-            } else if (method.getName().equals("toFile")) {
-                return new java.io.File(real.toString());
-            } else if (method.isDefault()) {
-                return InvocationHandler.invokeDefault(self, method, args);
-            }
-            for (int at = 0; args != null && at < args.length; at++) {
-                args[at] = args[at] instanceof Path path ? unwrap(path) : args[at];
-            }
-            Object result = Reflect.invoke(method, real, args);
-            return result instanceof Path path ? system.wrap(path) : result;
-        }
-    }
-
     TracedFileSystem(FileSystemProvider provider, FileSystem real) {
         this.provider = provider;
         this.real = real;
     }
 
     Path wrap(Path path) {
-        return (Path) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Path.class}, new TracedPath(this, path));
+        return new TracedPath(this, path);
     }
 
     static Path unwrap(Path path) {
-        return path instanceof Proxy ? ((TracedPath) Proxy.getInvocationHandler(path)).real : path;
+        return path instanceof TracedPath traced ? traced.real() : path;
     }
 
     @Override
