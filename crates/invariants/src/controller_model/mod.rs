@@ -90,9 +90,12 @@ impl Sessions {
             sessions,
         };
         let (mut expected, request) = (step.take(), command.to_owned());
-        if let Ok(Response::Heartbeat(reply)) = &mut expected {
+        if let (Ok(Response::Heartbeat(reply)), Ok(Response::Heartbeat(actual))) =
+            (&mut expected, &found)
+            && exchange.config.release.is_jars()
+        {
             // The RPC has no such field, so only the metadata show the controlled shutdown of a real node's broker.
-            reply.in_controlled_shutdown &= !exchange.config.release.is_jars();
+            reply.in_controlled_shutdown = actual.in_controlled_shutdown;
         }
         let difference = match expected {
             Err(Stop::NotModelled) => return Verdict::NotModelled,
