@@ -22,6 +22,9 @@ use crate::asker::{Asker, ControllerAsker};
 use crate::controller_channel::{Polled, RETRY_TIMEOUT, RequestChannel};
 use crate::{Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
 
+/// For admin requests whose schema has no default timeout: Kafka expires a request with a timeout of 0 at once.
+const TIMEOUT_MS: i32 = 60_000;
+
 /// An input with the thread that takes it.
 type Queued = Option<(Thread, Input)>;
 
@@ -243,9 +246,25 @@ impl Traffic {
         };
         let api = ControllerApi::of(&to_controller).ok_or_else(no_rpc)?.into();
         Ok(newest(api).and_then(|version| {
-            let mut message = ControllerMessage::of_request(&to_controller, version)?;
-            if let ControllerMessage::BrokerRegistrationRequest(registration) = &mut message {
-                registration.cluster_id.clone_from(&self.cluster_id);
+            let mut message =
+                ControllerMessage::of_request(&to_controller, version).or_else(|| {
+                    let ControllerRequest::BrokerHeartbeat(mut heartbeat) = to_controller else {
+                        return None;
+                    };
+                    // A release without this field has no metadata.version at which the model reads it.
+                    heartbeat.cordoned_log_dirs = None;
+                    ControllerMessage::of_request(
+                        &ControllerRequest::BrokerHeartbeat(heartbeat),
+                        version,
+                    )
+                })?;
+            match &mut message {
+                ControllerMessage::BrokerRegistrationRequest(it) => {
+                    it.cluster_id.clone_from(&self.cluster_id);
+                }
+                ControllerMessage::CreatePartitionsRequest(it) => it.timeout_ms = TIMEOUT_MS,
+                ControllerMessage::DeleteTopicsRequest(it) => it.timeout_ms = TIMEOUT_MS,
+                _ => {}
             }
             Some((api, version, Message::Controller(message)))
         }))
