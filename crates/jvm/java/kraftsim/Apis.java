@@ -47,7 +47,8 @@ final class Apis {
         Object listenerType = constant("ApiMessageType$ListenerType", "CONTROLLER");
         if (shared == null) {
             Object metrics = create("RequestChannelMetrics|RequestChannel$Metrics", listenerType);
-            Object quotas = Classes.callWith("QuotaFactory", "instantiate", server.config, create("metrics.Metrics"), Clock.time, "", "controller");
+            Object quotas = Classes.callWith("QuotaFactory", "instantiate", server.config, create("metrics.Metrics"),
+                Clock.time, "", "controller");
             shared = new Shared(create("network.RequestChannel", 1, "", Clock.time, metrics), metrics, quotas);
             Responses.attachTo(shared.channel);
         }
@@ -58,12 +59,15 @@ final class Apis {
         publishers = List.of(create("KRaftMetadataCachePublisher", cache), features, registrations);
         Supplier<Object> finalized = () -> {
             Object known = call(features, "features");
-            boolean isUnknown = known == null || Reflect.method(known.getClass(), "isUnknown", 0) != null && Reflect.<Boolean>call(known, "isUnknown");
+            boolean isUnknown = known == null
+                || Reflect.method(known.getClass(), "isUnknown", 0) != null && Reflect.<Boolean>call(known, "isUnknown");
             return isUnknown ? known : call(known, "setFinalizedLevel", "kraft.version", call(kraftVersion.get(), "featureLevel"));
         };
         Object function = Reflect.proxy(Reflect.maybeClass("scala.Function0"), (self, method, args) -> finalized.get());
-        versions = create("SimpleApiVersionManager", listenerType, server.setting("unstable.api.versions.enable"), false, finalized, function);
-        Object driver = create("KafkaRaftClientDriver", client, "raft", Faults.handler(server.mirror, Faults.Severity.FATAL), server.logContext);
+        versions = create("SimpleApiVersionManager", listenerType, server.setting("unstable.api.versions.enable"), false,
+            finalized, function);
+        Object driver = create("KafkaRaftClientDriver", client, "raft", Faults.handler(server.mirror, Faults.Severity.FATAL),
+            server.logContext);
         raftManager = Reflect.proxy(type("RaftManager"), (self, method, args) -> switch (method.getName()) {
             case "handleRequest" -> call(driver, "handleRequest", args);
             case "client" -> client;

@@ -108,7 +108,8 @@ final class Controller {
 
     /** Writes the controller's part of a STATE item. */
     void writeState() {
-        PIPE.number(Reflect.<Integer>call(instance, "curClaimEpoch")).number(nextWriteOffset()).number(lastChange).number(lastPeriodicChange);
+        PIPE.number(Reflect.<Integer>call(instance, "curClaimEpoch")).number(nextWriteOffset());
+        PIPE.number(lastChange).number(lastPeriodicChange);
     }
 
     private long nextWriteOffset() {

@@ -104,7 +104,8 @@ final class Mirror {
     private static boolean isDerived(String name) {
         int last = name.lastIndexOf('.');
         int before = name.lastIndexOf('.', last - 1);
-        return DERIVED.contains(name.substring(last + 1)) || before >= 0 && DERIVED.contains(name.substring(before + 1, last)) && name.indexOf('/', last) < 0;
+        return DERIVED.contains(name.substring(last + 1))
+            || before >= 0 && DERIVED.contains(name.substring(before + 1, last)) && name.indexOf('/', last) < 0;
     }
 
     private Path real(String name) {
@@ -134,7 +135,8 @@ final class Mirror {
     /** The path on the simulated disk; null for a file that is not mirrored. */
     String nameOf(Path path) {
         String name = path.toAbsolutePath().normalize().toString();
-        return name.startsWith(prefix) && name.startsWith("/", prefix.length()) && !isDerived(name) ? name.substring(prefix.length()) : null;
+        return name.startsWith(prefix) && name.startsWith("/", prefix.length()) && !isDerived(name)
+            ? name.substring(prefix.length()) : null;
     }
 
     private void report(Operation operation, String name, ByteBuffer argument, long size) throws IOException {
