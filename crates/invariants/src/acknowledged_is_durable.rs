@@ -47,12 +47,13 @@ impl Checker for AcknowledgedIsDurable {
     }
 }
 
-/// A granted vote must be the one that the replica remembers for its epoch. DUR-2 compares that with quorum-state.
+/// The replica must remember a vote for the epoch in which it grants one. DUR-2 compares that with quorum-state, and LDR-1 with the
+/// candidate.
 fn is_recorded(request: &HandledRequest, epoch: i32, stored: Option<NodeId>) -> Result<(), Breach> {
     let vote = request
         .candidate
         .filter(|_| request.is_granted && request.epoch >= Some(epoch));
-    if vote.is_some() && vote != stored {
+    if vote.is_some() && stored.is_none() {
         return Err(Breach::VoteNotStored {
             epoch,
             vote,
@@ -76,8 +77,7 @@ mod tests {
         vote.is_granted = true;
         assert!(is_recorded(&vote, 5, Some(NodeId(2))).is_ok());
         assert!(is_recorded(&vote, 6, None).is_ok());
-        for (epoch, stored) in [(5, None), (5, Some(NodeId(3))), (4, None)] {
-            assert!(is_recorded(&vote, epoch, stored).is_err());
-        }
+        assert!(is_recorded(&vote, 5, None).is_err());
+        assert!(is_recorded(&vote, 4, None).is_err());
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 
+use super::inspection::Inspection;
 use super::logs::Logs;
 use super::{Breach, Checker, Observation, Observed};
 
@@ -62,6 +63,26 @@ impl Checker for SingleLeader {
                 }
             }
             _ => {}
+        }
+        Ok(())
+    }
+
+    /// Finds a second vote that is granted without being stored.
+    #[inline]
+    fn inspect(&mut self, _: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+        if let Inspection::RaftRequest { node, .. } = *seen
+            && let Some(request) = node.handled_request()
+            && request.is_granted
+            && request.epoch >= Some(node.epoch())
+            && let (Some(first), Some(second)) = (node.voted_key(), request.candidate)
+            && first.id != second
+        {
+            return Err(Breach::TwoVotes {
+                node: id,
+                epoch: node.epoch(),
+                first: first.id,
+                second,
+            });
         }
         Ok(())
     }
