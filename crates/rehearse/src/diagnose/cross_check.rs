@@ -12,6 +12,7 @@ use super::assumption::Assumption;
 use super::cause::Cause;
 use super::connections;
 use super::directories::resync;
+use super::epoch_checkpoint;
 use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
@@ -76,6 +77,9 @@ impl CrossCheck {
                 .values()
                 .filter_map(|facts| own_quorum(&quorum, facts)),
         );
+        faults.extend(quorum.world.machines().filter_map(|machine| {
+            epoch_checkpoint::contradicted(machine, quorum.facts.get(&machine.id())?)
+        }));
         faults.extend(missing_roles(&quorum, inventory));
         faults.extend(quorum.world.machines().filter_map(small_index));
         faults.extend(replicas_behind(plan, inventory));

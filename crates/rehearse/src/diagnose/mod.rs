@@ -16,6 +16,7 @@ mod connections;
 mod created;
 mod cross_check;
 mod directories;
+mod epoch_checkpoint;
 mod exits;
 mod facts;
 mod finding;

@@ -1,0 +1,101 @@
+//! Compares the `leader-epoch-checkpoint` of a metadata log with its records. A leader finds diverged logs by that file alone, so a
+//! wrong one shows in a run only if its node wins an election.
+
+use std::ops::Range;
+
+use disk::path;
+use raft_log::checkpoint::{SnapshotState, parse_name};
+use raft_log::leader_epochs::{self, EpochEntry};
+use world::Machine;
+
+use super::cause::Cause;
+use super::facts::{NodeFacts, Place, Position};
+use super::finding::{Finding, RecoveryProcedure};
+use crate::plan::Edit;
+
+pub(super) fn contradicted(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
+    let (disk, node) = (machine.disk(), facts.node);
+    let file = path::join(machine.partition_dir(), leader_epochs::FILE_NAME);
+    let entries = leader_epochs::parse(&file, &disk.look(&file)?).ok()?;
+    let snapshots = disk
+        .files_in(machine.partition_dir())
+        .filter_map(|file| parse_name(file.name).ok()?)
+        .filter(|name| name.state == SnapshotState::Frozen)
+        .map(|name| name.id.offset);
+    let (offset, epoch) = first_wrong(&entries, &facts.batches.epochs(), snapshots)?;
+    let name = leader_epochs::FILE_NAME;
+    let fact = format!(
+        "has a {name} that lacks epoch {epoch} at offset {offset} of its metadata log, so replicas can diverge unnoticed"
+    );
+    let remove = Edit::Remove {
+        node,
+        file: file.clone(),
+    };
+    let procedure =
+        RecoveryProcedure::new(format!("move {file} of node {node} aside"), vec![remove]);
+    let at = Position::Whole;
+    let finding = Finding::of(Cause::DamagedFile, node, &fact).seen_at(Some(Place { file, at }));
+    Some(finding.with_procedures([procedure]))
+}
+
+/// An offset, with its epoch, that the entries get wrong after a start. A start adds later epochs, and removes entries beyond the end of
+/// the log. Records before the oldest snapshot in the log need no entry.
+fn first_wrong(
+    entries: &[EpochEntry],
+    epochs: &[(i32, Range<i64>)],
+    snapshots: impl Iterator<Item = i64>,
+) -> Option<(i64, i32)> {
+    let log = epochs.first()?.1.start..epochs.last()?.1.end;
+    let start = snapshots.filter(|offset| *offset >= log.start).min();
+    let start = start.unwrap_or(log.start);
+    let kept = || entries.iter().filter(|it| it.start_offset < log.end);
+    let latest = kept().next_back()?.epoch;
+    epochs.iter().find_map(|(epoch, offsets)| {
+        let ends = [offsets.start.max(start), offsets.end - 1];
+        let is_wrong = |offset: &i64| {
+            let entry = kept().rfind(|it| it.start_offset <= *offset);
+            entry.map(|it| it.epoch) != Some(*epoch)
+        };
+        let is_needed = offsets.end > start && *epoch <= latest;
+        Some((
+            ends.into_iter().find(is_wrong).filter(|_| is_needed)?,
+            *epoch,
+        ))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn wrong(entries: &[(i32, i64)], snapshots: &[i64]) -> Option<(i64, i32)> {
+        let entry = |&(epoch, start_offset): &(i32, i64)| EpochEntry {
+            epoch,
+            start_offset,
+        };
+        let entries: Vec<_> = entries.iter().map(entry).collect();
+        let epochs = [(1, 0..10), (3, 10..20), (4, 20..30)];
+        first_wrong(&entries, &epochs, snapshots.iter().copied())
+    }
+
+    #[test]
+    fn what_a_start_repairs_is_not_wrong() {
+        assert_eq!(wrong(&[(1, 0), (3, 10), (4, 20)], &[15]), None);
+        assert_eq!(
+            wrong(&[(1, 0), (2, 10), (3, 10), (4, 20), (9, 30)], &[]),
+            None
+        );
+        assert_eq!(wrong(&[(3, 15), (4, 20)], &[15, 25]), None);
+        assert_eq!(wrong(&[(1, 0)], &[]), None);
+        assert_eq!(wrong(&[], &[]), None);
+    }
+
+    #[test]
+    fn missing_shifted_and_foreign_epochs_are_wrong() {
+        assert_eq!(wrong(&[(99, 0)], &[]), Some((0, 1)));
+        assert_eq!(wrong(&[(1, 0), (4, 20)], &[]), Some((10, 3)));
+        assert_eq!(wrong(&[(1, 0), (3, 8)], &[]), Some((9, 1)));
+        assert_eq!(wrong(&[(1, 0), (3, 12)], &[]), Some((10, 3)));
+        assert_eq!(wrong(&[(3, 15), (4, 20)], &[5, 15]), Some((5, 1)));
+    }
+}
