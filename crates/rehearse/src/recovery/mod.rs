@@ -58,6 +58,7 @@ pub struct Procedure {
     pub lost_brokers: Vec<NodeId>,
     /// Whether the verdict has [`ProblemKind::AllLogsTorn`], which no procedure changes.
     are_all_logs_torn: bool,
+    is_new_cluster: bool,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -111,6 +112,7 @@ impl<'a> Diagnosis<'a> {
                 steps,
                 trial: trial.clone(),
                 are_all_logs_torn: verdict.has(|kind| matches!(kind, ProblemKind::AllLogsTorn(_))),
+                is_new_cluster: verdict.is_new_cluster,
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -148,7 +150,10 @@ impl<'a> Diagnosis<'a> {
         if !is_contradicted && self.verdict.status() < Status::Failed {
             line = format!("{line}: {}", leaders(&self.now));
             if self.verdict.is_lossless() {
-                line = format!("{line}; {}", kept(&self.verdict.messages));
+                line = format!(
+                    "{line}; {}",
+                    kept(&self.verdict.messages, self.verdict.is_new_cluster)
+                );
             }
         }
         self.verdict.with_assumptions(line)
@@ -235,7 +240,7 @@ impl Procedure {
         {
             parts.push("everything in the given directories is kept".to_owned());
         } else {
-            parts.push(kept(&trial.messages).to_owned());
+            parts.push(kept(&trial.messages, self.is_new_cluster).to_owned());
         }
         parts.extend(message_losses(&trial.messages.losses));
         parts.extend((trial.offline > 0).then(|| {

@@ -43,6 +43,7 @@ pub struct Verdict<'a> {
     pub notes: Vec<String>,
     /// The lowest status that results in exit status 1.
     pub fails_from: Status,
+    pub(crate) is_new_cluster: bool,
 }
 
 impl<'a> Verdict<'a> {
@@ -57,6 +58,7 @@ impl<'a> Verdict<'a> {
             messages,
             notes: notes(given),
             fails_from: Status::Failed,
+            is_new_cluster: given.inventory.is_new_cluster(),
         };
         verdict.add(detection::of_runs(plan, timings));
         verdict.add(detection::of_input(given, plan));
@@ -195,7 +197,7 @@ impl<'a> Verdict<'a> {
     /// The first line of `rehearse`.
     pub fn headline(&self) -> String {
         let times = text::times(self.timings.count(), self.timings);
-        let claim = kept(&self.messages);
+        let claim = kept(&self.messages, self.is_new_cluster);
         let well = format!("a controller is active at the end{times}, and {claim}");
         self.with_assumptions(match self.worst() {
             None => well,
@@ -218,9 +220,10 @@ impl<'a> Verdict<'a> {
     }
 }
 
-/// What can be claimed if no loss was found.
-pub(crate) fn kept(messages: &Messages) -> &'static str {
+/// What can be claimed if no loss was found. Deleted logs look like those of a new cluster.
+pub(crate) fn kept(messages: &Messages, is_new_cluster: bool) -> &'static str {
     match messages.state() {
+        _ if is_new_cluster => "it starts as a new cluster, because no given log has content",
         MessageState::Kept => "nothing is lost",
         _ => "the metadata is kept; messages were not checked",
     }

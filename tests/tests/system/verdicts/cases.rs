@@ -92,7 +92,11 @@ fn bootstrap_dropped() {
         1,
         &["LOSS", "start all nodes on 4.4.0"],
     );
-    assert_says(&site.run("rehearse --on 4.4.0"), 0, &["nothing is lost"]);
+    assert_says(
+        &site.run("rehearse --on 4.4.0"),
+        0,
+        &["starts as a new cluster"],
+    );
 }
 
 #[test]

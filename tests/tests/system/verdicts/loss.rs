@@ -127,7 +127,7 @@ fn partition_folders_need_their_topic_and_their_broker() {
     fs::remove_file(renumbered.log(0).join("quorum-state")).unwrap();
     // The renumbered broker has the directory id that its old id has registered.
     for (site, at_last) in [
-        (wiped, "nothing is lost"),
+        (wiped, "starts as a new cluster"),
         (renumbered, "broker 1 has such a directory"),
     ] {
         assert_says(
@@ -142,9 +142,10 @@ fn partition_folders_need_their_topic_and_their_broker() {
 
 #[test]
 fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
-    for (formatted_with_user, code, said) in
-        [(1, 1, "the SCRAM user bob"), (2, 0, "nothing is lost")]
-    {
+    for (formatted_with_user, code, said) in [
+        (1, 1, "the SCRAM user bob"),
+        (2, 0, "starts as a new cluster"),
+    ] {
         let site = Site::case("two-voters");
         site.shell("rm -r data-1 data-2");
         for (at, config) in site.configs.chunks(1).enumerate() {
@@ -368,11 +369,23 @@ fn messages_are_unchecked_without_a_registered_broker() {
     let keep = site.path("kept").display().to_string();
     let line = "rehearse --on 3.9.2 --seeds 1";
     let first = site.run_with(line, &site.configs, &["--new-cluster", "--keep", &keep]);
-    assert_says(&first, 0, &["nothing is lost"]);
+    assert_says(&first, 0, &["starts as a new cluster"]);
     let kept = site.shell("find \"$PWD/kept\" -name server.properties | sort");
     site.configs = kept.lines().map(str::to_owned).collect();
     let line = format!("{line} --require messages");
     assert_says(&site.run(&line), 0, &["nothing is lost"]);
     let answer = site.run_with(&line, &site.configs[..1], &[]);
     assert_says(&answer, 1, &["messages were not checked", "broker 2"]);
+}
+
+#[test]
+fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
+    let site = Site::lived("l5-failover-4.4.0", "final");
+    fs::write(site.log(1).join("leader-epoch-checkpoint"), "0\n1\n99 0\n").unwrap();
+    let gate = "rehearse --on 4.4.0 --seeds 1 --leader 1 --require healthy";
+    assert_says(&site.run(gate), 1, &[]);
+    let diagnosis = site.json("diagnose --on 4.4.0 --seeds 2");
+    assert!(each(&diagnosis["findings"], "cause").contains(&"damaged-file"));
+    site.follow(&diagnosis["procedures"][0]);
+    assert_says(&site.run(gate), 0, &[]);
 }
