@@ -39,7 +39,7 @@ pub enum CliCommand {
     Examples(examples::ExamplesArgs),
     /// Run scenario files and print a table of verdicts
     Run(run::RunArgs),
-    /// Start copies of real controller directories on a release, and show the result
+    /// Start copies of real controller and broker directories on a release, and show the result
     Rehearse(rehearse::RehearseArgs),
     /// Explain why a quorum is unhealthy, and try recovery procedures on copies
     Diagnose(diagnose::DiagnoseArgs),

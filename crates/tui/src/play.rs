@@ -123,7 +123,8 @@ impl Play {
     }
 
     pub(super) fn words(&self, entry: &JournalEntry) -> String {
-        self.roles.replace(&visible(&entry.to_string()))
+        let line = entry.worded(true).unwrap_or_default();
+        self.roles.replace(&visible(&line))
     }
 
     /// The state before a stop; `None` before the first one.

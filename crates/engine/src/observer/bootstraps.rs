@@ -292,7 +292,7 @@ impl fmt::Display for BootstrapOutcome {
             .iter()
             .try_for_each(|part| write!(f, "; {part}"))?;
         match self.exited.as_slice() {
-            [] => f.write_str("; no node exits"),
+            [] => f.write_str("; no node exits by itself"),
             [one] => write!(f, "; node {one} exits"),
             several => write!(f, "; {} exit", nodes(several)),
         }

@@ -189,7 +189,8 @@ pub enum Requirement {
     /// After every step the cluster can roll back to the earlier releases
     #[value(name = "rollback", alias = "way-back")]
     WayBack,
-    /// After every step all nodes run and follow an active controller, every broker is unfenced, and no request is refused
+    /// The verdict is passed or warning: no file is damaged, and after every step all nodes run and follow an active controller,
+    /// every broker is unfenced, and no request is refused
     Healthy,
     /// The same as active, no partition is ever offline or below min.insync.replicas, and no configuration prevents a connection
     Available,

@@ -106,7 +106,7 @@ fn bootstrap(activations: &[ActivationRow]) -> String {
         }
     }
     if nodes.is_empty() {
-        return "nobody is active".to_owned();
+        return "no node is active".to_owned();
     }
     let each = nodes
         .iter()
