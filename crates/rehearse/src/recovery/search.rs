@@ -91,6 +91,10 @@ pub(super) fn is_healthy(results: &Timings) -> bool {
     })
 }
 
+fn has_violations(results: &Timings) -> bool {
+    results.count_where(|run| !run.violations.is_empty()) > 0
+}
+
 /// The search for the procedures of one cluster.
 pub(super) struct Search<'a> {
     pub(super) runner: &'a dyn Runner,
@@ -270,6 +274,10 @@ impl Search<'_> {
                 .filter(is_healthy)?;
         }
         let mut trial = Trial::of(&results);
+        // A loss of committed records violates invariants too, and is reported as such.
+        if has_violations(&results) && !trial.loses_metadata() {
+            return None;
+        }
         if !self.logs_agree && !trial.loses_metadata() {
             for plan in procedure.with_each_majority_first(self.plan()) {
                 let worst = Trial::of(&self.run(schedule, &plan, &[], 1)?);
