@@ -70,6 +70,42 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         .collect()
 }
 
+/// Logs that continue with the same epoch after different ones. Raft compares only their ends, so it never repairs this.
+pub(super) fn diverged(quorum: &Quorum<'_>) -> Option<Finding> {
+    let logs = || quorum.facts.values();
+    let (from, found) = logs().find_map(|from| {
+        let older = |log: &NodeFacts| Some((log.node, older_epoch_at(log, from)?));
+        let found: Vec<(NodeId, i64)> = logs().filter_map(older).collect();
+        (!found.is_empty()).then_some((from.node, found))
+    })?;
+    let (to, offsets): (Vec<NodeId>, Vec<i64>) = found.into_iter().unzip();
+    let description = format!(
+        "the metadata log of {} has other records than that of node {from} at offset {}, and the same epochs later: no leader truncates them",
+        nodes(&to),
+        offsets.iter().min()?
+    );
+    Some(Finding::new(Cause::DamagedFile, description).with_procedures(restored(quorum, from, &to)))
+}
+
+/// The first offset at which `log` has an older epoch than `other`, if they have the same epoch at a later offset.
+fn older_epoch_at(log: &NodeFacts, other: &NodeFacts) -> Option<i64> {
+    let (mut older, theirs) = (None, other.batches.epochs());
+    for (epoch, offsets) in log.batches.epochs() {
+        for (their_epoch, their_offsets) in &theirs {
+            let start = offsets.start.max(their_offsets.start);
+            if start >= offsets.end.min(their_offsets.end) {
+                continue;
+            }
+            if epoch < *their_epoch {
+                older.get_or_insert(start);
+            } else if epoch == *their_epoch && older.is_some() {
+                return older;
+            }
+        }
+    }
+    None
+}
+
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.
 ///
 /// The second procedure also removes `quorum-state`: a former leader that lost this file exits when another node names it as leader.

@@ -10,6 +10,7 @@ use disk::path;
 use raft_log::batch::{BATCH_OVERHEAD, Batch};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::quorum_state::{self, QuorumStateFile};
 use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
 use records::{NodeId, OffsetAndEpoch};
@@ -352,6 +353,13 @@ impl Source {
         }
     }
 
+    /// The `quorum-state` file, if it names this node as the leader. A leader appends a record at once.
+    fn has_led(&self, disk: &SimDisk, folder: &str) -> Option<String> {
+        let file = path::join(folder, quorum_state::FILE_NAME);
+        let state = QuorumStateFile::parse(&file, &disk.look(&file)?).ok()?;
+        (self.is_configured && state.leader_id == Some(self.node)).then_some(file)
+    }
+
     /// Deleted segments and snapshots leave traces: Kafka names producer snapshots by the log end offset, and lists where epochs begin.
     fn check_extent(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
         let producers = by_offset(disk, folder, ".snapshot").pop();
@@ -367,6 +375,7 @@ impl Source {
         let traces = producers
             .map(|(offset, file, _)| (offset, file))
             .into_iter();
+        let traces = traces.chain(self.has_led(disk, folder).map(|file| (1, file)));
         let reached = traces.chain(epoch.map(|offset| (offset, file))).max();
         if let Some((offset, file)) = reached.filter(|(offset, _)| *offset > self.end) {
             let (name, end) = (path::file_name(&file), self.end);

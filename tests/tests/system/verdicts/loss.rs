@@ -389,3 +389,24 @@ fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
     site.follow(&diagnosis["procedures"][0]);
     assert_says(&site.run(gate), 0, &[]);
 }
+
+#[test]
+fn the_empty_log_of_a_former_leader_is_a_loss() {
+    let site = Site::lived("l5-failover-4.4.0", "final");
+    for at in 0..site.configs.len() {
+        let log = site.log(at).display().to_string();
+        site.shell(&format!(
+            "find '{log}' -type f ! -name quorum-state -delete"
+        ));
+    }
+    let verdict = &site.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
+    assert!(verdict["lossless"] == false && verdict["exit_status"] == 1);
+}
+
+#[test]
+fn the_procedure_for_diverged_logs_repairs_them() {
+    let site = Site::after("museum/MISSING-EPOCHS.scenario");
+    let line = "diagnose --on 4.4.0 --seeds 4";
+    site.follow(&site.json(line)["procedures"][0]);
+    assert_says(&site.run(line), 0, &[]);
+}

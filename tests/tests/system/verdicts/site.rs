@@ -104,6 +104,20 @@ impl Site {
         site
     }
 
+    /// The nodes at the end of a file in `simulations`.
+    pub(super) fn after(scenario: &str) -> Site {
+        let mut site = Site {
+            folder: TempDir::new().unwrap(),
+            configs: Vec::new(),
+        };
+        let paths = [root().join("simulations").join(scenario), site.path("kept")];
+        let [scenario, kept] = paths.map(|path| path.display().to_string());
+        assert_eq!(ask(&["run", &scenario, "--keep", &kept]).code, 0);
+        let configs = site.shell("find \"$PWD/kept\" -name server.properties | sort");
+        site.configs = configs.lines().map(str::to_owned).collect();
+        site
+    }
+
     /// The cluster of a folder in `tests/broker-paths`.
     pub(super) fn with_brokers(name: &str) -> Site {
         let mut site = Site {
