@@ -46,7 +46,11 @@ impl<F: FnMut(&[u8]) -> Result<Bytes, DriverError> + Send> Pipe for With<F> {
 }
 
 fn play(jars: &'static Jars) -> Option<ScenarioOutcome> {
-    let scenario = scenario::parse(SCENARIO)
+    play_text(SCENARIO, jars)
+}
+
+fn play_text(text: &str, jars: &'static Jars) -> Option<ScenarioOutcome> {
+    let scenario = scenario::parse(text)
         .unwrap()
         .with_jars(&[jars.bind(Release::V4_4_0)]);
     run(&scenario, &Options::default(), &mut |_| Err(String::new())).ok()
@@ -171,4 +175,18 @@ fn an_endless_loop_is_a_violation_and_the_other_nodes_are_replayed_in_a_new_jvm(
     let received = lock(&received);
     assert_eq!(received[0].len(), at + 1);
     assert!(received[0].contains(&received[1][0]));
+}
+
+#[test]
+fn an_endless_loop_fails_a_scenario_that_is_not_strict() {
+    let failures = |reply: Option<&'static [u8]>| {
+        let mut all = exchanges();
+        // Three tools run and are dropped, and then the third node starts.
+        if let Some(reply) = reply {
+            all[8].1 = Bytes::from_static(reply);
+        }
+        let text = "version 2\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\n";
+        play_text(text, replaying(all).0).unwrap().failures.len()
+    };
+    assert_eq!((failures(None), failures(Some(HANG))), (0, 1));
 }

@@ -41,6 +41,8 @@ pub(super) struct Notes {
     pub(super) causes: Option<BTreeMap<NodeId, Causes>>,
     /// The nodes whose disks were replaced after they had run.
     pub(super) reformatted: BTreeSet<NodeId>,
+    /// The real nodes that have been in an endless loop, unless the run is strict, where EXIT-1 reports them.
+    pub(super) endless: BTreeSet<NodeId>,
     pub(super) crashes_at_disk: u64,
     /// The digests of the snapshots that an audit has read.
     pub(super) audited: BTreeSet<u64>,

@@ -88,6 +88,7 @@ impl Observer {
             causes,
             bootstraps,
             reformatted: _,
+            endless: _,
             has_removal: _,
             crashes_at_disk: _,
             audited: _,
@@ -146,6 +147,11 @@ impl Observer {
     /// How the committed bootstrap records compare with the formatted ones, and the nodes that have exited so far.
     pub fn bootstrap_outcome(&self) -> &super::BootstrapOutcome {
         self.notes.bootstraps.outcome()
+    }
+
+    /// The real nodes with an endless loop that no invariant has checked.
+    pub(crate) fn unchecked_endless_loops(&self) -> Vec<NodeId> {
+        self.notes.endless.iter().copied().collect()
     }
 
     /// Whether all controllers were formatted with the same levels and users.

@@ -6,7 +6,7 @@ use invariants::Observed;
 use invariants::Skip;
 use invariants::inspection::{Inspection, LogFiles, PERIOD};
 use invariants::known_failures::Circumstance;
-use node::NodeView;
+use node::{ExitReason, NodeView};
 use raft::Role;
 use raft_log::batch::MAX_BATCH_SIZE_BYTES;
 use records::control::ControlRecord;
@@ -44,7 +44,14 @@ impl MachineObserver<'_> {
     pub(super) fn exit(&mut self) {
         let machine = self.machine;
         let has_disk_fault = self.has_disk_fault();
-        let Some(causes) = self.causes() else { return };
+        let Some(causes) = self.causes() else {
+            if machine.started_rules().release.is_jars()
+                && machine.exit_reason() == Some(ExitReason::EndlessLoop)
+            {
+                self.notes.endless.insert(self.id);
+            }
+            return;
+        };
         (causes.earlier_errors, causes.was_error_injected) = (machine.disk().errors(), false);
         let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down()) else {
             return;

@@ -292,6 +292,15 @@ impl<'l, 's> Executor<'l, 's> {
         let ineffective = self.finish_demands();
         let is_compared =
             options.is_plain() && (scenario.has_transcript() || !self.agent.is_strict);
+        // Only a transcript can expect such a loop.
+        let endless = self.run.observer().unchecked_endless_loops();
+        if !(endless.is_empty() || is_compared && scenario.has_transcript()) {
+            let why = format!(
+                "Kafka's code is in an endless loop on {}",
+                crate::describe::nodes(&endless)
+            );
+            self.agent.fail(&self.run, &(0..0), &why);
+        }
         let mismatches = if is_compared {
             mismatches(scenario, &printed, &self.run)
         } else {
