@@ -20,6 +20,8 @@ enum Failed {
     Command(usize),
     /// With the lines that were printed instead.
     Output(usize, Vec<String>),
+    /// More than this many nodes exit by themselves. That alone fails no scenario, but a patch must not add to it.
+    Exits(usize),
 }
 
 fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
@@ -35,7 +37,12 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
         .mismatches
         .iter()
         .map(|one| Failed::Output(one.span.start, one.printed.clone()));
-    violations.chain(commands).chain(outputs).collect()
+    let exits = (0..outcome.bootstrap.exited.len()).map(Failed::Exits);
+    violations
+        .chain(commands)
+        .chain(outputs)
+        .chain(exits)
+        .collect()
 }
 
 /// Runs the scenario of a report with `baseline` in the place of its jars.
@@ -67,10 +74,13 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
             .advice("run it with the baseline's directory in --jars, to see the place")
     })?;
     let own = failures(&report.outcome);
-    let compared = Comparison::of(
+    let mut compared = Comparison::of(
         (own.clone(), |schedule| under(&report.scenario, schedule)),
         (first, |schedule| under(&theirs, schedule)),
     );
+    compared
+        .shared
+        .retain(|one| !matches!(one, Failed::Exits(_)));
     let fails = |all: &BTreeSet<Failed>| !all.is_disjoint(&own);
     Ok(match compared {
         _ if fails(&compared.introduced) => Some(Change::Introduced),

@@ -214,6 +214,15 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
         }
     }
     cause(console, report)?;
+    if report.change == Some(super::report::Change::Introduced)
+        && !report.outcome.bootstrap.exited.is_empty()
+    {
+        let exited = engine::describe::nodes(&report.outcome.bootstrap.exited);
+        writeln!(
+            console.out,
+            "{name}: exits that no command caused: {exited}; --trace shows why"
+        )?;
+    }
     for mismatch in &report.outcome.mismatches {
         differences(console, name, text, mismatch)?;
     }

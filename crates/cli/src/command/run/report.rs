@@ -198,6 +198,7 @@ impl RunReport {
     pub(crate) fn status(&self) -> RunStatus {
         match &self.schedules {
             _ if self.fails_by_warnings() => RunStatus::Failed,
+            _ if self.change == Some(Change::Introduced) => RunStatus::Failed,
             _ if self.change == Some(Change::Shared) => RunStatus::Shared,
             _ if self.outcome.verdict() != Verdict::Held => RunStatus::Failed,
             Some(others) if !others.failed.is_empty() => RunStatus::Failed,
