@@ -177,6 +177,7 @@ fn explore(
     });
     progress.finish_and_clear();
     args.check_jars()?;
+    jars::check_used(args, &summary)?;
     report::conclude(
         args,
         campaign,

@@ -108,7 +108,12 @@ pub(super) fn run_without_causes(
     let _log = args.log.begin();
     let report = run::report_without_causes(source, &args.jars(), &options)
         .map_err(|_| defect(outcome, "it cannot be read again").found(text))?;
-    if report.outcome.hash == outcome.hash {
+    // A seed ends at the endless loop of a real node, and its scenario continues.
+    let is_endless = |one: &invariants::Violation| {
+        one.breach.exit_reason() == Some(node::ExitReason::EndlessLoop)
+    };
+    let ends_early = args.has_jars() && report.outcome.violations.iter().any(is_endless);
+    if ends_early || report.outcome.hash == outcome.hash {
         Ok(report)
     } else {
         let hash = format!("hash {:016x}", report.outcome.hash);

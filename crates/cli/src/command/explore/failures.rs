@@ -345,19 +345,21 @@ impl KeptFailure {
     pub(super) fn commands(&self, args: &ExploreArgs) -> Option<String> {
         let file = shell::path(self.folder.as_ref()?.join(SHRUNK_NAME))
             + &crate::jars_args::options(&args.jars());
+        let baseline = args.baseline.and_then(jvm::Jars::of);
+        let run = baseline.map_or(format!("kraftsim run {file}"), |jars| {
+            format!(
+                "kraftsim run {file} --baseline {}",
+                shell::path(jars.path())
+            )
+        });
         Some(match &self.written {
             None => {
-                format!("kraftsim run {file}  # this folder exists already and was not changed")
+                format!("{run}  # this folder exists already and was not changed")
             }
             Some(written) if written.is_cut_short => {
-                format!(
-                    "kraftsim run {file}\n  shrinking was cut short; to continue: kraftsim shrink {file}"
-                )
+                format!("{run}\n  shrinking was cut short; to continue: kraftsim shrink {file}")
             }
-            Some(written) => format!(
-                "kraftsim run {file}  # {}",
-                counted(written.commands as u64, "command")
-            ),
+            Some(written) => format!("{run}  # {}", counted(written.commands as u64, "command")),
         })
     }
 }

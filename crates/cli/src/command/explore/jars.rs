@@ -4,6 +4,7 @@ use std::io;
 
 use campaign::{Counts, SeedKind, Summary};
 use engine::describe::counted;
+use invariants::Skip;
 use releases::Release;
 use search::explore::{OTHER_SCHEDULES, Profile};
 use serde_json::Value;
@@ -97,6 +98,23 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         })
 }
 
+fn seeds_with_real_nodes(summary: &Summary) -> u64 {
+    summary.skipped.times(&Skip::RealNode.name().to_owned())
+}
+
+/// Seeds in which every node drew a modelled release say nothing about the jars.
+pub(super) fn check_used(args: &ExploreArgs, summary: &Summary) -> Result<(), Diagnosis> {
+    if args.has_jars()
+        && summary.ran() > 0
+        && summary.failed == 0
+        && seeds_with_real_nodes(summary) == 0
+    {
+        let what = "no seed had a real node, so there is no verdict on the jars";
+        return Err(Diagnosis::new(what).advice("run more seeds, or give only jars to --kafka"));
+    }
+    Ok(())
+}
+
 /// Prints the failures that do not fail the campaign, and what does not apply to real nodes.
 pub(super) fn print(
     console: &mut Console,
@@ -121,12 +139,18 @@ pub(super) fn print(
     {
         writeln!(console.out, "{line}")?;
     }
-    let method = args.baseline.map(|_| {
+    let is_compared = summary.failed > 0 || summary.fixed.each().next().is_some();
+    let method = args.baseline.filter(|_| is_compared).map(|_| {
         format!("introduced or fixed: the other build has the failure in none of {} schedules of that seed", OTHER_SCHEDULES + 1)
     });
-    let limits = args
-        .has_jars()
-        .then(|| format!("not on real nodes: {}", jars_args::not_applied().join(" ")));
+    let limits = args.has_jars().then(|| {
+        format!(
+            "real nodes ran in {} of {}. {}",
+            seeds_with_real_nodes(summary),
+            counted(summary.ran(), "seed"),
+            jars_args::not_applied().join(" ")
+        )
+    });
     for line in method.into_iter().chain(limits) {
         writeln!(console.out, "{}", console.paint(Tone::Faint, &line))?;
     }
@@ -137,6 +161,7 @@ pub(super) fn print(
 pub(super) fn document(args: &ExploreArgs, summary: &Summary, document: &mut Value) {
     if args.has_jars() {
         document["not_on_real_nodes"] = jars_args::not_applied().to_vec().into();
+        document["seeds_with_real_nodes"] = seeds_with_real_nodes(summary).into();
         document["jars_notes"] = jars_args::notes(args.jars()).into();
     }
     if args.baseline.is_some() {
