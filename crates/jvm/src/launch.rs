@@ -49,7 +49,8 @@ const OPTIONS: [&str; 16] = [
 ];
 /// Further options of the JVM, separated by spaces. With it, the JVM's standard error is shown, and Kafka's logging is available.
 const USER_OPTIONS: &str = "KRAFTSIM_JAVA_OPTS";
-const NEEDS_JDK: &str = "real nodes need a JDK 17 or later, on the PATH or in JAVA_HOME";
+const NEEDS_JDK: &str =
+    "real nodes need a JDK 17 or later, in JAVA_HOME or, if that is not set, on the PATH";
 
 /// The two pipes to a JVM. Each frame that is sent has exactly one frame as its reply.
 pub(crate) trait Pipe: Send {
@@ -212,7 +213,12 @@ impl Pipe for Jvm {
             let log =
                 std::fs::read_to_string(self.directory.path().join("stderr")).unwrap_or_default();
             let why = first_error(&log).map_or(error.to_string(), str::to_owned);
-            DriverError(format!("the JVM has failed: {why}; {NEEDS_JDK}"))
+            let is_too_old = log.contains("UnsupportedClassVersionError");
+            let advice = is_too_old.then(|| format!("; {NEEDS_JDK}"));
+            DriverError(format!(
+                "the JVM has failed: {why}{}",
+                advice.unwrap_or_default()
+            ))
         })
     }
 }

@@ -28,6 +28,8 @@ final class Classes {
             if (new File(entry).getName().startsWith("kafka") && entry.endsWith(".jar")) {
                 try (ZipFile jar = new ZipFile(entry)) {
                     jar.stream().map(file -> file.getName()).filter(name -> name.endsWith(".class")).forEach(Classes::add);
+                } catch (IOException error) {
+                    throw new IOException(entry + " cannot be read: " + error.getMessage(), error);
                 }
             }
         }
