@@ -70,21 +70,35 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         .collect()
 }
 
-/// Logs that continue with the same epoch after different ones. Raft compares only their ends, so it never repairs this.
+/// Logs that have the same epoch at or after different records. Raft compares only their ends, so it never repairs this.
 pub(super) fn diverged(quorum: &Quorum<'_>) -> Option<Finding> {
     let logs = || quorum.facts.values();
-    let (from, found) = logs().find_map(|from| {
-        let older = |log: &NodeFacts| Some((log.node, older_epoch_at(log, from)?));
+    let sources = logs().filter_map(|from| {
+        let older = |log: &NodeFacts| {
+            Some((
+                log.node,
+                older_epoch_at(log, from).or_else(|| fork_in_one_epoch(log, from))?,
+            ))
+        };
         let found: Vec<(NodeId, i64)> = logs().filter_map(older).collect();
         (!found.is_empty()).then_some((from.node, found))
-    })?;
+    });
+    let (from, found) = sources.min_by_key(|(_, found)| found.len())?;
     let (to, offsets): (Vec<NodeId>, Vec<i64>) = found.into_iter().unzip();
     let description = format!(
-        "the metadata log of {} has other records than that of node {from} at offset {}, and the same epochs later: no leader truncates them",
+        "the metadata log of {} has other records than that of node {from} at offset {}, and no leader truncates them, because the epochs match",
         nodes(&to),
         offsets.iter().min()?
     );
     Some(Finding::new(Cause::DamagedFile, description).with_procedures(restored(quorum, from, &to)))
+}
+
+/// The end of a common prefix, if the logs continue with different batches of the same epoch.
+fn fork_in_one_epoch(log: &NodeFacts, other: &NodeFacts) -> Option<i64> {
+    let end = log.batches.common_end(&other.batches)?;
+    let [own, theirs] =
+        [log, other].map(|it| Some(it.batches.get(it.batches.index_at(end))?.leader_epoch()));
+    (own? == theirs?).then_some(end)
 }
 
 /// The first offset at which `log` has an older epoch than `other`, if they have the same epoch at a later offset.

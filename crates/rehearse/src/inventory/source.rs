@@ -1,7 +1,8 @@
 //! Reads the metadata log in one directory.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::OnceLock;
 
 use bytes::Bytes;
 use config::meta_properties;
@@ -15,6 +16,8 @@ use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
 use records::{NodeId, OffsetAndEpoch};
 
+use super::contents::Contents;
+use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage, pieces};
 use crate::plan::PlannedNode;
 use invariants::is_no_op;
@@ -53,6 +56,20 @@ pub(super) struct Snapshot {
     pub(super) file: String,
     pub(super) batches: Vec<Batch>,
     pub(super) is_whole: bool,
+    topics_and_acls: OnceLock<BTreeSet<Entity>>,
+}
+
+impl Snapshot {
+    /// The part of the metadata that every release writes to a snapshot alike.
+    fn topics_and_acls(&self) -> &BTreeSet<Entity> {
+        self.topics_and_acls.get_or_init(|| {
+            let mut contents = Contents::default();
+            contents.replay(0, &self.batches);
+            let all = contents.entities.into_keys();
+            all.filter(|it| matches!(it, Entity::Topic { .. } | Entity::Acl(_)))
+                .collect()
+        })
+    }
 }
 
 /// The files of a folder that are named by an offset and this suffix, ascending.
@@ -172,7 +189,20 @@ impl Source {
             one_way(other, self),
             are_unrelated.then_some(0),
         ];
-        first.into_iter().flatten().min()
+        let first = first.into_iter().flatten().min();
+        first.or_else(|| self.has_other_snapshot(other).then_some(0))
+    }
+
+    /// Whether two snapshots of one offset differ, which shows a conflict in records that both logs have deleted.
+    fn has_other_snapshot(&self, other: &Source) -> bool {
+        let mut whole = self.snapshots.iter().filter(|(_, own)| own.is_whole);
+        whole.any(|(id, own)| {
+            other.snapshots.iter().any(|(their_id, theirs)| {
+                id == their_id
+                    && theirs.is_whole
+                    && own.topics_and_acls() != theirs.topics_and_acls()
+            })
+        })
     }
 
     fn overlaps(&self, other: &Source) -> bool {
@@ -350,6 +380,7 @@ impl Source {
             file,
             batches,
             is_whole,
+            topics_and_acls: OnceLock::new(),
         }
     }
 

@@ -405,8 +405,33 @@ fn the_empty_log_of_a_former_leader_is_a_loss() {
 
 #[test]
 fn the_procedure_for_diverged_logs_repairs_them() {
-    let site = Site::after("museum/MISSING-EPOCHS.scenario");
+    let site = Site::after(include_str!(
+        "../../../../simulations/museum/MISSING-EPOCHS.scenario"
+    ));
     let line = "diagnose --on 4.4.0 --seeds 4";
     site.follow(&site.json(line)["procedures"][0]);
     assert_says(&site.run(line), 0, &[]);
+}
+
+/// Node 1 has another ACL than the others, at the same offset and in the same epoch.
+const FORK: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 30s\nstop all\nback-up 1 as b1\nback-up 2 as \
+    b2\nback-up 3 as b3\nstart all\nrun until quiet within 30s\ncreate-acl allow User:alice read topic orders\nrun 2s\nstop \
+    all\nback-up 1 as a1\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun until quiet within 30s\ncreate-acl \
+    allow User:evely read topic orders\nrun 2s\nstop all\nrestore a1 to 1\n";
+
+#[test]
+fn a_fork_within_an_epoch_needs_another_log() {
+    let diagnosis = Site::after(FORK).json("diagnose --on 4.4.0 --seeds 4");
+    let mut kinds = each(&diagnosis["procedures"], "kind");
+    kinds.dedup();
+    assert_eq!(kinds, ["copy-log", "resync"]);
+}
+
+#[test]
+fn a_fork_that_only_the_snapshots_show_is_a_loss() {
+    let cleaning = "set metadata.log.max.record.bytes.between.snapshots 500\nset metadata.max.retention.bytes 1\n\
+        set metadata.log.segment.ms 5000\nstart 2 3\nrun until active within 20s\nstart 1\nrun 200s\nstop 1\nrun 2s\nstop all\n";
+    let site = Site::after(&format!("{FORK}{cleaning}"));
+    let verdict = &site.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
+    assert_eq!(verdict["lossless"], false);
 }

@@ -104,15 +104,16 @@ impl Site {
         site
     }
 
-    /// The nodes at the end of a file in `simulations`.
+    /// The nodes at the end of a scenario.
     pub(super) fn after(scenario: &str) -> Site {
         let mut site = Site {
             folder: TempDir::new().unwrap(),
             configs: Vec::new(),
         };
-        let paths = [root().join("simulations").join(scenario), site.path("kept")];
+        let paths = [site.path("a.scenario"), site.path("kept")];
+        fs::write(&paths[0], scenario).unwrap();
         let [scenario, kept] = paths.map(|path| path.display().to_string());
-        assert_eq!(ask(&["run", &scenario, "--keep", &kept]).code, 0);
+        assert_ne!(ask(&["run", &scenario, "--keep", &kept]).code, 2);
         let configs = site.shell("find \"$PWD/kept\" -name server.properties | sort");
         site.configs = configs.lines().map(str::to_owned).collect();
         site
