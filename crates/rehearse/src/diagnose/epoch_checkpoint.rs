@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use disk::path;
 use raft_log::checkpoint::{SnapshotState, parse_name};
-use raft_log::leader_epochs::{self, EpochEntry};
+use raft_log::leader_epochs::{self, EpochEntry, LeaderEpochs};
 use world::Machine;
 
 use super::cause::Cause;
@@ -48,12 +48,13 @@ fn first_wrong(
     let log = epochs.first()?.1.start..epochs.last()?.1.end;
     let start = snapshots.filter(|offset| *offset >= log.start).min();
     let start = start.unwrap_or(log.start);
-    let kept = || entries.iter().filter(|it| it.start_offset < log.end);
-    let latest = kept().next_back()?.epoch;
+    let mut kept = LeaderEpochs::from_entries(entries.iter().copied());
+    let _ = kept.truncate_from_end(log.end);
+    let (latest, kept) = (kept.latest()?.epoch, kept.entries());
     epochs.iter().find_map(|(epoch, offsets)| {
         let ends = [offsets.start.max(start), offsets.end - 1];
         let is_wrong = |offset: &i64| {
-            let entry = kept().rfind(|it| it.start_offset <= *offset);
+            let entry = kept[..kept.partition_point(|it| it.start_offset <= *offset)].last();
             entry.map(|it| it.epoch) != Some(*epoch)
         };
         let is_needed = offsets.end > start && *epoch <= latest;

@@ -73,7 +73,11 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
 /// Logs that have the same epoch at or after different records. Raft compares only their ends, so it never repairs this.
 pub(super) fn diverged(quorum: &Quorum<'_>) -> Option<Finding> {
     let logs = || quorum.facts.values();
-    let sources = logs().filter_map(|from| {
+    let is_controller = |log: &&NodeFacts| {
+        let machine = quorum.world.machine(log.node);
+        machine.is_some_and(|it| it.has_role(config::ProcessRole::Controller))
+    };
+    let sources = logs().filter(is_controller).filter_map(|from| {
         let older = |log: &NodeFacts| {
             Some((
                 log.node,
@@ -105,13 +109,13 @@ fn fork_in_one_epoch(log: &NodeFacts, other: &NodeFacts) -> Option<i64> {
 fn older_epoch_at(log: &NodeFacts, other: &NodeFacts) -> Option<i64> {
     let (mut older, theirs) = (None, other.batches.epochs());
     for (epoch, offsets) in log.batches.epochs() {
-        for (their_epoch, their_offsets) in &theirs {
-            let start = offsets.start.max(their_offsets.start);
-            if start >= offsets.end.min(their_offsets.end) {
-                continue;
-            }
+        let first = theirs.partition_point(|(_, it)| it.end <= offsets.start);
+        let overlapping = theirs[first..]
+            .iter()
+            .take_while(|(_, it)| it.start < offsets.end);
+        for (their_epoch, their_offsets) in overlapping {
             if epoch < *their_epoch {
-                older.get_or_insert(start);
+                older.get_or_insert(offsets.start.max(their_offsets.start));
             } else if epoch == *their_epoch && older.is_some() {
                 return older;
             }
