@@ -25,7 +25,7 @@ pub(super) fn contradicted(machine: &Machine, facts: &NodeFacts) -> Option<Findi
     let (offset, epoch) = first_wrong(&entries, &facts.batches.epochs(), snapshots)?;
     let name = leader_epochs::FILE_NAME;
     let fact = format!(
-        "has a {name} that lacks epoch {epoch} at offset {offset} of its metadata log, so replicas can diverge unnoticed"
+        "has a {name} that does not give epoch {epoch} for offset {offset} of its metadata log, so replicas can diverge unnoticed"
     );
     let remove = Edit::Remove {
         node,

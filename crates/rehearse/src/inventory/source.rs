@@ -14,6 +14,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state::{self, QuorumStateFile};
 use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
+use records::metadata::MetadataRecord;
 use records::{NodeId, OffsetAndEpoch};
 
 use super::contents::Contents;
@@ -190,7 +191,42 @@ impl Source {
             are_unrelated.then_some(0),
         ];
         let first = first.into_iter().flatten().min();
-        first.or_else(|| self.has_other_snapshot(other).then_some(0))
+        let differs_in_snapshot = || {
+            self.has_other_snapshot(other) || self.is_undone_in(other) || other.is_undone_in(self)
+        };
+        first.or_else(|| differs_in_snapshot().then_some(0))
+    }
+
+    /// Whether this log ends before `other` begins, so that no record shows whether they are copies of one log.
+    pub(crate) fn ends_before(&self, other: &Source) -> bool {
+        self.end > 0 && self.end < other.start()
+    }
+
+    /// The offset below which a snapshot shows that the records are committed.
+    pub(crate) fn snapshot_end(&self) -> i64 {
+        let whole = self.snapshots.iter().filter(|(_, one)| one.is_whole);
+        whole.map(|(id, _)| id.offset).max().unwrap_or(0)
+    }
+
+    /// Whether a later snapshot of `other` has a topic or an ACL that this log has deleted. Their ids are never reused.
+    fn is_undone_in(&self, other: &Source) -> bool {
+        let first = other.snapshots.first();
+        let Some((_, snapshot)) =
+            first.filter(|(id, _)| id.offset >= self.end && self.ends_before(other))
+        else {
+            return false;
+        };
+        let data = self.content.values().filter(|batch| !batch.is_control());
+        let deleted = data
+            .flat_map(invariants::records)
+            .filter_map(|one| match one.record {
+                MetadataRecord::RemoveAccessControlEntry(it) => Some(it.id),
+                MetadataRecord::RemoveTopic(it) => Some(it.topic_id),
+                _ => None,
+            });
+        let deleted: BTreeSet<_> = deleted.collect();
+        let is_deleted = |it: &Entity| matches!(it, Entity::Acl(id) | Entity::Topic { id, .. } if deleted.contains(id));
+        !deleted.is_empty() && snapshot.topics_and_acls().iter().any(is_deleted)
     }
 
     /// Whether two snapshots of one offset differ, which shows a conflict in records that both logs have deleted.

@@ -193,6 +193,9 @@ impl Search<'_> {
 
     /// Verifies a procedure, and returns it if it improves the cluster.
     fn tried(&self, procedure: &RecoveryProcedure) -> Option<VerifiedProcedure> {
+        if self.discards_a_snapshot(procedure) {
+            return None;
+        }
         let candidate = self.works(procedure, self.seeds)?;
         if procedure.words.is_empty() && candidate.schedule.elections().is_none() {
             return None;
@@ -208,6 +211,24 @@ impl Search<'_> {
         let is_needless =
             !candidate.trial.losses.is_empty() && self.inputs.inventory.has_whole_log();
         (helps && !is_worse && !is_needless).then_some(candidate)
+    }
+
+    /// Whether it replaces a snapshot by a log of the same cluster that ends before it. No trial can tell which deletions that undoes.
+    fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
+        let log = |id: &NodeId| {
+            self.inputs
+                .inventory
+                .configured()
+                .find(|log| log.node == *id)
+        };
+        procedure.edits.iter().any(|edit| {
+            let Edit::CopyLog { from, to } = edit else {
+                return false;
+            };
+            log(from).zip(log(to)).is_some_and(|(from, to)| {
+                from.cluster_id == to.cluster_id && from.end < to.snapshot_end()
+            })
+        })
     }
 
     /// The contradictions that remain after the edits. The schedule deals with replicas that are behind.

@@ -85,6 +85,11 @@ pub(super) fn all(given: &Inputs, results: &Timings, messages: &Messages) -> Vec
             Some(id),
         );
     }
+    let logs = || given.inventory.configured();
+    for log in logs().filter(|log| logs().any(|other| log.ends_before(other))) {
+        let what = "whether a log that ends before another one begins has diverged from it";
+        add("gap-between-logs", what.to_owned(), Some(log.node));
+    }
     add_brokers(given, &mut add);
     add_messages(given, messages, &mut add);
     if given.inventory.is_new_cluster() {

@@ -435,3 +435,17 @@ fn a_fork_that_only_the_snapshots_show_is_a_loss() {
     let verdict = &site.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
     assert_eq!(verdict["lossless"], false);
 }
+
+#[test]
+fn a_log_from_before_the_oldest_snapshot_is_compared_and_never_copied_over_it() {
+    let site = Site::after(
+        "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 1000
+        set metadata.log.segment.ms 10000\nformat all\nstart all\nrun 5s\ncreate-acl allow User:a read topic t\nrun 1s\nstop all
+        back-up 1 as b1\nback-up 2 as b2\nback-up 3 as b3\nstart all\nrun 5s\ndelete-acls principal User:a\nrun 1s\nkill all
+        back-up 3 as old\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun 205s\nkill all\nrestore old to 3\n",
+    );
+    let diagnosis = site.json("diagnose --on 4.4.0 --seeds 2");
+    assert_eq!(diagnosis["verdict"]["lossless"], false);
+    assert!(each(&diagnosis["verdict"]["not_checked"], "kind").contains(&"gap-between-logs"));
+    assert!(!each(&diagnosis["procedures"], "kind").contains(&"copy-log"));
+}
