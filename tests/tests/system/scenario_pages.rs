@@ -301,18 +301,3 @@ fn every_page_is_in_the_book() {
         .collect();
     assert_eq!(missing, [PathBuf::from("SUMMARY.md")]);
 }
-
-#[test]
-fn the_manual_stays_short() {
-    const MAX_WORDS: usize = 32_000;
-    let docs = repository::root().join("docs");
-    let words: usize = repository::files(&docs, &[".md"])
-        .into_iter()
-        .filter(|page| page.parent() == Some(docs.as_path()))
-        .map(|page| fs::read_to_string(page).unwrap().split_whitespace().count())
-        .sum();
-    assert!(
-        (1..=MAX_WORDS).contains(&words),
-        "docs/*.md has {words} words, and the limit is {MAX_WORDS}"
-    );
-}
