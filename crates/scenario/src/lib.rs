@@ -52,7 +52,7 @@ pub use known::feature as known_feature;
 pub use limits::VERSION;
 pub use parse::{parse, parse_command};
 pub use secrets::without_secrets;
-pub use version::versioned;
+pub use version::{VersionDefault, versioned};
 
 pub use action::Action;
 pub use condition::Condition;

@@ -4,7 +4,44 @@ use super::command::Command;
 use super::document::Scenario;
 use crate::action::Declaration;
 
+/// A default of the language that a later version introduced. All versions share one parser.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum VersionDefault {
+    /// A command that is refused or has no effect fails.
+    Effects,
+    /// The strict properties are checked without a `strict` line.
+    Strict,
+    /// An exit that no line injects or expects fails.
+    ExitsFail,
+    /// A setting that the model ignores fails.
+    IgnoredSettingsFail,
+    /// `roll` waits until the restarted broker is back in its ISRs.
+    RollWaitsForIsrs,
+    /// A negated condition on a group of nodes must say `any` or `all`.
+    Quantifiers,
+}
+
+impl VersionDefault {
+    /// The first version that has this default.
+    pub fn since(self) -> u32 {
+        match self {
+            Self::Effects => 2,
+            Self::Strict
+            | Self::ExitsFail
+            | Self::IgnoredSettingsFail
+            | Self::RollWaitsForIsrs
+            | Self::Quantifiers => 3,
+        }
+    }
+}
+
 impl Scenario {
+    /// Whether its version has this default.
+    pub fn has_default(&self, default: VersionDefault) -> bool {
+        self.version() >= Some(default.since())
+    }
+
     /// The number in its `version` line.
     pub fn version(&self) -> Option<u32> {
         self.statements().find_map(|one| match one.command.value {
@@ -15,7 +52,7 @@ impl Scenario {
 
     /// Whether it has version 2 or later, in which every command must have its effect.
     pub fn demands_effects(&self) -> bool {
-        self.version() >= Some(2)
+        self.has_default(VersionDefault::Effects)
     }
 
     /// Its text with this declaration in place of one of the same kind, or else above the first command.
