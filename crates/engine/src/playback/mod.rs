@@ -14,6 +14,7 @@ mod demands;
 mod effect_tests;
 mod executor;
 mod external;
+mod finish;
 mod history;
 mod keeper;
 #[cfg(test)]

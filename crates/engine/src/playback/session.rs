@@ -64,7 +64,7 @@ impl<'l, 's> Session<'l, 's> {
             self.statement(statement)?;
             let printed = self.executor.agent.take_printed();
             let expected = &statement.expected.value;
-            if !expected.is_empty() && !super::executor::is_expected(expected, &printed) {
+            if !expected.is_empty() && !super::finish::is_expected(expected, &printed) {
                 let what = format!("the output differs; printed: {}", printed.join(" / "));
                 self.executor
                     .agent
