@@ -22,7 +22,7 @@ pub const MAX_TRACE_EVENTS: u64 = 2_000_000;
 pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
 /// The version that this build writes. A file without a `version` line has version 1.
-pub const VERSION: u32 = 2;
+pub const VERSION: u32 = 3;
 
 #[deprecated = "use `MAX_NODES`"]
 pub const MOST_NODES: usize = MAX_NODES;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use scenario::action::Declaration;
-use scenario::{Demand, Problem, VERSION, parse};
+use scenario::{Demand, Problem, parse};
 
 use super::executor::{LoadFiles, Options, run, unreached_format};
 use crate::run::Setting;
@@ -40,7 +40,7 @@ pub fn converted(
             &format!("release {}\n", Setting::default().tool_release(None)),
         );
     }
-    text = parse(&text)?.with_declaration(&text, &Declaration::Version(VERSION));
+    text = parse(&text)?.with_declaration(&text, &Declaration::Version(2));
     let scenario = parse(&text)?;
     let outcome = run(&scenario, options, load)?;
     let mut demands = BTreeMap::new();

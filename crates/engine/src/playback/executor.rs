@@ -15,7 +15,7 @@ use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
 use scenario::verbs::looking::Looking;
 use scenario::verbs::time::Timing;
-use scenario::{Problem, Span};
+use scenario::{Problem, Span, VersionDefault};
 use world::{Detail, Wire};
 
 /// Loads the files for `load`: a directory or a tar archive. The error is a description for the user.
@@ -255,6 +255,9 @@ fn setting(scenario: &Scenario, options: &Options) -> Setting {
             break;
         };
         setting.take(declaration, &statement.command.span);
+    }
+    if scenario.has_default(VersionDefault::Strict) {
+        setting.take(&Declaration::Strict, &(0..0));
     }
     setting.wire = options.wire.unwrap_or(setting.wire);
     if let Some(release) = options.release {
