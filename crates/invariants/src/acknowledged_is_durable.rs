@@ -5,7 +5,7 @@ use records::NodeId;
 
 use super::inspection::Inspection;
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// Before a process sends a message, the facts in the message must be durable: the vote and the epoch in
 /// quorum-state, and the batches that it appended to its log.
@@ -28,22 +28,42 @@ impl Checker for AcknowledgedIsDurable {
         "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java (log.flush); TLA+: CommittedIsDurable"
     }
 
+    fn input(&self) -> &'static str {
+        "a process that writes to its disk"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
-            Observed::NotDurable(what) => Err(Breach::NotDurable { what }),
+            Observed::NotDurable(what) => {
+                compared.mark();
+                Err(Breach::NotDurable { what })
+            }
             _ => Ok(()),
         }
     }
 
     #[inline]
-    fn inspect(&mut self, _: &Logs, _: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        _: &Logs,
+        _: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Inspection::RaftRequest { node, .. } = *seen else {
             return Ok(());
         };
         let stored = node.voted_key().map(|key| key.id);
-        node.handled_request()
-            .map_or(Ok(()), |request| is_recorded(request, node.epoch(), stored))
+        node.handled_request().map_or(Ok(()), |request| {
+            compared.mark_if(request.is_granted);
+            is_recorded(request, node.epoch(), stored)
+        })
     }
 }
 

@@ -3,7 +3,7 @@
 use super::history::History;
 use super::inspection::Inspection;
 use super::logs::Logs;
-use super::{Breach, Checker, Observation};
+use super::{Breach, Checker, Compared, Observation};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///
@@ -26,9 +26,18 @@ impl Checker for AnswersAreTrue {
         "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java"
     }
 
+    fn input(&self) -> &'static str {
+        "a confirmed or refused change of voters, features or topics"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
-        self.0.observe(logs, seen)
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
+        self.0.observe(logs, seen, compared)
     }
 
     #[inline]
@@ -37,6 +46,7 @@ impl Checker for AnswersAreTrue {
         _: &Logs,
         _: records::NodeId,
         seen: &Inspection<'_>,
+        _: &mut Compared,
     ) -> Result<(), Breach> {
         self.0.inspect(seen);
         Ok(())

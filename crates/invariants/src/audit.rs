@@ -5,16 +5,21 @@ use records::feature::{METADATA_VERSION, MetadataVersion, UnstableFeatureVersion
 use records::metadata::{VersionedRecord, record_version_for};
 use releases::Rules;
 
-use crate::Breach;
 use crate::content::CommittedBatch;
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
+use crate::{Breach, Compared};
 
-pub(crate) fn check(logs: &Logs, seen: &Inspection<'_>) -> Result<(), Breach> {
+pub(crate) fn check(
+    logs: &Logs,
+    seen: &Inspection<'_>,
+    compared: &mut Compared,
+) -> Result<(), Breach> {
     match *seen {
         Inspection::AuditedImage(known) => {
             let (offset, state) = (known.offset, state_at(logs, known.offset));
+            compared.mark_if(state.is_some());
             let difference = state.and_then(|state| state.difference(known.image));
             difference.map_or(Ok(()), |difference| {
                 Err(Breach::ReplayDiffers { offset, difference })
@@ -26,6 +31,7 @@ pub(crate) fn check(logs: &Logs, seen: &Inspection<'_>) -> Result<(), Breach> {
             readers,
         } => {
             let state = state_at(logs, end - 1);
+            compared.mark_if(state.is_some());
             let difference = state.and_then(|state| read_back(&state, values, readers));
             difference.map_or(Ok(()), |difference| {
                 Err(Breach::SnapshotDiffers { end, difference })

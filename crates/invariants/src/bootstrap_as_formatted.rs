@@ -7,7 +7,9 @@ use records::metadata::VersionedRecord;
 
 use super::content::sets_metadata_version;
 use super::logs::Logs;
-use super::{Breach, Checker, ExpectedBootstrap, Observation, Observed, ObservedActivation};
+use super::{
+    Breach, Checker, Compared, ExpectedBootstrap, Observation, Observed, ObservedActivation,
+};
 use crate::SourceKind;
 
 /// The committed bootstrap records must be those that the leader's disk and release prescribe. They must be committed only
@@ -43,10 +45,19 @@ impl Checker for BootstrapAsFormatted {
         "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java"
     }
 
+    fn input(&self) -> &'static str {
+        "an activation that writes bootstrap records"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
-            Observed::Activated(activation) => self.activated(activation),
+            Observed::Activated(activation) => self.activated(activation, compared),
             Observed::Committed(batch) if !batch.is_control() => {
                 let epoch = batch.leader_epoch();
                 self.is_whole(epoch, batch.base_offset(), batch.metadata())?;
@@ -60,10 +71,15 @@ impl Checker for BootstrapAsFormatted {
 }
 
 impl BootstrapAsFormatted {
-    fn activated(&mut self, activation: &ObservedActivation) -> Result<(), Breach> {
+    fn activated(
+        &mut self,
+        activation: &ObservedActivation,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         if activation.source == SourceKind::None {
             return Ok(());
         }
+        compared.mark();
         let begins =
             |record: &VersionedRecord| matches!(record.record, MetadataRecord::BeginTransaction(_));
         if !activation.written.iter().any(begins) {

@@ -8,7 +8,7 @@ use releases::Release;
 
 use super::image_replays::ReplayResult;
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerImage {
@@ -29,12 +29,22 @@ impl Checker for BrokerImage {
         "KIP-500; KIP-631"
     }
 
+    fn input(&self) -> &'static str {
+        "a broker that has loaded metadata"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
             Observed::Commits { offset, .. } => self.committed = self.committed.max(offset),
             Observed::BrokerImage(known) => {
                 let (offset, committed) = (known.offset, self.committed.max(logs.given_end()));
+                compared.mark();
                 if offset >= committed {
                     return Err(Breach::BrokerAhead { offset, committed });
                 }
@@ -74,8 +84,17 @@ impl Checker for BrokerFeatures {
         "KIP-584; KIP-778"
     }
 
+    fn input(&self) -> &'static str {
+        "an unfenced broker of a known release"
+    }
+
     #[inline]
-    fn check(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
             Observed::BrokerStarted { incarnation, rules } => {
                 let supported = rules
@@ -100,6 +119,7 @@ impl Checker for BrokerFeatures {
                     else {
                         continue;
                     };
+                    compared.mark();
                     let lacks = |(name, level): &(&str, i16)| {
                         *name != KRAFT_VERSION
                             && !supported

@@ -1,7 +1,7 @@
 //! CB-1, CB-2, CB-3: `listener::Contract` finds these violations inside every node, and this module reports them.
 
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// The invariant `CB-K`, for `K` from 1 to 3.
 #[derive(Clone, Debug, Default)]
@@ -40,10 +40,24 @@ impl<const K: u8> Checker for CallbackContract<K> {
         }
     }
 
+    fn input(&self) -> &'static str {
+        match K {
+            1 => "a callback of a listener",
+            2 => "a callback of an active, modelled controller",
+            _ => "a modelled leader",
+        }
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
             Observed::Contract(broken) if broken.id() == self.id() => {
+                compared.mark();
                 Err(Breach::Contract { broken })
             }
             _ => Ok(()),

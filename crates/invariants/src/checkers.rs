@@ -6,25 +6,21 @@ use determinism::Time;
 use records::NodeId;
 
 use super::breach::Breach;
+use super::checker_groups::{Checkers, StrictCheckers, definition};
+use super::compared::{Compared, Comparison};
 use super::history::History;
-use super::inspection::Inspection;
-use super::invariant::{Invariant, OwnInvariant};
-use super::known_failures::Circumstance;
+use super::inspection::{Exit, Inspection};
+use super::invariant::OwnInvariant;
+use super::known_failures::{Circumstance, only_pretends_an_upgrade};
 use super::liveness_property::LIVENESS_PROPERTIES;
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
+use super::process_exit::ProcessExit;
 use super::remarks::{Remarks, Skip};
 use super::reports::Reports;
 use super::shared_batches::SharedBatches;
-use super::strict::{exits, process, raft_requests, snapshots};
 use super::strict_property::StrictProperty;
 use super::violation::Violation;
-use super::{
-    acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, brokers, callback_contract,
-    checkpoint_voters, checkpoints, committed_is_kept, formatted_as_asked, image_ladder,
-    leader_is_heard, log_matching, majority_holds, memory_is_stored, metadata_version_first,
-    monotonic_epoch, one_voter_change, partitions, single_leader, told_features, versions_allowed,
-};
 
 /// The invariants of one run, with their violations.
 #[derive(Clone, Debug, Default)]
@@ -45,11 +41,14 @@ struct Custom {
     /// Its initial state, which is restored when all disks are replaced.
     fresh: Box<dyn OwnInvariant>,
     now: Box<dyn OwnInvariant>,
+    /// Whether it has received an observation. Only the caller knows which ones it needs.
+    compared: Compared,
 }
 
 impl Custom {
     /// Passes on an observation. Requests are converted to their short forms, which existing custom invariants expect.
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+        self.compared.mark();
         if let Observed::Requested {
             number,
             request,
@@ -68,85 +67,6 @@ impl Custom {
     }
 }
 
-/// Declares the built-in invariants, in the order in which they receive an observation.
-macro_rules! checkers {
-    ($group:ident; $($name:ident: $kind:ty,)*) => {
-        #[derive(Clone, Debug, Default)]
-        struct $group {
-            $($name: $kind,)*
-        }
-
-        impl $group {
-            fn all(&self) -> Vec<&dyn Invariant> {
-                vec![$(&self.$name,)*]
-            }
-
-            /// Each invariant ignores most observations. With direct calls, the compiler removes that work.
-            fn observe(&mut self, logs: &Logs, seen: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                $(if let Err(what) = super::Checker::check(&mut self.$name, logs, seen) {
-                    report(definition(&self.$name), what);
-                })*
-            }
-
-            fn inspect(&mut self, logs: &Logs, node: NodeId, seen: &Inspection<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                $(if let Err(what) = super::Checker::inspect(&mut self.$name, logs, node, seen) {
-                    report(definition(&self.$name), what);
-                })*
-            }
-        }
-    };
-}
-
-/// The id of an invariant, its rule and its source.
-type Definition = (&'static str, &'static str, &'static str);
-
-fn definition(invariant: &dyn Invariant) -> Definition {
-    (invariant.id(), invariant.sentence(), invariant.source())
-}
-
-checkers! {
-    StrictCheckers;
-    no_exit: exits::NoExit,
-    no_unexpected_error: exits::NoUnexpectedError,
-    snapshots_are_used: snapshots::SnapshotsAreUsed,
-    memory_matches_log: process::MemoryMatchesLog,
-    snapshots_continue: snapshots::SnapshotsContinue,
-    no_busy_loop: process::NoBusyLoop,
-    format_matches: process::FormatMatches,
-    requests_are_validated: raft_requests::RequestsAreValidated,
-}
-
-checkers! {
-    Checkers;
-    metadata_version_first: metadata_version_first::MetadataVersionFirst,
-    stable_memory: image_ladder::StableStateIsCommitted,
-    bootstrap_as_formatted: bootstrap_as_formatted::BootstrapAsFormatted,
-    load: callback_contract::CallbackContract<1>,
-    while_active: callback_contract::CallbackContract<2>,
-    activates: callback_contract::CallbackContract<3>,
-    acknowledged_is_durable: acknowledged_is_durable::AcknowledgedIsDurable,
-    memory_is_stored: memory_is_stored::MemoryIsStored,
-    versions_allowed: versions_allowed::VersionsAllowed,
-    told_features: told_features::ToldFeatures,
-    formatted_as_asked: formatted_as_asked::FormattedAsAsked,
-    single_leader: single_leader::SingleLeader,
-    monotonic_epoch: monotonic_epoch::MonotonicEpoch,
-    leader_is_heard: leader_is_heard::LeaderIsHeard,
-    answers_are_true: answers_are_true::AnswersAreTrue,
-    committed_is_kept: committed_is_kept::CommittedIsKept,
-    log_matching: log_matching::LogMatching,
-    majority_holds: majority_holds::MajorityHolds,
-    one_voter_change: one_voter_change::OneVoterChange,
-    checkpoint_of_committed: checkpoints::CheckpointOfCommitted,
-    checkpoint_at_log_start: checkpoints::CheckpointAtLogStart,
-    checkpoint_voters: checkpoint_voters::CheckpointVoters,
-    images_agree: image_ladder::ImagesMatchLog,
-    broker_image: brokers::BrokerImage,
-    broker_features: brokers::BrokerFeatures,
-    partitions: partitions::Partitions,
-    transactions_hidden: image_ladder::TransactionsAreHidden,
-}
-
 impl Invariants {
     pub fn new() -> Self {
         Invariants::default()
@@ -158,7 +78,7 @@ impl Invariants {
             strict: Some(Box::default()),
             ..Invariants::default()
         };
-        invariants.checkers.answers_are_true.0 = History::strict();
+        invariants.checkers.answers_are_true.checker.0 = History::strict();
         invariants
     }
 
@@ -183,16 +103,48 @@ impl Invariants {
             strict.inspect(&self.logs, node, seen, &mut report);
         }
         self.checkers.inspect(&self.logs, node, seen, &mut report);
-        if let Some((property, what)) = self.checkers.answers_are_true.0.take_stricter() {
+        if let Some((property, what)) = self.checkers.answers_are_true.checker.0.take_stricter() {
             report(property.definition(), what);
         }
         self.violations().len() - before
     }
 
-    /// Records the circumstances of the process whose exit is inspected next.
+    /// Adds to [`Remarks::circumstances`].
     #[doc(hidden)]
+    #[deprecated = "each exit has its own circumstances: see `process_exits`"]
     pub fn exit_in(&mut self, circumstances: BTreeSet<Circumstance>) {
-        self.reports.exit_in(circumstances);
+        self.reports.remarks.circumstances.extend(circumstances);
+    }
+
+    /// Records an exit, and in a strict run checks it. Returns its violation if that belongs in the journal.
+    #[doc(hidden)]
+    pub fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
+        self.reports.record_exit(now, node, exit);
+        self.strict.as_ref()?;
+        self.reports.report_exit(node, exit)
+    }
+
+    /// Every exit of a process by itself and every refused start so far, in order, also if the run is not strict.
+    pub fn process_exits(&self) -> &[ProcessExit] {
+        &self.reports.remarks.process_exits
+    }
+
+    /// The nodes whose violations of EXIT-1, EXIT-2, DUR-3 and SNAP-6 go to [`Remarks::exits`], so that stored runs keep their hashes.
+    #[doc(hidden)]
+    pub fn unhashed_nodes_mut(&mut self) -> &mut BTreeSet<NodeId> {
+        &mut self.reports.unhashed_nodes
+    }
+
+    /// Records that a circumstance of the whole cluster holds from now on.
+    #[doc(hidden)]
+    pub fn circumstance_begins(&mut self, now: Time, circumstance: Circumstance) {
+        self.reports.remarks.begin(now, circumstance);
+    }
+
+    /// Records that it no longer holds.
+    #[doc(hidden)]
+    pub fn circumstance_ends(&mut self, now: Time, circumstance: Circumstance) {
+        self.reports.remarks.end(now, circumstance);
     }
 
     /// Records that a check does not apply to part of the run.
@@ -209,15 +161,77 @@ impl Invariants {
     pub fn remarks(&self) -> Remarks {
         let (checked, sent) = self.exact_checks();
         let mut remarks = self.reports.remarks.clone();
+        remarks.checked = self.checked();
+        remarks.is_strict = self.strict.is_some();
         let skips = [
             (Skip::Replay, !self.logs.is_complete()),
             (Skip::ExactEffect, checked < sent),
-            (Skip::FencedLeader, self.checkers.partitions.excused > 0),
+            (
+                Skip::FencedLeader,
+                self.checkers.partitions.checker.excused > 0,
+            ),
         ];
         remarks
             .skipped
             .extend(skips.iter().filter(|it| it.1).map(|it| it.0));
         remarks
+    }
+
+    fn checked(&self) -> BTreeSet<&'static str> {
+        let strict = self.strict.iter().flat_map(|strict| strict.all());
+        let built_in = strict
+            .chain(self.checkers.all())
+            .map(|(checker, compared)| (checker.id(), compared));
+        let custom = self.own.iter().map(|own| (own.now.id(), own.compared));
+        let stricter = self.checkers.answers_are_true.checker.0.checked_stricter();
+        built_in
+            .chain(custom)
+            .filter_map(|(id, compared)| compared.is_marked().then_some(id))
+            .chain(stricter.map(|property| property.definition().0))
+            .chain(self.reports.remarks.checked.iter().copied())
+            .collect()
+    }
+
+    /// Records a comparison that was made outside its checker.
+    #[doc(hidden)]
+    #[inline]
+    pub fn compared(&mut self, comparison: Comparison) {
+        let all = &mut self.checkers;
+        match comparison {
+            Comparison::Durability => all.acknowledged_is_durable.compared.mark(),
+            Comparison::ListenerPosition => all.load.compared.mark(),
+            Comparison::ActiveListener => all.while_active.compared.mark(),
+            Comparison::Activation => all.activates.compared.mark(),
+            Comparison::AdvertisedFeatures => all.told_features.compared.mark(),
+        }
+    }
+
+    /// Records that a wait or an expectation has tested the liveness property `id`.
+    #[doc(hidden)]
+    pub fn awaited(&mut self, id: &str) {
+        let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
+        self.reports
+            .remarks
+            .checked
+            .extend(ids.find(|known| *known == id));
+    }
+
+    /// What a run must have for the check `id` to compare anything, such as "a snapshot"; `None` if it is not built in. A
+    /// [`StrictProperty`] also needs a strict run.
+    pub fn input_of(id: &str) -> Option<&'static str> {
+        let checkers = Checkers::default();
+        let observing = checkers
+            .all()
+            .into_iter()
+            .map(|(checker, _)| (checker.id(), checker.input()));
+        let strict =
+            StrictProperty::all().map(|property| (property.definition().0, property.input()));
+        let liveness = LIVENESS_PROPERTIES
+            .map(|property| (property.id, "a wait or an expectation that names it"));
+        observing
+            .chain(strict)
+            .chain(liveness)
+            .find_map(|(known, input)| (known == id).then_some(input))
     }
 
     /// [`Self::violations`], and then the [exits](Remarks::exits) that are not among them.
@@ -227,7 +241,7 @@ impl Invariants {
 
     /// How many requests to the controller LIN-3 has checked, and how many a strict run has sent.
     pub fn exact_checks(&self) -> (u64, u64) {
-        self.checkers.answers_are_true.0.exact_checks()
+        self.checkers.answers_are_true.checker.0.exact_checks()
     }
 
     /// Adds a custom invariant, which receives all later observations.
@@ -235,6 +249,7 @@ impl Invariants {
         self.own.push(Custom {
             fresh: invariant.copied(),
             now: Box::new(invariant),
+            compared: Compared::default(),
         });
     }
 
@@ -250,7 +265,8 @@ impl Invariants {
             if let Some(strict) = &mut self.strict {
                 strict.observe(&self.logs, seen, &mut report);
             }
-            if let Some((property, what)) = self.checkers.answers_are_true.0.take_stricter() {
+            if let Some((property, what)) = self.checkers.answers_are_true.checker.0.take_stricter()
+            {
                 report(property.definition(), what);
             }
             for own in &mut self.own {
@@ -263,6 +279,12 @@ impl Invariants {
         for batch in &self.logs.committed()[known..] {
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
+        }
+        if self.logs.committed()[known..]
+            .iter()
+            .any(only_pretends_an_upgrade)
+        {
+            self.circumstance_begins(now, Circumstance::KRaftVersionTooEarly);
         }
         self.reports.violations.len() - before
     }
@@ -290,16 +312,23 @@ impl Invariants {
             one_voter_change,
             ..
         } = &mut self.checkers;
-        if let Err(what) = log_matching.observe_shared(&self.logs, node) {
+        if let Err(what) =
+            log_matching
+                .checker
+                .observe_shared(&self.logs, node, &mut log_matching.compared)
+        {
             self.reports
-                .add(now, Some(node), definition(log_matching), what);
+                .add(now, Some(node), definition(&log_matching.checker), what);
         }
         for what in batches.quorum_changes().map(Observed::Appended) {
-            if let Err(what) =
-                super::Checker::check(one_voter_change, &self.logs, &Observation { node, what })
-            {
+            if let Err(what) = super::Checker::check(
+                &mut one_voter_change.checker,
+                &self.logs,
+                &Observation { node, what },
+                &mut one_voter_change.compared,
+            ) {
                 self.reports
-                    .add(now, Some(node), definition(one_voter_change), what);
+                    .add(now, Some(node), definition(&one_voter_change.checker), what);
             }
         }
         self.reports.violations.len() - before
@@ -332,10 +361,11 @@ impl Invariants {
             Observed::DiskReplaced => {
                 self.replaced.insert(seen.node);
                 if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced) {
+                    self.reports.remarks.checked = self.checked();
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
                     if self.strict.is_some() {
-                        self.checkers.answers_are_true.0 = History::strict();
+                        self.checkers.answers_are_true.checker.0 = History::strict();
                     }
                     for own in &mut self.own {
                         own.now = own.fresh.clone();
@@ -395,7 +425,7 @@ impl Invariants {
         let liveness = LIVENESS_PROPERTIES.map(|one| (one.id, one.sentence, one.source));
         let stricter = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
         let mut all: Vec<_> = observing
-            .map(definition)
+            .map(|(checker, _)| (checker.id(), checker.sentence(), checker.source()))
             .chain(liveness)
             .chain(stricter.map(StrictProperty::definition))
             .collect();
@@ -405,72 +435,4 @@ impl Invariants {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::super::testing::{data, no_op};
-    use super::{Invariants, NodeId, Observation, Observed, Time};
-
-    fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
-        invariants.observe(
-            Time::ZERO,
-            &Observation {
-                node: NodeId(node),
-                what,
-            },
-        )
-    }
-
-    fn leader_of_a_committed_log(invariants: &mut Invariants) {
-        for node in [1, 2] {
-            see(invariants, node, Observed::Started);
-            see(
-                invariants,
-                node,
-                Observed::Appended(&data(0, 1, &[no_op()])),
-            );
-        }
-        see(invariants, 1, Observed::HighWatermark(1));
-    }
-
-    #[test]
-    fn a_violation_is_reported_once() {
-        let mut invariants = Invariants::new();
-        assert_eq!(see(&mut invariants, 1, Observed::Leads(1)), 0);
-        assert_eq!(see(&mut invariants, 2, Observed::Leads(1)), 1);
-        assert_eq!(see(&mut invariants, 3, Observed::Leads(1)), 0);
-        assert_eq!(invariants.violations().len(), 1);
-    }
-
-    #[test]
-    fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
-        let mut invariants = Invariants::new();
-        leader_of_a_committed_log(&mut invariants);
-        let before = invariants.violations().len();
-        see(&mut invariants, 2, Observed::DiskReplaced);
-        see(&mut invariants, 2, Observed::Started);
-        see(&mut invariants, 2, Observed::Leads(2));
-        assert_eq!(
-            invariants.violations().len(),
-            before + 1,
-            "a leader without what is committed"
-        );
-
-        let mut invariants = Invariants::new();
-        leader_of_a_committed_log(&mut invariants);
-        let before = invariants.violations().len();
-        see(&mut invariants, 1, Observed::DiskReplaced);
-        see(&mut invariants, 2, Observed::DiskReplaced);
-        see(&mut invariants, 2, Observed::Started);
-        see(&mut invariants, 2, Observed::Leads(1));
-        assert_eq!(invariants.violations().len(), before);
-    }
-
-    #[test]
-    fn every_invariant_explains_itself() {
-        let catalogue = Invariants::catalogue();
-        assert!(catalogue.iter().all(|(id, sentence, source)| {
-            id.contains('-') && sentence.ends_with('.') && !source.is_empty()
-        }));
-        let ids: std::collections::BTreeSet<_> = catalogue.iter().map(|(id, ..)| id).collect();
-        assert_eq!(ids.len(), catalogue.len());
-    }
-}
+mod tests;

@@ -5,7 +5,7 @@ use records::Uuid;
 use records::control::{ControlRecord, VotersRecord};
 
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// The voter set in a snapshot must be the one that applies at its end offset. A replica that starts from this snapshot has no other
 /// information about the voters.
@@ -31,25 +31,42 @@ impl Checker for CheckpointVoters {
         "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java"
     }
 
+    fn input(&self) -> &'static str {
+        "a new snapshot of a dynamic quorum"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
             Observed::Committed(batch) if batch.is_control() => {
                 self.committed.extend(voter_sets(batch));
                 Ok(())
             }
-            Observed::CheckpointContent { id, voters, .. } => self.check_voters(id.offset, voters),
+            Observed::CheckpointContent { id, voters, .. } => {
+                self.check_voters(id.offset, voters, compared)
+            }
             _ => Ok(()),
         }
     }
 }
 
 impl CheckpointVoters {
-    fn check_voters(&self, end_offset: i64, voters: Option<&VotersRecord>) -> Result<(), Breach> {
+    fn check_voters(
+        &self,
+        end_offset: i64,
+        voters: Option<&VotersRecord>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let before = self.committed.iter().rev();
         let Some((at, expected)) = before.into_iter().find(|(at, _)| *at < end_offset) else {
             return Ok(());
         };
+        compared.mark();
         match voters.map(members) {
             Some(found) if found == *expected => Ok(()),
             Some(found) => {

@@ -5,7 +5,7 @@ use releases::raft::SnapshotAlignment;
 
 use super::logs::Logs;
 use super::observation::LogBegin;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// A snapshot must cover only committed records, and must end at the end of a batch in the log.
 #[derive(Clone, Debug, Default)]
@@ -25,11 +25,21 @@ impl Checker for CheckpointOfCommitted {
         "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)"
     }
 
+    fn input(&self) -> &'static str {
+        "a new snapshot"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Observed::Checkpoint { id, alignment } = seen.what else {
             return Ok(());
         };
+        compared.mark();
         if id.offset > logs.committed_end().max(logs.given_end()) {
             return Err(Breach::SnapshotUncommitted {
                 end: id.offset,
@@ -78,11 +88,21 @@ impl Checker for CheckpointAtLogStart {
         "KIP-630; Kafka's raft simulation: SnapshotAtLogStart"
     }
 
+    fn input(&self) -> &'static str {
+        "a log that starts above offset 0"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Observed::LogBegins(LogBegin { start, latest }) = seen.what else {
             return Ok(());
         };
+        compared.mark_if(start != 0);
         if start == 0 || latest.is_some_and(|id| id.offset >= start) {
             return Ok(());
         }

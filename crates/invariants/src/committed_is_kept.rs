@@ -7,7 +7,7 @@ use records::NodeId;
 
 use super::content::is_no_op;
 use super::logs::{Logs, identity};
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// Records below a high watermark must never be lost or changed.
 ///
@@ -38,8 +38,17 @@ impl Checker for CommittedIsKept {
         "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark"
     }
 
+    fn input(&self) -> &'static str {
+        "a high watermark"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let process = self.processes.entry(seen.node).or_default();
         match seen.what {
             Observed::Started | Observed::DiskReplaced => {
@@ -54,6 +63,7 @@ impl Checker for CommittedIsKept {
                 _ => Ok(()),
             },
             Observed::HighWatermark(offset) => {
+                compared.mark();
                 let before = process.high_watermark.replace(offset);
                 if let Some(before) = before.filter(|before| *before > offset) {
                     return Err(Breach::HighWatermarkDecreased {

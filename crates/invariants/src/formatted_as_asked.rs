@@ -6,7 +6,7 @@ use records::metadata::MetadataRecord;
 
 use super::logs::Logs;
 use super::observation::FormattedDisk;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// The storage tool must write all given voters, and the default level of each feature for which no other level was given.
 ///
@@ -27,10 +27,22 @@ impl Checker for FormattedAsAsked {
         "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java"
     }
 
+    fn input(&self) -> &'static str {
+        "a formatted controller"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
-            Observed::Formatted(disk) => check_disk(&disk),
+            Observed::Formatted(disk) => {
+                compared.mark();
+                check_disk(&disk)
+            }
             _ => Ok(()),
         }
     }

@@ -7,7 +7,7 @@ use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::KnownUpTo;
 use super::plain_state::PlainState;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 // The values of the type parameter of `ImageLadder`. They are part of the public API.
 const TXN_1: u8 = 1;
@@ -61,14 +61,26 @@ impl<const K: u8> Checker for ImageLadder<K> {
         }
     }
 
+    fn input(&self) -> &'static str {
+        match K {
+            BOOT_2 => "a modelled controller, and the committed log from offset 0",
+            _ => "loaded metadata, and the committed log from offset 0",
+        }
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match (K, seen.what) {
             (TXN_1 | SNAP_3, Observed::Image(known)) | (BOOT_2, Observed::Stable(known)) => {
-                Self::compare(logs, &known)
+                Self::compare(logs, &known, compared)
             }
             (SNAP_3, Observed::CheckpointContent { id, records, .. }) => {
-                check_snapshot(logs, id.offset, records)
+                check_snapshot(logs, id.offset, records, compared)
             }
             _ => Ok(()),
         }
@@ -80,10 +92,11 @@ impl<const K: u8> Checker for ImageLadder<K> {
         logs: &Logs,
         _: records::NodeId,
         seen: &Inspection<'_>,
+        compared: &mut Compared,
     ) -> Result<(), Breach> {
         match (K, seen) {
             (SNAP_3, Inspection::AuditedImage(_) | Inspection::AuditedSnapshot { .. }) => {
-                super::audit::check(logs, seen)
+                super::audit::check(logs, seen, compared)
             }
             _ => Ok(()),
         }
@@ -91,13 +104,17 @@ impl<const K: u8> Checker for ImageLadder<K> {
 }
 
 impl<const K: u8> ImageLadder<K> {
-    fn compare(logs: &Logs, known: &KnownUpTo<'_>) -> Result<(), Breach> {
+    fn compare(logs: &Logs, known: &KnownUpTo<'_>, compared: &mut Compared) -> Result<(), Breach> {
         if !is_known(logs, known.offset) {
             return Ok(());
         }
         let replays = logs.replays();
         let offset = known.offset;
-        match (K, replays.result_at(known)) {
+        let result = replays.result_at(known);
+        compared.mark_if(
+            result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
+        );
+        match (K, result) {
             // The active controller has replayed the end of its own transaction before the first part is committed, so
             // its stable state may be from inside it.
             (TXN_1, Some(ReplayResult::InsideTransaction))
@@ -126,13 +143,20 @@ fn is_known(logs: &Logs, offset: i64) -> bool {
 }
 
 /// Compares a snapshot with the committed log before its end offset.
-fn check_snapshot(logs: &Logs, end_offset: i64, records: &[VersionedRecord]) -> Result<(), Breach> {
+fn check_snapshot(
+    logs: &Logs,
+    end_offset: i64,
+    records: &[VersionedRecord],
+    compared: &mut Compared,
+) -> Result<(), Breach> {
     let Some(plain) = logs.replays().plain() else {
         return Ok(());
     };
-    if !is_known(logs, end_offset - 1)
-        || (records.is_empty() && logs.replays().verified_snapshot == Some(end_offset))
-    {
+    if !is_known(logs, end_offset - 1) {
+        return Ok(());
+    }
+    compared.mark();
+    if records.is_empty() && logs.replays().verified_snapshot == Some(end_offset) {
         return Ok(());
     }
     let expected = plain.state(logs.committed(), plain.number_at(end_offset - 1));

@@ -1,10 +1,11 @@
 //! Data that only the built-in invariants receive. Unlike an [`Observation`](crate::Observation), it is not a stable API.
 
+use std::collections::BTreeSet;
+
 use config::ServerConfig;
 use determinism::Time;
 use node::{ExitReason, NodeView};
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError};
-use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::feature::FeatureTable;
 use records::metadata::VersionedRecord;
@@ -12,6 +13,7 @@ use releases::Rules;
 
 use crate::controller_model::ControllerState;
 use crate::format_model::FormatOptions;
+use crate::known_failures::Circumstance;
 use crate::observation::KnownUpTo;
 
 /// An inspection of one node. Except for the audits, inspections occur only in strict runs.
@@ -20,15 +22,6 @@ use crate::observation::KnownUpTo;
 pub enum Inspection<'a> {
     /// A leader whose release must first commit a record of its own epoch has a new high watermark.
     Committed { offset: i64, epoch: i32 },
-    /// A process has exited without being stopped, or has refused to start.
-    Exited {
-        reason: ExitReason,
-        description: &'a str,
-        has_disk_fault: bool,
-        rules: &'a Rules,
-        /// The batches on its disk.
-        log: &'a [Batch],
-    },
     /// A running process after one of its events.
     Event {
         now: Time,
@@ -89,6 +82,40 @@ pub enum Inspection<'a> {
         /// The releases that must read it if they support its feature levels.
         readers: &'a [Rules],
     },
+}
+
+/// A process that has exited without being stopped or has refused to start, with the evidence that can excuse it.
+#[derive(Clone, Debug)]
+pub struct Exit {
+    pub reason: ExitReason,
+    pub description: String,
+    pub is_refused_start: bool,
+    pub damage: BTreeSet<Damage>,
+    /// Whether the committed log or its own files have a feature level that is too new for its release.
+    pub has_too_new_level: bool,
+    /// Whether the quorum was unavailable to it, until too recently for a retry.
+    pub had_outage: bool,
+    pub circumstances: BTreeSet<Circumstance>,
+}
+
+/// What was done to the disk of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Damage {
+    /// An operation of the current process has failed, or has given a wrong result.
+    IoError,
+    /// `meta.properties` was changed or removed, or the storage tool has refused to write it.
+    Identity,
+    /// `quorum-state` was changed or removed.
+    Election,
+    /// Another file was changed, added or removed.
+    Content,
+    /// The files come from elsewhere, and may be unreadable or belong to another node.
+    Imported,
+    /// They have replaced files on which the node had run.
+    Rewound,
+    /// Its cluster id is not that of most nodes.
+    OtherCluster,
 }
 
 /// The time between two [`Inspection::Periodic`]. Time limits count periods, so a pause does not count against a process.

@@ -3,6 +3,7 @@ use std::fmt;
 use records::NodeId;
 
 use super::breach::Breach;
+use super::compared::Compared;
 use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::Observation;
@@ -24,8 +25,15 @@ pub trait Checker {
     fn id(&self) -> &'static str;
     fn sentence(&self) -> &'static str;
     fn source(&self) -> &'static str;
+    /// What a run must have for this check to compare anything, as a noun phrase.
+    fn input(&self) -> &'static str;
 
-    fn check(&mut self, _logs: &Logs, _seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _logs: &Logs,
+        _seen: &Observation<'_>,
+        _compared: &mut Compared,
+    ) -> Result<(), Breach> {
         Ok(())
     }
 
@@ -35,6 +43,7 @@ pub trait Checker {
         _logs: &Logs,
         _node: NodeId,
         _seen: &Inspection<'_>,
+        _compared: &mut Compared,
     ) -> Result<(), Breach> {
         Ok(())
     }
@@ -54,7 +63,8 @@ impl<T: Checker> Invariant for T {
     }
 
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        self.check(logs, seen).map_err(|breach| breach.to_string())
+        self.check(logs, seen, &mut Compared::default())
+            .map_err(|breach| breach.to_string())
     }
 }
 

@@ -1,14 +1,16 @@
 //! The table of Kafka's known failures. A failure that matches no row is new.
 //!
 //! A row with a fix explains a failure only if the failure disappears with that fix. A row without one explains it if its
-//! circumstances held.
-
-use std::collections::BTreeSet;
+//! circumstances held for that node at that time.
 
 use node::{ExitReason, ExitReason as Exit};
 use raft::Assertion;
+use records::feature::KRAFT_VERSION;
+use records::metadata::{MetadataRecord, VersionedRecord};
 
 use crate::breach::Symptom;
+use crate::content::{CommittedBatch, sets_metadata_version};
+use crate::inspection;
 #[allow(clippy::enum_glob_use, reason = "the table names most of them")]
 use {self::Circumstance::*, crate::breach::Symptom::*};
 
@@ -20,11 +22,11 @@ pub enum Circumstance {
     Restart,
     /// A release without pre-vote runs.
     NoPreVote,
-    /// A restarted process may have a vote for itself in the epoch of its last record.
+    /// A restarted process is a candidate in the epoch of its last record.
     OldVote,
-    /// A node that had run was reformatted.
+    /// The node has lost the disk on which it had run.
     Reformat,
-    /// A voter was removed.
+    /// A replica that has just responded to `BeginQuorumEpoch` was removed from the voters.
     Removal,
     /// The process knows that its log holds the voters.
     VoterSetInLog,
@@ -32,11 +34,11 @@ pub enum Circumstance {
     DynamicVoters,
     /// A segment is smaller than the largest batch, which needs an internal config.
     SmallSegments,
-    /// The first metadata.version is too old for a later release.
+    /// The log has a metadata.version that is too old for the release.
     OldFirstLevel,
-    /// A feature level was lowered.
+    /// The log has a level that is too new for the release, and every such level was lowered again.
     Downgrade,
-    /// kraft.version was raised while the cluster ran.
+    /// An upgrade of kraft.version has recorded the directory id of a lost disk, which is still a voter.
     KRaftVersionUpgrade,
     /// kraft.version was raised on a release before 4.1.
     KRaftVersionTooEarly,
@@ -44,6 +46,8 @@ pub enum Circumstance {
     OlderThanTool,
     /// A power loss destroyed unsynced records that a process had found in its log at startup.
     LostUnsyncedTail,
+    /// A node that leads or has led the epoch of the process, or a later one, is not among the voters in its files.
+    LeaderOutsideVoters,
 }
 
 /// A row of [`KNOWN_FAILURES`].
@@ -58,8 +62,8 @@ pub struct KnownFailure {
     pub needs: &'static [Circumstance],
     symptoms: &'static [&'static [Symptom]],
     exits: &'static [ExitReason],
-    /// If all of these hold, the exit is left out of run hashes and version 1 verdicts, which were frozen without it.
-    outside_version_1: &'static [Circumstance],
+    /// If all of one group hold, the exit is left out of run hashes and version 1 verdicts, which were frozen without it.
+    outside_version_1: &'static [&'static [Circumstance]],
 }
 
 /// Replicas disagree about the metadata.
@@ -110,22 +114,22 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
         .exits(&[Exit::LevelTooNew]).needs(&[Downgrade]),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
                    the voter set, exits at its next start if it contacts the leader first.")
-        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(&["LEADER-WITHOUT-ADDRESS"]).outside_version_1(&[Restart]),
+        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(&["LEADER-WITHOUT-ADDRESS"]).outside_version_1(&[&[Restart]]),
     finding("sole-voter-killed-while-voting", "On 3.9, the next start of the only voter fails if it was killed between voting \
                    for itself and becoming leader.")
-        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).outside_version_1(&[Restart, NoPreVote]),
+        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).outside_version_1(&[&[Restart, NoPreVote]]),
     finding("removed-voter-voted-for-itself", "A removed voter whose quorum-state holds a vote for itself does not start again.")
         .exits(&[Exit::Assertion(Assertion::IsVoter)]).fixed_by(&["OWN-VOTE-OF-NO-VOTER", "KAFKA-17067"]),
     finding("leader-with-an-empty-disk", "A leader that restarts immediately with an empty disk exits when the other nodes \
                    report it as the leader.")
-        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).outside_version_1(&[Restart]),
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).outside_version_1(&[&[Restart]]),
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
-        .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[Reformat, KRaftVersionUpgrade]),
+        .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade]),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
-        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).outside_version_1(&[VoterSetInLog]),
+        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).outside_version_1(&[&[VoterSetInLog]]),
     finding("vote-left-by-4.x", "After a rollback from 4.x to 3.9, a controller that voted for itself in the epoch of the last leader exits.")
-        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).outside_version_1(&[OldVote]),
+        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).outside_version_1(&[&[OldVote], &[Restart, NoPreVote]]),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
                    the log.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, SnapshotDiffers]]).needs(&[OlderThanTool]),
@@ -133,9 +137,10 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
                    differently.")
         .symptoms(&[&[ImageDiffers]]).needs(&[KRaftVersionTooEarly]),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
-        .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters]).outside_version_1(&[DynamicVoters]),
+        .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters])
+        .outside_version_1(&[&[DynamicVoters]]),
     finding("batch-larger-than-a-segment", "With the small segments of some random runs, a process exits on a batch that does not fit.")
-        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).outside_version_1(&[SmallSegments]),
+        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).outside_version_1(&[&[SmallSegments]]),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     bugs(&["ABORTED-RECORDS", "KAFKA-14104", "KAFKA-14275"]).symptoms(&[DIVERGED]).exits(&[Exit::Replay]),
     bugs(&["KAFKA-14618"]).symptoms(&[DIVERGED, &[SnapshotEpoch]]).exits(&[Exit::Replay]),
@@ -227,7 +232,10 @@ impl KnownFailure {
         KnownFailure { bugs, ..self }
     }
 
-    const fn outside_version_1(self, outside_version_1: &'static [Circumstance]) -> Self {
+    const fn outside_version_1(
+        self,
+        outside_version_1: &'static [&'static [Circumstance]],
+    ) -> Self {
         KnownFailure {
             outside_version_1,
             ..self
@@ -256,13 +264,26 @@ pub fn findings() -> impl Iterator<Item = (&'static str, &'static str)> {
     KNOWN_FAILURES.iter().filter_map(|row| row.finding)
 }
 
-pub(crate) fn is_outside_version_1(reason: ExitReason, held: &BTreeSet<Circumstance>) -> bool {
-    KNOWN_FAILURES.iter().any(|row| {
-        let needed = row.outside_version_1;
-        row.exits.contains(&reason)
-            && !needed.is_empty()
-            && needed.iter().all(|it| held.contains(it))
-    })
+/// Whether run hashes and the verdicts of version 1 were frozen without such an exit.
+pub(crate) fn is_outside_version_1(exit: &inspection::Exit) -> bool {
+    let rows = KNOWN_FAILURES
+        .iter()
+        .filter(|row| row.exits.contains(&exit.reason));
+    let mut groups = rows.flat_map(|row| row.outside_version_1);
+    groups.any(|group| {
+        group
+            .iter()
+            .all(|needed| exit.circumstances.contains(needed))
+    }) || !exit.damage.is_empty()
+        || exit.reason == Exit::BrokerRegistration
+        || (exit.reason == Exit::LevelTooOld && exit.has_too_new_level)
+}
+
+/// Whether a batch other than the bootstrap records sets kraft.version with a metadata record, which raft ignores.
+pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch) -> bool {
+    let sets_kraft_version = |record: &VersionedRecord| matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION);
+    let records = batch.metadata();
+    records.iter().any(sets_kraft_version) && !records.iter().any(sets_metadata_version)
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use records::NodeId;
 
 use super::logs::Logs;
 use super::observation::{AdminChange, Answer, Leadership};
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// A leader must resign if no majority of the voters fetches from it any more, and if an administrator removed it from the
 /// voters.
@@ -43,8 +43,17 @@ impl Checker for LeaderIsHeard {
         "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java"
     }
 
+    fn input(&self) -> &'static str {
+        "a leader"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let leadership = match seen.what {
             Observed::Leading(leadership) => leadership,
             Observed::Asked { number, wish } => {
@@ -67,6 +76,8 @@ impl Checker for LeaderIsHeard {
             limit,
             is_voter,
         } = leadership;
+        compared.mark();
+
         if is_voter {
             self.removed.remove(&seen.node);
         }

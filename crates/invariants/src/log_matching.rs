@@ -6,7 +6,7 @@ use records::NodeId;
 use super::logs::{Held, Logs, identity};
 use super::replica_log::HeldRange;
 use super::shared_batches::SharedBatches;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
 ///
@@ -61,23 +61,27 @@ impl SeenRange {
 }
 
 impl LogMatching {
-    /// Returns the first batch that was seen at the same position, which may be `new` itself.
-    fn first(&mut self, new: SeenBatch) -> SeenBatch {
+    /// Returns the first batch that was seen at the same position. If there is none, `new` becomes it.
+    fn first(&mut self, new: SeenBatch) -> Option<SeenBatch> {
         let at = partition_point_near_end(&self.seen, |batch| batch.position < new.position);
         let shared = self
             .ranges
             .iter()
             .filter_map(|range| range.at(new.position.0));
         let mut known = self.seen.get(at).copied().into_iter().chain(shared);
-        known
-            .find(|batch| batch.position == new.position)
-            .unwrap_or_else(|| {
-                self.seen.insert(at, new);
-                new
-            })
+        let first = known.find(|batch| batch.position == new.position);
+        if first.is_none() {
+            self.seen.insert(at, new);
+        }
+        first
     }
 
-    fn compare(&mut self, logs: &Logs, new: SeenBatch) -> Result<(), Breach> {
+    fn compare(
+        &mut self,
+        logs: &Logs,
+        new: SeenBatch,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let is_forgotten = |batch: &SeenBatch| batch.position.0 < logs.forgotten_before();
         if self.seen.first().is_some_and(is_forgotten) {
             self.seen.retain(|batch| !is_forgotten(batch));
@@ -85,7 +89,11 @@ impl LogMatching {
         if is_forgotten(&new) {
             return Ok(());
         }
-        let first = self.first(new);
+        let Some(first) = self.first(new) else {
+            return Ok(());
+        };
+        compared.mark();
+
         let prefixes_differ = new.prefix != 0 && first.prefix != 0 && new.prefix != first.prefix;
         if first.identity == new.identity && !prefixes_differ {
             return Ok(());
@@ -101,7 +109,12 @@ impl LogMatching {
 
     /// Handles the shared batches that were just appended to a node's log. It compares only the batches at which a difference can
     /// begin.
-    pub(super) fn observe_shared(&mut self, logs: &Logs, node: NodeId) -> Result<(), Breach> {
+    pub(super) fn observe_shared(
+        &mut self,
+        logs: &Logs,
+        node: NodeId,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Some((log, held)) = logs
             .of(node)
             .and_then(|log| Some((log, log.ranges.last()?)))
@@ -118,6 +131,8 @@ impl LogMatching {
             .iter()
             .any(|known| known.held.is_same(held) && known.is_whole == new.is_whole)
         {
+            compared.mark();
+
             return Ok(());
         }
         let mut offsets: Vec<i64> = self
@@ -136,7 +151,7 @@ impl LogMatching {
         let outcome = offsets
             .into_iter()
             .filter_map(|offset| new.at(offset))
-            .try_for_each(|batch| self.compare(logs, batch));
+            .try_for_each(|batch| self.compare(logs, batch, compared));
         self.ranges.push(new);
         outcome
     }
@@ -180,8 +195,17 @@ impl Checker for LogMatching {
         "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence"
     }
 
+    fn input(&self) -> &'static str {
+        "a batch that is seen in a log twice"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Observed::Appended(_) = seen.what else {
             return Ok(());
         };
@@ -191,7 +215,11 @@ impl Checker for LogMatching {
         let Some(held) = log.last() else {
             return Ok(());
         };
-        self.compare(logs, SeenBatch::of(seen.node, held, log.is_whole()))
+        self.compare(
+            logs,
+            SeenBatch::of(seen.node, held, log.is_whole()),
+            compared,
+        )
     }
 }
 

@@ -4,7 +4,7 @@ use records::NodeId;
 
 use super::inspection::Inspection;
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// Records that a leader treats as committed must be in the logs of a majority of the current voters. DUR-1 checks
 /// that they were durable there.
@@ -24,11 +24,21 @@ impl Checker for MajorityHolds {
         "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark"
     }
 
+    fn input(&self) -> &'static str {
+        "a leader with a high watermark"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Observed::Commits { offset, voters } = seen.what else {
             return Ok(());
         };
+        compared.mark();
         let holds = |id: &&NodeId| logs.of(**id).is_some_and(|log| log.end_offset() >= offset);
         let holding = voters.at_home.iter().filter(holds).count();
         if holding > voters.count / 2 {
@@ -43,11 +53,18 @@ impl Checker for MajorityHolds {
 
     /// A later leader can still overwrite records of earlier epochs that a majority has (Raft §5.4.2).
     #[inline]
-    fn inspect(&mut self, logs: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        logs: &Logs,
+        id: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Inspection::Committed { offset, epoch } = *seen else {
             return Ok(());
         };
         let last = logs.of(id).and_then(|log| log.batch_at(offset - 1));
+        compared.mark_if(last.is_some());
         match last.map(|last| last.batch.leader_epoch()) {
             Some(found) if found < epoch => Err(Breach::EarlierEpochCommitted {
                 offset,
@@ -77,6 +94,7 @@ mod tests {
                 &bench.logs,
                 NodeId(1),
                 &Inspection::Committed { offset, epoch: 2 },
+                &mut crate::Compared::default(),
             )
         };
         assert_eq!(

@@ -2,7 +2,7 @@
 
 use super::logs::Logs;
 use super::observation::ElectionState;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// After every event, the durable files of a process must match its memory: its epoch, the leader, its vote, and the end of its log.
 /// Otherwise the next process on this disk contradicts the messages of this one.
@@ -23,11 +23,21 @@ impl Checker for MemoryIsStored {
         "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)"
     }
 
+    fn input(&self) -> &'static str {
+        "a process with a quorum-state file"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Observed::Beliefs { memory, files } = seen.what else {
             return Ok(());
         };
+        compared.mark();
         difference(&memory, &files).map_or(Ok(()), Err)
     }
 }

@@ -9,7 +9,7 @@ use records::metadata::VersionedRecord;
 use super::content::{CommittedBatch, from_offset, sets_metadata_version};
 use super::logs::Logs;
 use super::observation::SnapshotContent;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// The first committed metadata record must set metadata.version.
 ///
@@ -50,8 +50,17 @@ impl Checker for MetadataVersionFirst {
         "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839"
     }
 
+    fn input(&self) -> &'static str {
+        "a committed metadata record"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
             Observed::Started => {
                 self.by_snapshot.remove(&seen.node);
@@ -65,10 +74,13 @@ impl Checker for MetadataVersionFirst {
             Observed::Activated(activation) => {
                 self.waiting
                     .insert(seen.node, (activation.epoch, activation.end_offset));
-                self.check_activation(logs, seen.node)
+                self.check_activation(logs, seen.node, compared)
             }
-            Observed::Committed(batch) => self.committed(seen.node, batch),
-            Observed::HighWatermark(_) => self.check_activation(logs, seen.node),
+            Observed::Committed(batch) => {
+                compared.mark_if(!batch.is_control() && logs.begins_at_zero());
+                self.committed(seen.node, batch)
+            }
+            Observed::HighWatermark(_) => self.check_activation(logs, seen.node, compared),
             Observed::Appended(batch) => {
                 // Another epoch has taken the offsets of records that were never appended.
                 let is_overtaken = |(epoch, end): &(i32, i64)| {
@@ -100,7 +112,12 @@ impl MetadataVersionFirst {
     }
 
     /// Checks the activation of a node as soon as its own high watermark has passed it.
-    fn check_activation(&mut self, logs: &Logs, node: NodeId) -> Result<(), Breach> {
+    fn check_activation(
+        &mut self,
+        logs: &Logs,
+        node: NodeId,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Some((epoch, end_offset)) = self.waiting.get(&node).copied() else {
             return Ok(());
         };
@@ -117,6 +134,7 @@ impl MetadataVersionFirst {
             .iter()
             .any(|batch| sets_version(batch) || open && ends_transaction(batch));
         self.waiting.remove(&node);
+        compared.mark();
         if unobserved || self.knows(node) {
             return Ok(());
         }

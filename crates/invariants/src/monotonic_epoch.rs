@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
 #[derive(Clone, Debug, Default)]
@@ -27,8 +27,17 @@ impl Checker for MonotonicEpoch {
         "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch"
     }
 
+    fn input(&self) -> &'static str {
+        "a second epoch or a restart"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let node = seen.node;
         let (place, epochs, epoch) = match seen.what {
             Observed::DiskReplaced => {
@@ -40,7 +49,9 @@ impl Checker for MonotonicEpoch {
             Observed::Election { epoch, .. } => ("quorum-state", &mut self.on_disk, epoch),
             _ => return Ok(()),
         };
-        match epochs.insert(node, epoch) {
+        let before = epochs.insert(node, epoch);
+        compared.mark_if(before.is_some());
+        match before {
             Some(before) if before > epoch => Err(Breach::EpochDecreased {
                 place,
                 from: before,

@@ -7,7 +7,7 @@ use records::control::ControlRecord;
 use records::{NodeId, Uuid};
 
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// A leader must not change the members of a voter set before the previous set is committed. Then any two majorities
 /// overlap. A new leader can write the same members again immediately, with new addresses for itself.
@@ -36,8 +36,17 @@ impl Checker for OneVoterChange {
         "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java"
     }
 
+    fn input(&self) -> &'static str {
+        "a change of the voter set"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let sets = self.sets.entry(seen.node).or_default();
         match seen.what {
             Observed::Started | Observed::DiskReplaced => {
@@ -55,6 +64,7 @@ impl Checker for OneVoterChange {
                     let own = self.leads.get(&seen.node) == Some(&batch.leader_epoch());
                     let result = match sets.last().filter(|_| own) {
                         Some((at, before)) => {
+                            compared.mark();
                             check_change(logs, (*at, before), (batch.last_offset(), &members))
                         }
                         None => Ok(()),

@@ -8,7 +8,7 @@ use records::metadata::PartitionRecord;
 use releases::replication::{LastKnownLeader, NewIncarnation};
 
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 const NO_LEADER: i32 = -1;
 const RECOVERING: i8 = 1;
@@ -42,8 +42,17 @@ impl Checker for Partitions {
         "KIP-631; KIP-841; KIP-966"
     }
 
+    fn input(&self) -> &'static str {
+        "a change of a partition while brokers run"
+    }
+
     #[inline]
-    fn check(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         if let Observed::Image(known) = seen.what
             && self.has_brokers
         {
@@ -60,7 +69,7 @@ impl Checker for Partitions {
                 let before = self.last.replace((known.offset, known.image.clone()));
                 if let Some((_, before)) = before.filter(|(_, before)| before.hash() != known.hash)
                 {
-                    return self.compare(&before, known.image, known.offset);
+                    return self.compare(&before, known.image, known.offset, compared);
                 }
             }
             _ => {}
@@ -75,6 +84,7 @@ impl Partitions {
         before: &MetadataImage,
         now: &MetadataImage,
         offset: i64,
+        compared: &mut Compared,
     ) -> Result<(), Breach> {
         let unfenced = |image: &MetadataImage| -> BTreeSet<i32> {
             image
@@ -109,6 +119,7 @@ impl Partitions {
                 if old == Some(new) && !fenced.iter().any(|id| new.isr.contains(id)) {
                     continue;
                 }
+                compared.mark();
                 let is_excused = self.elects_fenced
                     && new.leader_recovery_state == RECOVERING
                     && new.isr == [new.leader];

@@ -3,21 +3,65 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use node::ExitReason;
 
 use crate::known_failures::Circumstance;
+use crate::process_exit::ProcessExit;
 use crate::violation::Violation;
 
 /// Additional results of the checks. The run's hash does not cover them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Remarks {
-    /// Exits that violate EXIT-1, and that scenarios of version 1 do not report; at most one for each reason.
+    /// The violations that scenarios of version 1 do not report. Most are exits: at most one for each node, reason and circumstances.
+    /// The others are those of EXIT-2, DUR-3 and SNAP-6 on a broker, or on a disk that was replaced.
     pub exits: Vec<Violation>,
-    /// The preconditions of known failures that held.
+    /// The preconditions of known failures that held at any time. Those of one violation are [`Self::circumstances_at`].
     pub circumstances: BTreeSet<Circumstance>,
     pub skipped: BTreeSet<Skip>,
     /// For each violated invariant, the time of its latest new symptom.
     pub last_symptom: BTreeMap<&'static str, Time>,
+    /// The ids of the invariants that have compared something. A custom invariant counts once it has received an observation.
+    pub checked: BTreeSet<&'static str>,
+    /// Whether the [strict properties](crate::StrictProperty) were switched on.
+    pub is_strict: bool,
+    /// Every exit of a process by itself and every refused start, in order, also if the run is not strict.
+    pub process_exits: Vec<ProcessExit>,
+    /// The first and the last moment of each circumstance of the whole cluster.
+    periods: BTreeMap<Circumstance, (Time, Time)>,
+}
+
+impl Remarks {
+    /// The circumstances of a violation at this time: those of the cluster, and those of the process that has last exited for the
+    /// reason `exit`. If several did so at the same moment, only what held for all of them counts.
+    pub fn circumstances_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Circumstance> {
+        let exits = self.process_exits.iter().rev().filter(|known| {
+            known.violation.at <= at && known.violation.breach.exit_reason() == exit
+        });
+        let last = exits.clone().next().map(|known| known.violation.at);
+        let mut held = exits
+            .take_while(|known| Some(known.violation.at) == last)
+            .map(|known| known.circumstances.clone())
+            .reduce(|common, more| &common & &more)
+            .unwrap_or_default();
+        let current = self
+            .periods
+            .iter()
+            .filter(|(_, (from, to))| (*from..=*to).contains(&at));
+        held.extend(current.map(|(circumstance, _)| *circumstance));
+        held
+    }
+
+    pub(crate) fn begin(&mut self, now: Time, circumstance: Circumstance) {
+        self.circumstances.insert(circumstance);
+        self.periods.entry(circumstance).or_insert((now, Time::MAX));
+    }
+
+    pub(crate) fn end(&mut self, now: Time, circumstance: Circumstance) {
+        self.periods
+            .entry(circumstance)
+            .and_modify(|(_, to)| *to = now);
+    }
 }
 
 /// A check that did not apply to a run, or to a part of it.
@@ -36,6 +80,7 @@ pub enum Skip {
     Audit,
     RealNode,
     RealFault,
+    Outage,
 }
 
 impl Skip {
@@ -53,6 +98,7 @@ impl Skip {
         Skip::Audit,
         Skip::RealNode,
         Skip::RealFault,
+        Skip::Outage,
     ];
 
     /// Why the check does not apply.
@@ -86,9 +132,30 @@ impl Skip {
                 "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change, \
                  and SNAP-3 not the controller's own state. Small files other than quorum-state count as synced."
             }
+            Skip::Outage => {
+                "EXIT-1 accepts that a broker gives up its registration during an outage."
+            }
             Skip::RealFault => {
                 "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model."
             }
+        }
+    }
+
+    /// The checks that it leaves partly unchecked.
+    pub fn invariants(self) -> &'static [&'static str] {
+        match self {
+            Skip::Replay => &["SNAP-3", "BOOT-2", "LIN-2", "TXN-1"],
+            Skip::ExactEffect => &["LIN-3"],
+            Skip::DiskFault => &["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"],
+            Skip::FencedLeader => &["BRK-3"],
+            Skip::StrandedNode => &["LIVE-3"],
+            Skip::VoterChange => &["LIVE-1"],
+            Skip::Promptness => &["LIVE-4"],
+            Skip::StableLeader => &["LDR-3"],
+            Skip::Liveness => &["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],
+            Skip::Audit => &["SNAP-3"],
+            Skip::RealNode => &["CB-2", "BOOT-2", "CB-1", "CB-3", "SNAP-3"],
+            Skip::RealFault | Skip::Outage => &["EXIT-1"],
         }
     }
 
@@ -107,6 +174,7 @@ impl Skip {
             Skip::Audit => "SNAP-3/no-audit",
             Skip::RealNode => "CB-2/real-node",
             Skip::RealFault => "EXIT-1/real-node-faults",
+            Skip::Outage => "EXIT-1/outage",
         }
     }
 }

@@ -1,65 +1,146 @@
 //! [`Reports`]: the violations of a run.
 
 use std::collections::BTreeSet;
+use std::fmt;
 
 use determinism::Time;
 use node::ExitReason;
 use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
+use crate::checker_groups::Definition;
+use crate::inspection::Exit;
 use crate::known_failures::{Circumstance, is_outside_version_1};
-use crate::remarks::Remarks;
+use crate::remarks::{Remarks, Skip};
+use crate::strict::exits::excuse;
 use crate::violation::Violation;
+use crate::{ExitExcuse, ProcessExit, StrictProperty};
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Reports {
-    /// The first violation of each invariant.
+    /// The first violation of each invariant. Run hashes cover these.
     pub(crate) violations: Vec<Violation>,
     pub(crate) remarks: Remarks,
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
-    /// The circumstances of the process that exits next.
-    at_exit: BTreeSet<Circumstance>,
+    /// The nodes whose EXIT-1, EXIT-2, DUR-3 and SNAP-6 the run hashes of 0.1.2 do not cover.
+    pub(crate) unhashed_nodes: BTreeSet<NodeId>,
+}
+
+/// This text enters fingerprints. The other remarks have no effect on the rest of a run, and would keep equal states apart.
+impl fmt::Debug for Reports {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Reports")
+            .field("violations", &self.violations)
+            .field("exits", &self.remarks.exits)
+            .field("skipped", &self.remarks.skipped)
+            .finish_non_exhaustive()
+    }
+}
+
+fn violation(
+    at: Time,
+    node: Option<NodeId>,
+    (id, sentence, source): Definition,
+    breach: Breach,
+) -> Violation {
+    Violation {
+        id,
+        at,
+        node,
+        what: breach.to_string(),
+        breach,
+        sentence,
+        source,
+    }
 }
 
 impl Reports {
-    pub(crate) fn exit_in(&mut self, circumstances: BTreeSet<Circumstance>) {
-        self.remarks.circumstances.extend(&circumstances);
-        self.at_exit = circumstances;
-    }
-
     /// Returns whether [`Self::violations`] has grown.
     pub(crate) fn add(
         &mut self,
         at: Time,
         node: Option<NodeId>,
-        (id, sentence, source): (&'static str, &'static str, &'static str),
+        definition: Definition,
         breach: Breach,
     ) -> bool {
-        let exit = breach.exit_reason();
-        if self.symptoms.insert((id, breach.symptom(), exit)) {
+        let id = definition.0;
+        self.remarks.checked.insert(id);
+        if self
+            .symptoms
+            .insert((id, breach.symptom(), breach.exit_reason()))
+        {
             self.remarks.last_symptom.insert(id, at);
         }
-        let is_apart = node.is_some()
-            && exit.is_some_and(|reason| is_outside_version_1(reason, &self.at_exit));
-        let list = if is_apart {
-            &mut self.remarks.exits
-        } else {
-            &mut self.violations
-        };
-        let is_same =
-            |known: &Violation| known.id == id && (!is_apart || known.breach.exit_reason() == exit);
-        if list.iter().any(is_same) {
+        let has_id = |list: &[Violation]| list.iter().any(|known| known.id == id);
+        if has_id(&self.violations) {
             return false;
         }
-        list.push(Violation {
-            id,
-            at,
-            node,
-            what: breach.to_string(),
-            breach,
-            sentence,
-            source,
-        });
-        !is_apart
+        let is_unhashed = node.is_some_and(|node| self.unhashed_nodes.contains(&node))
+            && Skip::DiskFault.invariants().contains(&id);
+        if !is_unhashed {
+            self.violations
+                .push(violation(at, node, definition, breach));
+        } else if !has_id(&self.remarks.exits) {
+            self.remarks
+                .exits
+                .push(violation(at, node, definition, breach));
+        }
+        !is_unhashed
     }
+
+    /// Records an exit without reporting it.
+    pub(crate) fn record_exit(&mut self, at: Time, node: NodeId, exit: &Exit) {
+        let breach = Breach::ProcessExits {
+            reason: exit.reason,
+            unmet: format!("it exits without an injected cause: {}", exit.description),
+        };
+        self.remarks.circumstances.extend(&exit.circumstances);
+        self.remarks.process_exits.push(ProcessExit {
+            violation: violation(at, Some(node), StrictProperty::NoExit.definition(), breach),
+            is_refused_start: exit.is_refused_start,
+            excuse: excuse(exit),
+            circumstances: exit.circumstances.clone(),
+        });
+    }
+
+    /// Reports the exit that was recorded last. Returns it if it belongs in the journal, which stored transcripts show: that has the
+    /// exit that the hash covers, and for each reason the first of those that it cannot cover.
+    pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
+        let (last, earlier) = self.remarks.process_exits.split_last()?;
+        if let Some(excuse) = last.excuse {
+            self.remarks.skipped.extend(match excuse {
+                ExitExcuse::DiskFault => Some(Skip::DiskFault),
+                ExitExcuse::Outage => Some(Skip::Outage),
+                ExitExcuse::UnsupportedLevel => None,
+            });
+            return None;
+        }
+        let new = &last.violation;
+        let has_reason = |known: &Violation| known.breach.exit_reason() == Some(exit.reason);
+        let is_repeated = earlier.iter().any(|known| {
+            known.excuse.is_none()
+                && known.violation.node == new.node
+                && has_reason(&known.violation)
+                && without_restart(&known.circumstances).eq(without_restart(&last.circumstances))
+        });
+        let can_be_hashed = !self.unhashed_nodes.contains(&node) && !is_outside_version_1(exit);
+        let is_journaled =
+            if can_be_hashed && self.violations.iter().all(|known| known.id != new.id) {
+                self.violations.push(new.clone());
+                true
+            } else if is_repeated {
+                return None;
+            } else {
+                let is_first = !self.remarks.exits.iter().any(has_reason);
+                self.remarks.exits.push(new.clone());
+                is_first && !can_be_hashed
+            };
+        self.remarks.last_symptom.insert(new.id, new.at);
+        is_journaled.then(|| new.clone())
+    }
+}
+
+/// A crash loop is one failure, although only its first process is no restart.
+fn without_restart(held: &BTreeSet<Circumstance>) -> impl Iterator<Item = &Circumstance> {
+    held.iter().filter(|held| **held != Circumstance::Restart)
 }

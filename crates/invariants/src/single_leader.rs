@@ -6,7 +6,7 @@ use records::NodeId;
 
 use super::inspection::Inspection;
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
 #[derive(Clone, Debug, Default)]
@@ -28,14 +28,24 @@ impl Checker for SingleLeader {
         "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader"
     }
 
+    fn input(&self) -> &'static str {
+        "a leader or a vote"
+    }
+
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let node = seen.node;
         match seen.what {
             Observed::DiskReplaced => {
                 self.votes.remove(&node);
             }
             Observed::Leads(epoch) => {
+                compared.mark();
                 let first = *self.leaders.entry(epoch).or_insert(node);
                 if first != node {
                     return Err(Breach::TwoLeaders {
@@ -49,6 +59,7 @@ impl Checker for SingleLeader {
                 epoch,
                 voted: Some(voted),
             } => {
+                compared.mark();
                 let before = self.votes.insert(node, (epoch, voted));
                 if let Some((before_epoch, before)) = before
                     && before_epoch == epoch
@@ -69,7 +80,13 @@ impl Checker for SingleLeader {
 
     /// Finds a second vote that is granted without being stored.
     #[inline]
-    fn inspect(&mut self, _: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        _: &Logs,
+        id: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         if let Inspection::RaftRequest { node, .. } = *seen
             && let Some(request) = node.handled_request()
             && request.is_granted
@@ -77,6 +94,8 @@ impl Checker for SingleLeader {
             && let (Some(first), Some(second)) = (node.voted_key(), request.candidate)
             && first.id != second
         {
+            compared.mark();
+
             return Err(Breach::TwoVotes {
                 node: id,
                 epoch: node.epoch(),

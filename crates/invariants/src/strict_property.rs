@@ -34,6 +34,24 @@ impl StrictProperty {
         Self::ALL.into_iter().chain([Self::RequestsAreValidated])
     }
 
+    /// What a strict run must have for this check to compare anything.
+    pub(crate) fn input(self) -> &'static str {
+        match self {
+            Self::MemoryMatchesLog => "a running process without a disk fault",
+            Self::NoExit => "a started process",
+            Self::NoUnexpectedError => "an active controller",
+            Self::ResponsesMatch => {
+                "a conclusive response to a modelled request, and the committed log from offset 0"
+            }
+            Self::SnapshotsAreUsed => "a snapshot",
+            Self::SnapshotsContinue => "a process that has loaded metadata, without a disk fault",
+            Self::FormatMatches => "a controller that 3.9 or later formats",
+            Self::EffectsMatch => "a modelled request to an idle controller",
+            Self::NoBusyLoop => "a running process",
+            Self::RequestsAreValidated => "a raft request",
+        }
+    }
+
     /// The id, the description and the source of the property.
     pub fn definition(self) -> (&'static str, &'static str, &'static str) {
         match self {
@@ -44,8 +62,8 @@ impl StrictProperty {
             ),
             Self::NoExit => (
                 "EXIT-1",
-                "A process exits or refuses to start only after a disk error, a change of its files from outside, or a feature \
-                 level that its release lacks.",
+                "A process exits or refuses to start only because of a disk error, a change of its files from outside, a feature \
+                 level that is too new for its release, or an outage that keeps a broker from registering.",
                 "4.4:server-common/src/main/java/org/apache/kafka/server/fault/ProcessTerminatingFaultHandler.java",
             ),
             Self::NoUnexpectedError => (

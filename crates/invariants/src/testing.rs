@@ -10,7 +10,7 @@ use records::metadata::{
 };
 
 use super::logs::Logs;
-use super::{Invariant, Observation, Observed};
+use super::{Checker, Compared, Observation, Observed};
 
 pub(super) fn metadata_version(level: i16) -> VersionedRecord {
     let record = FeatureLevelRecord {
@@ -72,13 +72,15 @@ pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
 /// An invariant with its logs, and helper functions for nodes.
 pub(super) struct Bench<I> {
     invariant: I,
+    pub(super) compared: Compared,
     pub(super) logs: Logs,
 }
 
-impl<I: Invariant + Default> Bench<I> {
+impl<I: Checker + Default> Bench<I> {
     pub(super) fn new() -> Self {
         Bench {
             invariant: I::default(),
+            compared: Compared::default(),
             logs: Logs::default(),
         }
     }
@@ -89,13 +91,17 @@ impl<I: Invariant + Default> Bench<I> {
             what,
         };
         let known = self.logs.observe(&seen);
-        self.invariant.observe(&self.logs, &seen)?;
+        let mut check = |seen: &Observation<'_>| {
+            let result = self.invariant.check(&self.logs, seen, &mut self.compared);
+            result.map_err(|breach| breach.to_string())
+        };
+        check(&seen)?;
         self.logs.committed()[known..].iter().try_for_each(|batch| {
             let seen = Observation {
                 node: NodeId(node),
                 what: Observed::Committed(batch),
             };
-            self.invariant.observe(&self.logs, &seen)
+            check(&seen)
         })
     }
 }

@@ -6,7 +6,7 @@ use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 type Levels = BTreeMap<String, i16>;
 
@@ -40,8 +40,17 @@ impl Checker for ToldFeatures {
         "KIP-584; KAFKA-19964"
     }
 
+    fn input(&self) -> &'static str {
+        "a node that reports its finalized features"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
             Observed::RecordsFromZeroCheckpoint => self.incomplete = true,
             Observed::Committed(batch) => {
@@ -51,6 +60,7 @@ impl Checker for ToldFeatures {
                 }
             }
             Observed::ToldFeatures { epoch, levels } if !self.incomplete => {
+                compared.mark();
                 return self.check_levels(epoch, levels);
             }
             _ => {}

@@ -8,7 +8,7 @@ use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
 use super::logs::Logs;
-use super::{Breach, Checker, Observation, Observed};
+use super::{Breach, Checker, Compared, Observation, Observed};
 
 /// Every committed record must have a version that the current metadata.version allows. While kraft.version is 0, no
 /// voter set must be committed.
@@ -35,18 +35,30 @@ impl Checker for VersionsAllowed {
         "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java"
     }
 
+    fn input(&self) -> &'static str {
+        "a committed record or a raft request"
+    }
+
     #[inline]
-    fn check(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match seen.what {
-            Observed::Committed(batch) if batch.is_control() => self.control(logs, batch),
+            Observed::Committed(batch) if batch.is_control() => self.control(logs, batch, compared),
             Observed::Committed(batch) => batch
                 .with_offsets()
-                .try_for_each(|(offset, record)| self.data(offset, record)),
+                .try_for_each(|(offset, record)| self.data(offset, record, compared)),
             Observed::Request {
                 api,
                 version,
                 receiver,
-            } => request(api, version, receiver),
+            } => {
+                compared.mark();
+                request(api, version, receiver)
+            }
             _ => Ok(()),
         }
     }
@@ -66,7 +78,12 @@ fn request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Breach> {
 }
 
 impl VersionsAllowed {
-    fn control(&mut self, logs: &Logs, batch: &Batch) -> Result<(), Breach> {
+    fn control(
+        &mut self,
+        logs: &Logs,
+        batch: &Batch,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         for record in batch.shared_control_records().unwrap_or_default().iter() {
             match record {
                 ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
@@ -74,6 +91,7 @@ impl VersionsAllowed {
                 ControlRecord::KRaftVoters(_)
                     if self.kraft_version == 0 && logs.begins_at_zero() =>
                 {
+                    compared.mark();
                     return Err(Breach::VotersAtLevelZero {
                         offset: batch.last_offset(),
                     });
@@ -84,7 +102,12 @@ impl VersionsAllowed {
         Ok(())
     }
 
-    fn data(&mut self, offset: i64, record: &VersionedRecord) -> Result<(), Breach> {
+    fn data(
+        &mut self,
+        offset: i64,
+        record: &VersionedRecord,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         if self.metadata_version > 0 {
             let version = MetadataVersion(self.metadata_version);
             let kind = record.record.kind();
@@ -100,6 +123,7 @@ impl VersionsAllowed {
             };
             let ever = of_lines(MetadataVersion(i16::MAX)).is_some();
             let max = of_lines(version);
+            compared.mark_if(ever);
             if ever && max.is_none_or(|max| record.version > max) {
                 return Err(Breach::RecordVersion {
                     record: kind.name(),

@@ -36,6 +36,8 @@ pub struct Rehearsal {
     pub hash: u64,
     /// How many records the metadata log has gained. The cost of a run grows with it.
     pub written_records: u64,
+    /// The exits, and the other results of the checks.
+    pub remarks: invariants::Remarks,
 }
 
 /// The result of the first start or of one step.

@@ -89,6 +89,7 @@ fn run_phases(
         crash: plan.crash,
         phases,
         violations,
+        remarks: run.remarks(),
         hash,
         written_records: (log_end(&runner) - given_end).max(0).unsigned_abs(),
         script: runner.cluster.into_script().0,

@@ -8,11 +8,12 @@
 //! 3. That was not a coincidence: the failure does not disappear without the injected mutants. If the fix changes the schedule of
 //!    most runs, the failure is also absent under other schedules.
 //!
-//! A finding has no fix. It is the cause if its row matches, its circumstances held, and the failure needs no injected bug.
+//! A finding has no fix. It is the cause if its row matches, its circumstances held at the failure, and the failure needs no injected bug.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use invariants::StrictProperty;
 use invariants::known_failures::{Circumstance, KNOWN_FAILURES, KnownFailure};
 use releases::{QUIRKS, Quirk};
 
@@ -55,13 +56,19 @@ pub trait Subject {
     /// Runs again without these bugs, with the original schedule or the one of this number.
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence>;
 
-    /// The preconditions of known failures that held.
+    /// The preconditions of known failures, for a subject that cannot tell when they held.
     #[doc(hidden)]
     fn circumstances(&self) -> BTreeSet<Circumstance> {
         let tail = self
             .loses_unsynced_tail()
             .then_some(Circumstance::LostUnsyncedTail);
         tail.into_iter().collect()
+    }
+
+    /// The preconditions that held for the failure at this time.
+    #[doc(hidden)]
+    fn circumstances_of(&self, _failure: &Failure, _at: Time) -> BTreeSet<Circumstance> {
+        self.circumstances()
     }
 
     /// Runs again without anything that was injected; `None` if nothing was.
@@ -105,9 +112,11 @@ pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
     let each = run.failures.iter().map(|(failure, at)| {
         let bugs = search.bugs(failure, *at);
         match &bugs[..] {
-            [] => search.finding(failure).map_or_else(Vec::new, |finding| {
-                [vec![finding], bugs_that_exit_first(subject, run, failure)].concat()
-            }),
+            [] => search
+                .finding(failure, *at)
+                .map_or_else(Vec::new, |finding| {
+                    [vec![finding], bugs_that_exit_first(subject, run, failure)].concat()
+                }),
             bugs => bugs.iter().map(|bug| bug.id).collect(),
         }
     });
@@ -147,7 +156,6 @@ struct Attribution<'a> {
     subject: &'a dyn Subject,
     run: &'a Evidence,
     present: Bugs,
-    circumstances: Option<BTreeSet<Circumstance>>,
     reruns: BTreeMap<Vec<&'static str>, Option<Evidence>>,
     /// The failures of other schedules without any known bug.
     controls: Option<Vec<Failure>>,
@@ -159,37 +167,33 @@ impl<'a> Attribution<'a> {
             subject,
             run,
             present: QUIRKS.iter().filter(|bug| subject.may_reach(bug)).collect(),
-            circumstances: None,
             reruns: BTreeMap::new(),
             controls: None,
         }
     }
 
-    fn fits(&mut self, row: &KnownFailure, failure: &Failure) -> bool {
-        failure.is_of(row)
-            && row.needs.iter().all(|needed| {
-                let held = self
-                    .circumstances
-                    .get_or_insert_with(|| self.subject.circumstances());
-                held.contains(needed)
-            })
+    fn fits(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
+        let holds = |needed| self.subject.circumstances_of(failure, at).contains(needed);
+        failure.is_of(row) && row.needs.iter().all(holds)
     }
 
-    fn candidates(&mut self, failure: &Failure) -> Bugs {
+    fn candidates(&self, failure: &Failure, at: Time) -> Bugs {
         let mut bugs = self.present.clone();
-        bugs.retain(|bug| KnownFailure::named(bug.id).is_some_and(|row| self.fits(row, failure)));
+        bugs.retain(|bug| {
+            KnownFailure::named(bug.id).is_some_and(|row| self.fits(row, failure, at))
+        });
         bugs
     }
 
-    fn finding(&mut self, failure: &Failure) -> Option<&'static str> {
+    fn finding(&self, failure: &Failure, at: Time) -> Option<&'static str> {
         let mut rows = KNOWN_FAILURES.iter().filter(|row| row.bugs.is_empty());
-        let (name, _) = rows.find(|row| self.fits(row, failure))?.finding?;
+        let (name, _) = rows.find(|row| self.fits(row, failure, at))?.finding?;
         let released = self.subject.as_released();
         released.is_none_or(|run| run.has(failure)).then_some(name)
     }
 
     fn bugs(&mut self, failure: &Failure, at: Time) -> Bugs {
-        let all = self.candidates(failure);
+        let all = self.candidates(failure, at);
         let (wide, local): (Bugs, Bugs) = all.iter().partition(|bug| changes_most_runs(bug));
         let mut found = self.each_needed(&local, failure, at);
         if found.is_empty() && local.len() > 1 {
@@ -242,7 +246,7 @@ impl<'a> Attribution<'a> {
             let mut more = if hidden == *failure {
                 return None;
             } else {
-                self.candidates(&hidden)
+                self.candidates(&hidden, at)
             };
             more.retain(|bug| bugs.iter().all(|known| known.id != bug.id));
             let with = |more: &[&'static Quirk]| [&bugs[..], more].concat();
@@ -267,20 +271,22 @@ impl<'a> Attribution<'a> {
         failure: &Failure,
         at: Time,
     ) -> Option<Vec<Failure>> {
+        let run = self.run;
         let fixed = self.rerun(bugs)?;
         if fixed.stuck_at.is_some_and(|stuck| stuck < at) {
             return None;
         }
-        // The exits of findings are reported side by side, and so hide nothing.
-        let is_finding = |other: &Failure| {
-            other.exit.is_some()
-                && KNOWN_FAILURES
-                    .iter()
-                    .any(|row| row.finding.is_some() && other.is_of(row))
+        // Exits are reported side by side: one that the run has too gets its own causes, and that of a finding hides nothing.
+        let is_apart = |other: &Failure| {
+            (other.id == StrictProperty::NoExit.definition().0 && run.has(other))
+                || other.exit.is_some()
+                    && KNOWN_FAILURES
+                        .iter()
+                        .any(|row| row.finding.is_some() && other.is_of(row))
         };
         let others = fixed.failures.iter().map(|(other, _)| other);
         let left = others
-            .filter(|other| other.id == failure.id && (*other == failure || !is_finding(other)));
+            .filter(|other| other.id == failure.id && (*other == failure || !is_apart(other)));
         Some(left.cloned().collect())
     }
 

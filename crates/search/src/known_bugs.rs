@@ -1,9 +1,11 @@
 //! The attribution for scenarios.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
+use determinism::Time;
 use invariants::known_failures::Circumstance;
-use releases::{Mutant, Quirk, Rules};
+use releases::{Mutant, Quirk, Release, Rules};
 
 use super::attribution::{Evidence, Subject, attribute, causes};
 use super::failure::Failure;
@@ -11,7 +13,7 @@ use super::shrink::files_of;
 use crate::Given;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
-use invariants::Violation;
+use invariants::{Remarks, Violation};
 use scenario::action::Declaration;
 use scenario::{Command, Scenario};
 
@@ -20,6 +22,10 @@ struct Rerun<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
     given: &'a Given,
+    /// Those of the unchanged run, which is repeated only if they are needed.
+    remarks: OnceCell<Remarks>,
+    /// The excused exits whose causes are sought. Other excused exits are no failures.
+    excused: Vec<Failure>,
 }
 
 /// For each violation of a run, the known bugs that cause it. A violation without any is new.
@@ -35,37 +41,42 @@ pub fn known_causes(
     if violations.is_empty() {
         return Vec::new();
     }
-    let subject = Rerun {
-        scenario,
-        options,
-        given,
-    };
+    let subject = Rerun::new(scenario, options, given);
     attribute(&subject, &evidence(violations, events))
 }
 
-/// Like [`known_causes`], with the ids of the bugs, and with the names of findings that have no fix.
+/// Like [`known_causes`], with the ids of the bugs, and with the names of findings that have no fix. The violation of any
+/// [`ProcessExit`](invariants::ProcessExit) of the run can be among `violations`. A run with jars has no causes.
 pub fn named_causes(
     scenario: &Scenario,
     options: &Options,
     given: &Given,
     (violations, events): (&[Violation], u64),
 ) -> Vec<Vec<&'static str>> {
-    let subject = Rerun {
-        scenario,
-        options,
-        given,
-    };
-    causes(&subject, &evidence(violations, events))
+    let mut subject = Rerun::new(scenario, options, given);
+    if subject.has_jars() {
+        return vec![Vec::new(); violations.len()];
+    }
+    let (excused, others): (Vec<_>, Vec<_>) = violations
+        .iter()
+        .partition(|violation| subject.is_excused(violation));
+    let mut of_others = causes(&subject, &evidence(others, events)).into_iter();
+    subject.excused = excused.iter().copied().map(Failure::of).collect();
+    let mut of_excused = causes(&subject, &evidence(excused, events)).into_iter();
+    let each = violations.iter().filter_map(|violation| {
+        if subject.is_excused(violation) {
+            of_excused.next()
+        } else {
+            of_others.next()
+        }
+    });
+    each.collect()
 }
 
 /// Runs a scenario, and returns each failure with the known bugs that cause it.
 pub fn triage(scenario: &Scenario, given: &Given) -> Vec<(Failure, Vec<&'static Quirk>)> {
     let options = &Options::default();
-    let subject = Rerun {
-        scenario,
-        options,
-        given,
-    };
+    let subject = Rerun::new(scenario, options, given);
     let Some((run, _)) = subject.attempt(&[], None) else {
         return Vec::new();
     };
@@ -85,11 +96,7 @@ pub fn causes_of_violation(
     given: &Given,
 ) -> Option<Vec<&'static str>> {
     let options = &Options::default();
-    let subject = Rerun {
-        scenario,
-        options,
-        given,
-    };
+    let subject = Rerun::new(scenario, options, given);
     let (run, _) = subject.attempt(&[], None)?;
     let violation = run
         .observer()
@@ -122,7 +129,7 @@ pub(crate) fn evidence<'a>(
 
 impl Subject for Rerun<'_> {
     fn has_jars(&self) -> bool {
-        self.scenario.has_jars()
+        self.options.release.is_some_and(Release::is_jars) || self.scenario.has_jars()
     }
 
     fn may_reach(&self, bug: &Quirk) -> bool {
@@ -144,17 +151,21 @@ impl Subject for Rerun<'_> {
 
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
         let (run, is_complete) = self.attempt(without, schedule)?;
-        let violations = run.observer().invariants().all_violations();
+        let invariants = run.observer().invariants();
+        let exits = invariants.process_exits().iter().filter(|exit| {
+            exit.excuse.is_none() || self.excused.contains(&Failure::of(&exit.violation))
+        });
+        let violations = invariants
+            .all_violations()
+            .chain(exits.map(|exit| &exit.violation));
         Some(Evidence {
             stuck_at: (!is_complete).then(|| run.now()),
             ..evidence(violations, run.world().events())
         })
     }
 
-    fn circumstances(&self) -> BTreeSet<Circumstance> {
-        let run = self.attempt(&[], None);
-        run.map(|(run, _)| run.remarks().circumstances)
-            .unwrap_or_default()
+    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
+        self.remarks().circumstances_at(at, failure.exit)
     }
 
     fn as_released(&self) -> Option<Evidence> {
@@ -163,7 +174,34 @@ impl Subject for Rerun<'_> {
     }
 }
 
-impl Rerun<'_> {
+impl<'a> Rerun<'a> {
+    fn new(scenario: &'a Scenario, options: &'a Options, given: &'a Given) -> Self {
+        Rerun {
+            scenario,
+            options,
+            given,
+            remarks: OnceCell::new(),
+            excused: Vec::new(),
+        }
+    }
+
+    fn remarks(&self) -> &Remarks {
+        self.remarks.get_or_init(|| {
+            self.attempt(&[], None)
+                .map(|(run, _)| run.remarks())
+                .unwrap_or_default()
+        })
+    }
+
+    fn is_excused(&self, violation: &Violation) -> bool {
+        violation.breach.exit_reason().is_some()
+            && self
+                .remarks()
+                .process_exits
+                .iter()
+                .any(|exit| exit.excuse.is_some() && exit.violation == *violation)
+    }
+
     /// The bugs and mutants that the options or the scenario add.
     fn added(&self) -> impl Iterator<Item = &'static str> {
         let declared = self

@@ -70,6 +70,8 @@ impl Machine {
             // Of an ended process, only the reason of its exit has an effect.
             refusal: _,
             last: _,
+            // Only the explanation of an exit reads them.
+            epoch_responses: _,
         } = self;
         disk.fingerprint(into);
         into.add(&(

@@ -120,6 +120,8 @@ pub struct Machine {
     pub(super) resumed_at: Time,
     /// When each replica last fetched from this machine.
     pub(super) fetches: Vec<(NodeId, Time)>,
+    /// The replicas whose responses to `BeginQuorumEpoch` have arrived, each with the time of the last one.
+    pub(super) epoch_responses: Vec<(NodeId, Time)>,
 }
 
 impl Machine {
@@ -190,6 +192,7 @@ impl Machine {
             busy_until: Time::ZERO,
             resumed_at: Time::ZERO,
             fetches: Vec::new(),
+            epoch_responses: Vec::new(),
         }
     }
 
@@ -310,6 +313,23 @@ impl Machine {
         let mut fetches = self.fetches.iter();
         let found = fetches.find(|(known, _)| *known == replica);
         found.map(|(_, at)| *at)
+    }
+
+    /// When the last response of each replica to `BeginQuorumEpoch` has arrived.
+    #[doc(hidden)]
+    pub fn epoch_responses(&self) -> &[(NodeId, Time)] {
+        &self.epoch_responses
+    }
+
+    pub(super) fn note_epoch_response(&mut self, replica: NodeId, now: Time) {
+        self.epoch_responses.retain(|(known, _)| *known != replica);
+        self.epoch_responses.push((replica, now));
+    }
+
+    /// Whether it ever lost power after a process had started on a log that was not durable.
+    #[doc(hidden)]
+    pub fn has_lost_unsynced_tail(&self) -> bool {
+        self.lost_unsynced_log
     }
 
     pub(super) fn note_fetch(&mut self, replica: NodeId, now: Time) {

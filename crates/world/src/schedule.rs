@@ -3,7 +3,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use node::{Ended, Lifecycle, Payload, Process as _, SeamWatcher, Sender, Thread, Versions};
-use raft::message::Request;
+use raft::message::{Request, Response};
 use records::NodeId;
 
 use tracing::level_filters::LevelFilter;
@@ -48,6 +48,16 @@ fn is_fetch(payload: &Payload) -> bool {
     matches!(
         request,
         Request::Fetch(_) | Request::FetchSnapshot(_) | Request::UpdateRaftVoter(_)
+    )
+}
+
+fn is_epoch_response(payload: &Payload) -> bool {
+    matches!(
+        payload,
+        Payload::RaftResponse {
+            response: Response::BeginQuorumEpoch(_),
+            ..
+        }
     )
 }
 
@@ -315,6 +325,8 @@ impl World {
                 };
                 if is_fetch(&payload) {
                     machine.note_fetch(direction.from, now);
+                } else if is_epoch_response(&payload) {
+                    machine.note_epoch_response(direction.from, now);
                 }
                 let Some(process) = machine.process.running() else {
                     return;

@@ -14,10 +14,10 @@ use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
 use super::seen::{Leading, Seen};
-use invariants::Observed;
 use invariants::inspection::Inspection;
 use invariants::leader_is_heard::LOOK_MS;
 use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Voters};
+use invariants::{Comparison, Observed};
 
 impl MachineObserver<'_> {
     /// Compares the in-memory state of a running process with its files, if either changed.
@@ -124,6 +124,9 @@ impl MachineObserver<'_> {
             seen.listing.is_election_durable(),
         );
         let found_end = *seen.deep.found_end.get_or_insert(seen.log.end_offset());
+        if alive {
+            self.notes.invariants.compared(Comparison::Durability);
+        }
         if alive && !election_is_durable {
             self.check(Observed::NotDurable("quorum-state"));
         }
@@ -173,6 +176,7 @@ impl MachineObserver<'_> {
                 let passed = log
                     .batch_at(*position - 1)
                     .map_or(*snapshot_epoch, |stored| stored.batch.leader_epoch());
+                self.notes.invariants.compared(Comparison::ListenerPosition);
                 return (passed < change.epoch).then_some(BrokenContract::LedBeforeCaughtUp {
                     epoch: change.epoch,
                     epoch_start_offset: None,
@@ -247,7 +251,7 @@ impl MachineObserver<'_> {
                 at_home: &at_home,
             },
         });
-        if self.notes.causes.is_some()
+        if self.notes.is_strict
             && self.machine.rules().raft.commit_epoch == CommitEpoch::OwnEpochFirst
         {
             let epoch = node.epoch();

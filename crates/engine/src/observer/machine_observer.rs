@@ -2,11 +2,13 @@
 
 use determinism::Time;
 use disk::path;
-use invariants::Observed;
+use invariants::known_failures::Circumstance;
+use invariants::{Comparison, Observed};
 use node::{Callback, Listener, NodeView, Thread};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
 use releases::Behaviours as _;
+use releases::storage::BootstrapFile;
 use world::Machine;
 
 use super::activation::{self, ActivationRow};
@@ -60,6 +62,11 @@ impl MachineObserver<'_> {
                 ..Seen::default()
             };
             self.check(Observed::Started);
+            if self.machine.has_lost_unsynced_tail() {
+                self.notes
+                    .invariants
+                    .circumstance_begins(self.now, Circumstance::LostUnsyncedTail);
+            }
             if node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),
@@ -72,6 +79,7 @@ impl MachineObserver<'_> {
                     .started(self.id, || expected_bootstrap::formatted(self.machine));
             }
             if self.machine.process().is_some() {
+                self.notes.disks.opened(self.id);
                 let release = self.machine.rules().release;
                 self.note_data(
                     JournalEvent::Started(release.to_string()),
@@ -80,7 +88,7 @@ impl MachineObserver<'_> {
             } else if let Some(down) = self.machine.down() {
                 self.note_exit(JournalEvent::Refused(down.to_string()));
                 self.log(seen);
-                self.exit();
+                self.exit(seen);
             }
         }
         // The last actions of a process are still visible after it has exited.
@@ -96,7 +104,7 @@ impl MachineObserver<'_> {
         {
             self.note_exit(JournalEvent::Ended(down.to_string()));
             seen.claimed = None;
-            self.exit();
+            self.exit(seen);
         }
         seen.up = up;
     }
@@ -119,7 +127,7 @@ impl MachineObserver<'_> {
             let directory = node.directory_id();
             self.notes.directories.insert(self.id, directory);
         }
-        if self.notes.causes.is_some() {
+        if self.notes.is_strict {
             self.raft_request(seen, node);
         }
         self.raft(seen, node);
@@ -149,7 +157,7 @@ impl MachineObserver<'_> {
         self.leadership(seen, node);
         self.commits(seen, node);
         self.callbacks(seen, node);
-        if self.notes.causes.is_some() {
+        if self.notes.is_strict {
             self.strict(seen, node);
         }
         // Most events run on the raft thread, which only enqueues work for its listeners.
@@ -166,6 +174,21 @@ impl MachineObserver<'_> {
         let mut broken = None;
         for (listener, callback) in node.heard() {
             broken = broken.or(self.listener(seen, *listener, *callback));
+            if node.model().is_some() {
+                self.notes.invariants.compared(Comparison::ListenerPosition);
+                if seen.claimed.is_some() {
+                    self.notes.invariants.compared(Comparison::ActiveListener);
+                }
+            }
+            if let Callback::LoadSnapshot(id) = callback
+                && id.offset == 0
+                && node.rules().storage.bootstrap_file == BootstrapFile::LegacyFile
+                && activation::loaded_content(self.machine, *id).1
+            {
+                self.notes
+                    .invariants
+                    .circumstance_begins(self.now, Circumstance::OlderThanTool);
+            }
             let orders = &mut self.notes.callback_orders;
             orders.note(&mut seen.last_callbacks, *listener, *callback);
             self.note(JournalEvent::Callback(*listener, *callback));
@@ -240,6 +263,7 @@ impl MachineObserver<'_> {
                 }
                 LogChange::Appended(LogPart::Shared(batches)) => {
                     for batch in batches.quorum_changes() {
+                        self.follow_voters(batch);
                         seen.voters.append(batch);
                     }
                     self.notes.appended_shared(self.now, self.id, batches);
@@ -247,6 +271,7 @@ impl MachineObserver<'_> {
                 LogChange::Appended(LogPart::Single(batch)) => {
                     self.note(JournalEvent::Appended(batch.clone()));
                     seen.voters.append(batch);
+                    self.follow_voters(batch);
                     self.check(Observed::Appended(batch));
                 }
             }
@@ -262,6 +287,10 @@ impl MachineObserver<'_> {
         if changed && role == raft::Role::Leader {
             self.note(JournalEvent::Leads(epoch));
             self.check(Observed::Leads(epoch));
+            self.notes.history.led.insert(self.id, (epoch, self.now));
+            if node.model().is_some() {
+                self.notes.invariants.compared(Comparison::Activation);
+            }
             if self.notes.leaders.last() != Some(&self.id) {
                 self.notes.leaders.push(self.id);
             }
@@ -340,6 +369,7 @@ impl MachineObserver<'_> {
         let Some(offset) = high_watermark else { return };
         self.note(JournalEvent::HighWatermark(offset));
         self.check(Observed::HighWatermark(offset));
+        self.follow_lost_voters();
         let logs = self.notes.invariants.logs();
         self.notes.bootstraps.committed(offset, |at| {
             Some(logs.of(self.id)?.batch_at(at)?.batch.leader_epoch())

@@ -13,7 +13,9 @@ mod audit;
 mod bootstraps;
 mod callback_orders;
 mod deep_checks;
+mod disk_changes;
 mod event_data;
+mod exits;
 mod expected_bootstrap;
 mod journal;
 mod listing;
@@ -26,6 +28,7 @@ mod notes;
     reason = "the main type's file bears its name"
 )]
 mod observer;
+mod quorum_history;
 mod seen;
 mod stored_voters;
 mod strict;
@@ -43,3 +46,4 @@ pub use observer::Observer;
 
 pub(crate) use activation::data_records;
 pub use activation::{checkpoint_content, legacy_records, source};
+pub(crate) use disk_changes::DiskChange;

@@ -7,17 +7,15 @@ use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
-use invariants::inspection::Inspection;
+use invariants::inspection::{Exit, Inspection};
 use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, Violation};
 
 /// The journal contains only this many batches from the end of a long input segment.
 const MAX_JOURNALED_BATCHES: usize = 50;
 
-/// The faults injected into a node, which a strict run tracks across restarts.
+/// The faults injected into the process of a node.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Causes {
-    /// Whether its files were changed from outside, other than by formatting them for this cluster.
-    pub(crate) is_damaged: bool,
     /// Whether an unexpected error was injected into the current process.
     pub(crate) was_error_injected: bool,
     /// The number of disk errors before the current process.
@@ -37,17 +35,17 @@ pub(super) struct Notes {
     pub(super) callback_orders: CallbackOrders,
     /// The directory ids of the disks, as the last process of each node knew them.
     pub(super) directories: BTreeMap<NodeId, Uuid>,
-    /// Only in strict runs.
-    pub(super) causes: Option<BTreeMap<NodeId, Causes>>,
-    /// The nodes whose disks were replaced after they had run.
+    pub(super) is_strict: bool,
+    pub(super) disks: super::disk_changes::DiskChanges,
+    pub(super) history: super::quorum_history::QuorumHistory,
+    pub(super) causes: BTreeMap<NodeId, Causes>,
+    /// The nodes whose disks were formatted again after they had run.
     pub(super) reformatted: BTreeSet<NodeId>,
     /// The real nodes that have been in an endless loop, unless the run is strict, where EXIT-1 reports them.
     pub(super) endless: BTreeSet<NodeId>,
     pub(super) crashes_at_disk: u64,
     /// The digests of the snapshots that an audit has read.
     pub(super) audited: BTreeSet<u64>,
-    /// Whether the removal of a voter was requested.
-    pub(super) has_removal: bool,
     /// Whether the journal has the exits that scenarios of version 1 do not report.
     pub(super) reports_all_exits: bool,
 }
@@ -102,6 +100,15 @@ impl Notes {
         if self.reports_all_exits && new == 0 {
             let exit = self.invariants.all_violations().nth(exits).cloned();
             exit.inspect(|exit| self.note_violation(now, exit));
+        }
+    }
+
+    pub(super) fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) {
+        let hashed = self.invariants.violations().len();
+        if let Some(violation) = self.invariants.exited(now, node, exit)
+            && (self.reports_all_exits || self.invariants.violations().len() > hashed)
+        {
+            self.note_violation(now, &violation);
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use config::ProcessRole;
 use determinism::{Fingerprint, Time};
 use node::Listener;
 use records::{NodeId, Uuid};
@@ -9,17 +10,18 @@ use releases::Rules;
 
 use super::activation::ActivationRow;
 use super::audit::Audit;
+use super::disk_changes::{DiskChange, differences};
 use super::event_data::{CommandKind, EventData, ResponseCode};
 use super::journal::{JournalEntry, JournalEvent};
 use super::listing::Listing;
 use super::log_reader::{self, LogContent};
 use super::machine_observer::MachineObserver;
-use super::notes::{Causes, Notes};
+use super::notes::Notes;
 use super::seen::Seen;
 use invariants::Skip;
 use invariants::inspection::Inspection;
 use invariants::{Breach, Invariants, Observed, OwnInvariant, Violation};
-use world::Machine;
+use world::{Machine, SimDisk};
 
 /// The last observed state of every machine, the journal and the invariants.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +39,7 @@ impl Observer {
     pub(crate) fn strict() -> Self {
         let notes = Notes {
             invariants: Invariants::strict(),
-            causes: Some(BTreeMap::new()),
+            is_strict: true,
             ..Notes::default()
         };
         Observer {
@@ -46,9 +48,13 @@ impl Observer {
         }
     }
 
-    /// The injected faults that can explain a failure of this node; `None` unless the run is strict.
-    pub(crate) fn causes_mut(&mut self, node: NodeId) -> Option<&mut Causes> {
-        Some(self.notes.causes.as_mut()?.entry(node).or_default())
+    /// Records that an unexpected error was injected into the process of a node.
+    pub(crate) fn error_injected(&mut self, node: NodeId) {
+        self.notes
+            .causes
+            .entry(node)
+            .or_default()
+            .was_error_injected = true;
     }
 
     pub(crate) fn inspect(&mut self, now: Time, node: NodeId, seen: &Inspection<'_>) {
@@ -60,8 +66,31 @@ impl Observer {
         self.notes.invariants.skip(skip);
     }
 
-    pub(crate) fn removal_requested(&mut self) {
-        self.notes.has_removal = true;
+    /// Records that a wait or an expectation tests this liveness property.
+    pub(crate) fn awaited(&mut self, id: Option<&str>) {
+        if let Some(id) = id {
+            self.notes.invariants.awaited(id);
+        }
+    }
+
+    /// Records that the quorum is unavailable to a broker.
+    pub(crate) fn outage(&mut self, now: Time, broker: NodeId) {
+        self.notes.history.outages.insert(broker, now);
+    }
+
+    /// Records the exit of a broker without a machine.
+    pub(crate) fn broker_exited(
+        &mut self,
+        now: Time,
+        broker: &node::Broker,
+        fault: &node::BrokerFault,
+    ) {
+        let exit = self.notes.broker_exit(now, broker, fault);
+        self.notes
+            .invariants
+            .unhashed_nodes_mut()
+            .insert(broker.id());
+        self.notes.exited(now, broker.id(), &exit);
     }
 
     /// From now on, [`Self::reported_violations`] and the journal also have the exits that scenarios of version 1 do not report.
@@ -89,7 +118,10 @@ impl Observer {
             bootstraps,
             reformatted: _,
             endless: _,
-            has_removal: _,
+            is_strict,
+            // Only commands change the disks from outside, and the history only explains failures.
+            disks: _,
+            history: _,
             crashes_at_disk: _,
             audited: _,
             reports_all_exits: _,
@@ -99,7 +131,12 @@ impl Observer {
             leaders: _,
             callback_orders: _,
         } = &self.notes;
-        into.add(&(invariants, directories, causes, bootstraps));
+        into.add(&(
+            invariants,
+            directories,
+            is_strict.then_some(causes),
+            bootstraps,
+        ));
         // The state of a stopped node is discarded at its next start. The disk operation counts and the listing are
         // only caches.
         for (id, seen) in self.seen.iter().filter(|(_, seen)| seen.up) {
@@ -195,23 +232,58 @@ impl Observer {
 
     /// Records that the disk of a machine was modified externally.
     pub fn disk_replaced(&mut self, now: Time, node: NodeId) {
+        self.notes.disks.record_unknown(node);
+        self.note(now, node, JournalEvent::DiskChanged);
+        self.forget_disk(now, node);
+    }
+
+    /// Records that a command has turned the disk `before` into that of `machine`, which may be the same.
+    pub(crate) fn disk_changed(
+        &mut self,
+        now: Time,
+        machine: &Machine,
+        before: SimDisk,
+        change: DiskChange,
+    ) {
+        let (node, notes) = (machine.id(), &mut self.notes);
+        let is_same = differences(&before, machine.disk()).is_empty();
+        notes.disks.record(machine, before, change);
+        notes.causes.entry(node).or_default().earlier_errors = machine.disk().errors();
+        let is_formatted = change == DiskChange::Formatted;
+        notes
+            .reformatted
+            .extend((is_formatted && machine.starts() > 0).then_some(node));
+        if is_formatted
+            && machine.has_role(ProcessRole::Controller)
+            && !notes.disks.is_of_other_cluster(node)
+        {
+            notes.invariants.unhashed_nodes_mut().remove(&node);
+        } else if !is_same {
+            notes.invariants.unhashed_nodes_mut().insert(node);
+        }
+        notes.note(now, Some(node), JournalEvent::DiskChanged);
+        // A restore of all disks begins a new history, even if it leaves some of them as they were.
+        notes.disks.untouched.insert(node);
+        notes.disks.touched.extend((!is_same).then_some(node));
+        if !notes.disks.touched.is_empty() {
+            for node in std::mem::take(&mut notes.disks.untouched) {
+                self.forget_disk(now, node);
+            }
+        }
+    }
+
+    pub(crate) fn cluster_id_read(&mut self, node: NodeId, id: &str) {
+        self.notes.disks.cluster_ids.insert(node, id.to_owned());
+    }
+
+    fn forget_disk(&mut self, now: Time, node: NodeId) {
         // The disk changed, but the process that ran on it is still the last one.
         let seen = self.seen.entry(node).or_default();
-        self.notes
-            .reformatted
-            .extend((seen.starts > 0).then_some(node));
         *seen = Seen {
             starts: seen.starts,
             ..Seen::default()
         };
         self.notes.directories.insert(node, Uuid::ZERO);
-        if let Some(causes) = self.causes_mut(node) {
-            *causes = Causes {
-                is_damaged: true,
-                ..Causes::default()
-            };
-        }
-        self.note(now, node, JournalEvent::DiskChanged);
         self.notes.check(now, node, Observed::DiskReplaced);
     }
 

@@ -19,14 +19,8 @@ pub(super) struct StoredVoters {
 
 impl StoredVoters {
     pub(super) fn append(&mut self, batch: &Batch) {
-        if !batch.is_control() {
-            return;
-        }
-        for record in batch.shared_control_records().unwrap_or_default().iter() {
-            if let ControlRecord::KRaftVoters(record) = record {
-                self.in_log.push((batch.last_offset(), keys(record)));
-            }
-        }
+        self.in_log
+            .extend(voters_in(batch).map(|voters| (batch.last_offset(), voters)));
     }
 
     pub(super) fn truncate(&mut self, end_offset: i64) {
@@ -58,6 +52,22 @@ impl StoredVoters {
             stored.map_or_else(|| configured.collect(), |record| keys(&record))
         })
     }
+}
+
+/// The last voter set in a batch.
+pub(super) fn voters_in(batch: &Batch) -> Option<Vec<ReplicaKey>> {
+    if !batch.is_control() {
+        return None;
+    }
+    batch
+        .shared_control_records()
+        .ok()?
+        .iter()
+        .rev()
+        .find_map(|record| match record {
+            ControlRecord::KRaftVoters(record) => Some(keys(record)),
+            _ => None,
+        })
 }
 
 fn keys(record: &VotersRecord) -> Vec<ReplicaKey> {

@@ -17,8 +17,12 @@ impl Run {
         node: NodeId,
         admin_request: &AdminRequest,
     ) -> Option<(model::Request, Server)> {
-        self.observer_mut().causes_mut(node)?.was_error_injected |=
-            *admin_request == AdminRequest::Controller(ControllerRequest::MeetBug);
+        if !self.setting().is_strict {
+            return None;
+        }
+        if *admin_request == AdminRequest::Controller(ControllerRequest::MeetBug) {
+            self.observer.error_injected(node);
+        }
         let process = self.world().machine(node)?.process()?;
         let config = process.config().server();
         let mut server = Server::new(node, process.rules().release);

@@ -118,6 +118,11 @@ impl Run {
         if let Some(event) = event {
             self.observer_mut().note_of_cluster(now, event);
         }
+        if let Some(fault) = self.registered.all[&id].fault.clone() {
+            self.note_outages();
+            self.observer
+                .broker_exited(now, &self.registered.all[&id].broker, &fault);
+        }
         self.registered.find_next();
         self.note_trace();
     }

@@ -27,6 +27,7 @@ impl Run {
         broken: Option<&str>,
         agent: &mut (impl Agent + ?Sized),
     ) -> Result<Result<(), String>, Problem> {
+        self.observer.awaited(broken);
         let deadline = self.now() + within;
         if self.advance(deadline, agent, |run| run.holds(condition))? {
             return Ok(Ok(()));
@@ -55,6 +56,7 @@ impl Run {
         broken: Option<&str>,
         agent: &mut (impl Agent + ?Sized),
     ) -> Result<Result<(), String>, Problem> {
+        self.observer.awaited(broken);
         let (deadline, was_true) = (self.now() + length, self.holds(condition));
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
@@ -82,6 +84,7 @@ impl Run {
     /// Checks whether a condition holds now. If not, the result describes the actual state, and the invariant
     /// `broken` is violated, if one is given.
     pub fn expect(&mut self, condition: &Condition, broken: Option<&str>) -> Result<(), String> {
+        self.observer.awaited(broken);
         if self.holds(condition) {
             return Ok(());
         }

@@ -15,6 +15,7 @@ mod busy_loop;
 mod effects;
 mod facts;
 mod liveness;
+mod outage;
 mod pace;
 mod partitions;
 mod perform;

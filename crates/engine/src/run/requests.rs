@@ -3,7 +3,7 @@
 use invariants::Observed;
 use invariants::controller_model::ControllerState;
 use invariants::inspection::{ActiveController, Inspection, Reply};
-use invariants::observation::{AdminChange, Answer};
+use invariants::observation::Answer;
 use node::{NodeView, Thread};
 use quorum_controller::ControllerRequest;
 use records::NodeId;
@@ -71,9 +71,6 @@ impl Run {
             )
         });
         for (wish, answer) in possible.chain(single) {
-            if matches!(wish, AdminChange::RemoveVoter(_)) {
-                self.observer.removal_requested();
-            }
             self.observer
                 .check(now, node, Observed::Asked { number, wish });
             if let Some(answer) = answer {

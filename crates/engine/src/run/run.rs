@@ -159,6 +159,7 @@ impl Run {
         self.check_real_nodes(action, span)?;
         self.settle_lasting();
         self.effects.begin(span);
+        self.note_outages();
         let done = match action {
             Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
@@ -277,6 +278,13 @@ impl Run {
 
     pub(super) fn observe_touched(&mut self) -> Option<NodeId> {
         let touched = self.world.touched().map(Machine::id);
+        if self
+            .world
+            .touched()
+            .is_some_and(|machine| machine.down().is_some())
+        {
+            self.note_outages();
+        }
         if let Some(machine) = self.world.touched() {
             self.observer
                 .observe_after(self.world.now(), machine, self.world.touched_thread());

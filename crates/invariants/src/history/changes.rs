@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 
-use crate::Breach;
 use crate::controller_model::State;
 use crate::observation::{AdminChange, Answer};
+use crate::{Breach, Compared};
 
 /// The model's state, and the newest image if the model lacks the beginning of the log.
 type Known<'a> = (&'a State, Option<&'a MetadataImage>);
@@ -65,10 +65,12 @@ impl Changes {
         number: u32,
         answer: Answer,
         known: Known<'_>,
+        compared: &mut Compared,
     ) -> Result<(), Breach> {
         let Some(open) = self.open.remove(&number) else {
             return Ok(());
         };
+        compared.mark_if(answer != Answer::SaysNothing);
         let change = open.change;
         let has_happened = self.committed[open.since..].contains(&change);
         if answer == Answer::Refused {

@@ -20,7 +20,7 @@ use crate::controller_model::Replay;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::AdminChange;
-use crate::{Breach, Observation, Observed, StrictProperty};
+use crate::{Breach, Compared, Observation, Observed, StrictProperty};
 use changes::Changes;
 use effects::Effects;
 use responses::Responses;
@@ -56,6 +56,21 @@ impl History {
         self.stricter.as_mut()?.found.take()
     }
 
+    /// Those of LIN-2 and LIN-3 that have compared a response with the model.
+    pub(crate) fn checked_stricter(&self) -> impl Iterator<Item = StrictProperty> {
+        let each = self.stricter.iter().flat_map(|stricter| {
+            [
+                stricter
+                    .responses
+                    .compared
+                    .is_marked()
+                    .then_some(StrictProperty::ResponsesMatch),
+                (stricter.effects.checked > 0).then_some(StrictProperty::EffectsMatch),
+            ]
+        });
+        each.flatten()
+    }
+
     /// How many requests to the controller LIN-3 has checked, and how many there were.
     pub(crate) fn exact_checks(&self) -> (u64, u64) {
         let stricter = self.stricter.as_ref();
@@ -73,7 +88,12 @@ impl History {
 
     /// Returns the result of LIN-1.
     #[inline]
-    pub(crate) fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    pub(crate) fn observe(
+        &mut self,
+        logs: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         if let Some(stricter) = &mut self.stricter {
             let result = stricter.responses.observe(logs, &self.model, seen);
             stricter.keep(logs, result);
@@ -85,9 +105,12 @@ impl History {
                     .requested(number, wish, (&self.model.state, loaded));
             }
             Observed::Answered { number, answer } => {
-                return self
-                    .changes
-                    .responded(number, answer, (&self.model.state, loaded));
+                return self.changes.responded(
+                    number,
+                    answer,
+                    (&self.model.state, loaded),
+                    compared,
+                );
             }
             Observed::Committed(batch) => return self.committed(logs, batch),
             Observed::Image(known)

@@ -15,7 +15,7 @@ use crate::content::CommittedBatch;
 use crate::controller_model::{Replay, State};
 use crate::logs::Logs;
 use crate::observation::{AdminChange, Answer};
-use crate::{Breach, Observation, Observed};
+use crate::{Breach, Compared, Observation, Observed};
 
 const ELR: &str = "eligible.leader.replicas.version";
 const MIN_ISR: &str = "min.insync.replicas";
@@ -26,6 +26,7 @@ type BrokerConfigs = BTreeMap<(String, String), String>;
 /// Compares each response with the model in every committed state between the request and the response.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {
+    pub(super) compared: Compared,
     open: BTreeMap<u32, Open>,
     /// All changes that were ever requested.
     requested: BTreeSet<AdminChange>,
@@ -187,15 +188,17 @@ impl Responses {
             return Ok(());
         };
         let is_right = match response {
-            Response::Missing => true,
+            Response::Missing => return Ok(()),
             Response::Code(code)
                 if Answer::of(*code) == Answer::SaysNothing
                     || self.may_precede_a_commit(&open.request, *code) =>
             {
-                true
+                return Ok(());
             }
             // A refusal can be based on records that the next leader has truncated.
-            Response::Code(code) if *code != Errors::NONE && self.is_deposed(&open) => true,
+            Response::Code(code) if *code != Errors::NONE && self.is_deposed(&open) => {
+                return Ok(());
+            }
             Response::Code(code) if open.allowed.iter().any(|all| !all.contains(code)) => {
                 return Err(Breach::WrongResponse {
                     request: open.request.to_string(),
@@ -222,6 +225,8 @@ impl Responses {
                     && (is_configured || self.voter_sets.iter().any(is_logged))
             }
         };
+        self.compared
+            .mark_if(logs.is_complete() && open.allowed.is_some());
         if is_right {
             Ok(())
         } else {

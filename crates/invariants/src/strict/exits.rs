@@ -1,17 +1,14 @@
 //! EXIT-1 and EXIT-2.
 
 use node::{ExitReason, Lifecycle};
-use raft::Role;
-use raft_log::batch::Batch;
+use raft::{Assertion, Role};
 use records::NodeId;
-use records::feature::UnstableFeatureVersions;
-use records::metadata::MetadataRecord;
-use releases::Rules;
 
-use crate::inspection::Inspection;
+use crate::inspection::{Damage, Exit, Inspection};
 use crate::logs::Logs;
-use crate::{Breach, Checker};
+use crate::{Breach, Checker, Compared, ExitExcuse, Observation, Observed};
 
+/// Every run records its exits with their [`excuse`]. In a strict run, those without one are violations.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NoExit;
 
@@ -19,47 +16,62 @@ impl Checker for NoExit {
     describes!(NoExit);
 
     #[inline]
-    fn inspect(&mut self, logs: &Logs, _: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
-        let Inspection::Exited {
-            reason,
-            description,
-            has_disk_fault,
-            rules,
-            log,
-        } = *seen
-        else {
-            return Ok(());
-        };
-        match reason {
-            _ if has_disk_fault => Ok(()),
-            // Any long outage of the quorum or the network causes it.
-            ExitReason::BrokerRegistration => Ok(()),
-            ExitReason::LevelTooNew | ExitReason::LevelTooOld
-                if has_unsupported_level(logs, log, rules) =>
-            {
-                Ok(())
-            }
-            _ => Err(Breach::ProcessExits {
-                reason,
-                unmet: format!("it exits without an injected cause: {description}"),
-            }),
-        }
+    fn check(
+        &mut self,
+        _: &Logs,
+        seen: &Observation<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
+        compared.mark_if(matches!(seen.what, Observed::Started));
+        Ok(())
     }
 }
 
-/// Whether any log ever had a feature level that is too new for the release. A rolling restart can race with a feature upgrade.
-fn has_unsupported_level(logs: &Logs, own: &[Batch], rules: &Rules) -> bool {
-    let supported = rules
-        .features
-        .supported_features(UnstableFeatureVersions::Disabled);
-    let highest = |feature: &str| {
-        let known = supported.iter().find(|(name, _)| *name == feature);
-        known.map_or(0, |(_, range)| range.max)
+/// What justifies an exit; `None` if nothing does.
+pub(crate) fn excuse(exit: &Exit) -> Option<ExitExcuse> {
+    match exit.reason {
+        // A rolling restart can race with a feature upgrade.
+        ExitReason::LevelTooNew | ExitReason::BrokerRegistration if exit.has_too_new_level => {
+            Some(ExitExcuse::UnsupportedLevel)
+        }
+        _ if exit.damage.iter().any(|damage| can_cause(*damage, exit)) => {
+            Some(ExitExcuse::DiskFault)
+        }
+        ExitReason::BrokerRegistration if exit.had_outage => Some(ExitExcuse::Outage),
+        _ => None,
+    }
+}
+
+fn can_cause(damage: Damage, exit: &Exit) -> bool {
+    use Damage::{Content, Election, Identity, Imported, IoError, OtherCluster, Rewound};
+    let causes: &[Damage] = match exit.reason {
+        ExitReason::DiskError => &[IoError, Content],
+        ExitReason::Directories => &[IoError, Identity, Imported],
+        ExitReason::DamagedFile => &[IoError, Election, Content, Imported],
+        ExitReason::PartitionFolders => &[Content, Imported],
+        ExitReason::BrokerRegistration => &[OtherCluster],
+        ExitReason::LevelTooOld
+        | ExitReason::LevelTooNew
+        | ExitReason::NoMetadataVersion
+        | ExitReason::Transaction
+        | ExitReason::Replay
+        | ExitReason::Controller
+        | ExitReason::EndlessLoop => &[Content],
+        // The node contradicts what it has told the others.
+        ExitReason::Raft | ExitReason::Assertion(Assertion::LeaderIsConsistent) => {
+            &[Election, Content, Rewound]
+        }
+        // The stored vote does not fit the voters or the log.
+        ExitReason::Assertion(Assertion::IsVoter) => &[Identity, Election, Content],
+        ExitReason::Assertion(Assertion::IsNotLeader | Assertion::RequestIsValid) => &[Election],
+        // A real node names only the method that has thrown.
+        ExitReason::Thrown(_) if exit.is_refused_start => {
+            &[IoError, Identity, Election, Content, Imported]
+        }
+        ExitReason::Thrown(_) => &[IoError, Election, Content, Rewound],
+        _ => &[],
     };
-    let committed = logs.committed().iter().map(|batch| &**batch);
-    committed.chain(own).flat_map(crate::records).any(|one| {
-        matches!(one.record, MetadataRecord::FeatureLevel(it) if highest(&it.name) < it.feature_level)
-    })
+    causes.contains(&damage)
 }
 
 #[derive(Clone, Debug, Default)]
@@ -69,7 +81,18 @@ impl Checker for NoUnexpectedError {
     describes!(NoUnexpectedError);
 
     #[inline]
-    fn inspect(&mut self, _: &Logs, _: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        _: &Logs,
+        _: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
+        if let Inspection::Event { node, .. } = *seen
+            && !compared.is_marked()
+        {
+            compared.mark_if(node.is_active());
+        }
         if let Inspection::Event {
             node,
             claimed: Some(epoch),

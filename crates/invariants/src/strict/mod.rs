@@ -14,6 +14,10 @@ macro_rules! describes {
         fn source(&self) -> &'static str {
             $crate::StrictProperty::$property.definition().2
         }
+
+        fn input(&self) -> &'static str {
+            $crate::StrictProperty::$property.input()
+        }
     };
 }
 

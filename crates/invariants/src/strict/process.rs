@@ -4,7 +4,7 @@ use records::NodeId;
 
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::{Breach, Checker};
+use crate::{Breach, Checker, Compared};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MemoryMatchesLog;
@@ -13,7 +13,13 @@ impl Checker for MemoryMatchesLog {
     describes!(MemoryMatchesLog);
 
     #[inline]
-    fn inspect(&mut self, logs: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        logs: &Logs,
+        id: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Inspection::Periodic {
             node,
             stored_voters,
@@ -25,6 +31,7 @@ impl Checker for MemoryMatchesLog {
         let (start, end) = (node.log_start_offset(), node.log_end_offset());
         let mut known: Vec<i32> = node.voters().voter_keys().map(|key| key.id.0).collect();
         known.sort_unstable();
+        compared.mark();
         if known != stored_voters {
             let stored = stored_voters.to_vec();
             return Err(Breach::VotersNotStored { known, stored });
@@ -48,8 +55,19 @@ impl Checker for NoBusyLoop {
     describes!(NoBusyLoop);
 
     #[inline]
-    fn inspect(&mut self, _: &Logs, _: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        _: &Logs,
+        _: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match *seen {
+            // Every event is counted, and only too many of them cause an inspection of the pace.
+            Inspection::Event { .. } => {
+                compared.mark();
+                Ok(())
+            }
             Inspection::Pace(pace) if pace.is_busy_loop() => Err(Breach::BusyLoop {
                 events: pace.events,
                 millis: pace.elapsed.as_millis(),
@@ -66,13 +84,22 @@ impl Checker for FormatMatches {
     describes!(FormatMatches);
 
     #[inline]
-    fn inspect(&mut self, _: &Logs, _: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        _: &Logs,
+        _: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         match *seen {
             Inspection::Formatted {
                 options,
                 table,
                 outcome,
-            } => options.check(table, outcome.map_err(str::to_owned)),
+            } => {
+                compared.mark();
+                options.check(table, outcome.map_err(str::to_owned))
+            }
             _ => Ok(()),
         }
     }

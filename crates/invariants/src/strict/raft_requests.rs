@@ -8,7 +8,7 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::{Breach, Checker};
+use crate::{Breach, Checker, Compared};
 
 /// The errors that only the rules below can cause.
 const DECIDED: [Errors; 5] = [
@@ -38,7 +38,13 @@ impl Checker for RequestsAreValidated {
     describes!(RequestsAreValidated);
 
     #[inline]
-    fn inspect(&mut self, logs: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        logs: &Logs,
+        id: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Inspection::RaftRequest {
             node,
             epoch,
@@ -60,6 +66,7 @@ impl Checker for RequestsAreValidated {
             is_leader: was_leader,
             log_end: last,
         };
+        compared.mark();
         check(request, receiver)
     }
 }

@@ -9,7 +9,7 @@ use records::{NodeId, OffsetAndEpoch};
 use crate::inspection::{Inspection, LogFiles, PERIOD};
 use crate::logs::Logs;
 use crate::replica_log::ReplicaLog;
-use crate::{Breach, Checker, Observation, Observed};
+use crate::{Breach, Checker, Compared, Observation, Observed};
 
 /// The number of periods after which cleaning is overdue. Raft cleans its log once a minute.
 const PERIODS_UNTIL_CLEANED: u64 = 130;
@@ -30,7 +30,7 @@ impl Checker for SnapshotsAreUsed {
     describes!(SnapshotsAreUsed);
 
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>, _: &mut Compared) -> Result<(), Breach> {
         match seen.what {
             Observed::DiskReplaced => _ = self.0.remove(&seen.node),
             Observed::Started => {
@@ -43,7 +43,13 @@ impl Checker for SnapshotsAreUsed {
     }
 
     #[inline]
-    fn inspect(&mut self, _: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        _: &Logs,
+        id: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Inspection::Event {
             now,
             node,
@@ -58,6 +64,7 @@ impl Checker for SnapshotsAreUsed {
         let was_empty = std::mem::replace(&mut reader.has_empty_log, node.log_end_offset() == 0);
         if let Some(snapshot) = snapshot.filter(|id| id.offset > 0) {
             reader.snapshot_since.get_or_insert(now);
+            compared.mark_if(!node.heard().is_empty());
             let mut callbacks = node.heard().iter();
             if callbacks.any(|(_, callback)| matches!(callback, Callback::Commit(0, _))) {
                 let end = snapshot.offset;
@@ -94,7 +101,7 @@ impl Checker for SnapshotsContinue {
     describes!(SnapshotsContinue);
 
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), Breach> {
+    fn check(&mut self, _: &Logs, seen: &Observation<'_>, _: &mut Compared) -> Result<(), Breach> {
         if matches!(seen.what, Observed::Started | Observed::DiskReplaced) {
             self.0.remove(&seen.node);
         }
@@ -102,14 +109,20 @@ impl Checker for SnapshotsContinue {
     }
 
     #[inline]
-    fn inspect(&mut self, logs: &Logs, id: NodeId, seen: &Inspection<'_>) -> Result<(), Breach> {
+    fn inspect(
+        &mut self,
+        logs: &Logs,
+        id: NodeId,
+        seen: &Inspection<'_>,
+        compared: &mut Compared,
+    ) -> Result<(), Breach> {
         let Inspection::Periodic { node, files, .. } = *seen else {
             return Ok(());
         };
         let writer = self.0.entry(id).or_default();
         let written = logs
             .of(id)
-            .map_or(Ok(()), |log| writer.writes(node, files, log));
+            .map_or(Ok(()), |log| writer.writes(node, files, log, compared));
         written.and(writer.cleans(node, files))
     }
 }
@@ -120,10 +133,12 @@ impl Writer {
         node: NodeView<'_>,
         files: LogFiles,
         log: &ReplicaLog,
+        compared: &mut Compared,
     ) -> Result<(), Breach> {
         let Some(loader) = node.loader().filter(|loader| !loader.is_catching_up) else {
             return Ok(());
         };
+        compared.mark();
         let (position, latest) = (loader.offset, files.latest_snapshot);
         let before = std::mem::replace(&mut self.loaded, position);
         let known = self.since_snapshot.filter(|(id, ..)| *id == latest);

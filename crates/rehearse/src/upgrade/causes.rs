@@ -8,7 +8,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{Mutant, Quirk, Rules};
 
 use super::beyond::Beyond;
-use super::finding::{circumstances_of, failures_of};
+use super::finding::failures_of;
 use super::outcome::{Ending, Outcome, run_in};
 use crate::{PhaseVerdict, Step};
 use engine::observer::ResponseCode;
@@ -90,7 +90,7 @@ impl Outcome {
                     exit: None,
                     place: String::new(),
                 },
-                Time::ZERO,
+                Time::MAX,
             ));
         }
         failures
@@ -162,8 +162,8 @@ impl Outcome {
     /// or the outcome has no known cause.
     ///
     /// A bug counts if its [`Signature`](search::Signature) matches, and the failure disappears when only this bug is fixed. The path
-    /// must then have an expected outcome, or fail for known causes. A finding counts if its exit reason or symptom matches, the path
-    /// meets its preconditions, and the releases fail in the same way without the injected bugs.
+    /// must then have an expected outcome, or fail for known causes. A finding counts if its exit reason or symptom matches, its
+    /// preconditions held at that failure, and the releases fail in the same way without the injected bugs.
     pub fn causes(&self) -> Vec<&'static str> {
         // The runs that look for a cause lack the caller's invariants, so any change would seem to fix their violation.
         if self.own_violations().next().is_some() {
@@ -261,7 +261,11 @@ impl Subject for Outcome {
     }
 
     fn circumstances(&self) -> BTreeSet<Circumstance> {
-        circumstances_of(&self.path)
+        self.rehearsal.remarks.circumstances.clone()
+    }
+
+    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
+        self.rehearsal.remarks.circumstances_at(at, failure.exit)
     }
 
     fn as_released(&self) -> Option<Evidence> {

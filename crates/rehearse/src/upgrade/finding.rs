@@ -1,17 +1,11 @@
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use determinism::Time;
-use invariants::known_failures::{Circumstance, DOCUMENTED_FINDINGS, KNOWN_FAILURES, KnownFailure};
-use records::feature::KRAFT_VERSION;
-use releases::Rules;
-use releases::raft::PreVote;
-
-use super::beyond::Beyond;
-use super::path::Path;
-use crate::{PhaseFault, Rehearsal, Step};
 use invariants::Symptom;
-use scenario::action::Change;
+use invariants::known_failures::{DOCUMENTED_FINDINGS, KNOWN_FAILURES, KnownFailure};
 use search::Failure;
+
+use crate::Rehearsal;
 
 /// A behavior of Kafka that contradicts its documentation, and that the simulator cannot switch off. `docs/findings/NAME.md` describes
 /// it.
@@ -58,9 +52,25 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
             exit: Some(reason),
             place: String::new(),
         };
-        if failures.iter().all(|(known, _)| *known != failure) {
-            failures.push((failure, Time::ZERO));
+        if failures.iter().any(|(known, _)| *known == failure) {
+            continue;
         }
+        // An exit in other circumstances needs its own explanation.
+        let mut times = BTreeMap::new();
+        for exit in &rehearsal.remarks.process_exits {
+            if exit.violation.breach.exit_reason() == Some(reason) {
+                times
+                    .entry(&exit.circumstances)
+                    .or_insert(exit.violation.at);
+            }
+        }
+        let unobserved = times.is_empty().then_some(Time::ZERO);
+        failures.extend(
+            times
+                .into_values()
+                .chain(unobserved)
+                .map(|at| (failure.clone(), at)),
+        );
     }
     failures
 }
@@ -76,69 +86,4 @@ impl Finding {
                 .any(|(one, _)| row.matches(one.symptom, one.exit))
         })
     }
-}
-
-/// The preconditions of known failures that a path can bring about.
-pub(super) fn circumstances_of(path: &Path) -> BTreeSet<Circumstance> {
-    let has = |is: fn(&Step) -> bool| path.legs.iter().any(|leg| is(&leg.step));
-    let is_beyond = |beyond| path.unsupported().iter().any(|(_, one)| *one == beyond);
-    let any_release =
-        |is: &dyn Fn(&Rules) -> bool| path.releases().iter().any(|it| is(&it.rules()));
-    let has_crash = path
-        .faults()
-        .any(|(_, fault)| matches!(fault, PhaseFault::Crash(..)));
-    let releases = path.legs.iter().filter_map(|leg| match &leg.step {
-        Step::Restart(exchange, _) | Step::Roll(exchange, _) => {
-            exchange.releases.values().max().copied()
-        }
-        _ => None,
-    });
-    let has_rollback = !std::iter::once(path.start.release)
-        .chain(releases)
-        .is_sorted();
-    let is_too_old = |first| any_release(&|rules| first < rules.features.minimum_supported);
-    let all = [
-        (
-            Circumstance::OldFirstLevel,
-            path.metadata_version.is_some_and(is_too_old),
-        ),
-        (
-            Circumstance::Downgrade,
-            has(
-                |step| matches!(step, Step::UpdateFeature { change, .. } if *change != Change::Upgrade),
-            ),
-        ),
-        (
-            Circumstance::Restart,
-            has_crash || has(|step| matches!(step, Step::Kill(_))),
-        ),
-        (
-            Circumstance::NoPreVote,
-            any_release(&|rules| rules.raft.pre_vote == PreVote::Absent),
-        ),
-        (Circumstance::OldVote, has_rollback),
-        (
-            Circumstance::Removal,
-            has(|step| matches!(step, Step::RemoveVoter(_))),
-        ),
-        (
-            Circumstance::Reformat,
-            has(|step| matches!(step, Step::Reformat(_))),
-        ),
-        (
-            Circumstance::KRaftVersionUpgrade,
-            has(
-                |step| matches!(step, Step::UpdateFeature { feature, .. } if feature == KRAFT_VERSION),
-            ),
-        ),
-        (
-            Circumstance::KRaftVersionTooEarly,
-            is_beyond(Beyond::KRaftVersionTooEarly),
-        ),
-        (
-            Circumstance::OlderThanTool,
-            is_beyond(Beyond::OlderThanTool),
-        ),
-    ];
-    all.iter().filter(|it| it.1).map(|it| it.0).collect()
 }

@@ -9,6 +9,7 @@ use releases::{Mutant, Quirk, Rules};
 use super::exploration::Exploration;
 use super::outcome::SeedOutcome;
 use crate::attribution::{Evidence, Subject, attribute, causes, changes_most_runs};
+use crate::failure::Failure;
 use crate::known_bugs::evidence;
 
 /// How long a run without a bug continues after the last symptom of the run with it.
@@ -78,7 +79,9 @@ impl Subject for Seed<'_> {
     }
 
     fn loses_unsynced_tail(&self) -> bool {
-        self.circumstances()
+        self.1
+            .remarks
+            .circumstances
             .contains(&Circumstance::LostUnsyncedTail)
     }
 
@@ -99,8 +102,8 @@ impl Subject for Seed<'_> {
         Some(found)
     }
 
-    fn circumstances(&self) -> BTreeSet<Circumstance> {
-        self.1.remarks.circumstances.clone()
+    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
+        self.1.remarks.circumstances_at(at, failure.exit)
     }
 
     fn as_released(&self) -> Option<Evidence> {

@@ -9,6 +9,7 @@ use raft_log::batch::{Batch, BatchBuilder, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
+use crate::observer::DiskChange;
 use crate::run::Run;
 use crate::run::effects::Effect;
 use crate::run::setting::DIRECTORY;
@@ -147,11 +148,17 @@ impl Run {
         self.must_be_down(id, span)?;
         self.settle_faults(id);
         self.settle_disk_state(id);
+        let before = self.disk_of(id);
+        let change = if disk.files_in("").next().is_some() {
+            DiskChange::Imported
+        } else {
+            DiskChange::Edited
+        };
         if let Some(own) = self.world_mut().disk_mut(id) {
             *own = disk;
         }
         self.observer_mut().bootstraps_mut().forget(id);
-        self.changed(id);
+        self.changed(id, before, change);
         Ok(())
     }
 
@@ -166,10 +173,13 @@ impl Run {
         Ok(())
     }
 
-    /// Reports that the disk has changed since the node used it.
-    pub(super) fn changed(&mut self, id: NodeId) {
+    /// Reports what a command has done to the disk that was `before`.
+    pub(super) fn changed(&mut self, id: NodeId, before: SimDisk, change: DiskChange) {
         let now = self.now();
-        self.observer_mut().disk_replaced(now, id);
+        self.learn_ids(id);
+        if let Some(machine) = self.world.machine(id) {
+            self.observer.disk_changed(now, machine, before, change);
+        }
         if self.observer().bootstrap_outcome().source.is_some() {
             let logs: Vec<_> = self
                 .world()
@@ -180,7 +190,6 @@ impl Run {
                 .bootstraps_mut()
                 .disk_changed(logs.into_iter());
         }
-        self.learn_ids(id);
     }
 
     /// Reads the ids from a node's `meta.properties`, so that the output can replace them by placeholders.
@@ -190,6 +199,7 @@ impl Run {
         };
         if let Some(cluster) = &meta.cluster_id {
             self.roles.cluster(cluster);
+            self.observer.cluster_id_read(id, cluster);
         }
         if let Some(directory) = meta.directory_id {
             self.roles.directory(id, directory);
@@ -242,18 +252,18 @@ impl Run {
     ) -> Result<(), Problem> {
         let id = self.owner(file)?;
         self.must_be_down(id, span)?;
-        let path = self.path_of(id, file);
+        let (path, before) = (self.path_of(id, file), self.disk_of(id));
         if let Some(disk) = self.world_mut().disk_mut(id) {
             change(disk, &path);
         }
-        self.changed(id);
+        self.changed(id, before, DiskChange::Edited);
         Ok(())
     }
 
     fn remove(&mut self, file: &Spanned<FileRef>, span: &Span) -> Result<(), Problem> {
         let id = self.owner(file)?;
         self.must_be_down(id, span)?;
-        let path = self.path_of(id, file);
+        let (path, before) = (self.path_of(id, file), self.disk_of(id));
         let Some(disk) = self.world_mut().disk_mut(id) else {
             return Ok(());
         };
@@ -273,7 +283,7 @@ impl Run {
             return Err(Problem::new(span.clone(), error.to_string()));
         }
         disk.settle();
-        self.changed(id);
+        self.changed(id, before, DiskChange::Edited);
         Ok(())
     }
 

@@ -13,6 +13,7 @@ use world::{Machine, SimDisk};
 
 use super::disk::meta_properties_of;
 use super::tool::{Tool, ToolResult};
+use crate::observer::DiskChange;
 use crate::run::Run;
 use crate::run::effects::Effect;
 use crate::run::setting::{CLUSTER_ID, address};
@@ -63,6 +64,7 @@ impl Run {
                 rng,
                 directory,
             };
+            let before = disk.clone();
             let result = tool.run(disk);
             let (message, effect) = (result.to_string(), result.effect());
             let (written, outcome) = match result {
@@ -72,7 +74,12 @@ impl Run {
             };
             disk.recover();
             disk.settle();
-            self.changed(id);
+            let change = match outcome {
+                Some(Ok(())) => DiskChange::Formatted,
+                Some(Err(_)) => DiskChange::LeftUnformatted,
+                None => DiskChange::Edited,
+            };
+            self.changed(id, before, change);
             if let Some(version) = written.filter(|_| is_controller) {
                 self.report_format(id, format, version, &rules);
             }

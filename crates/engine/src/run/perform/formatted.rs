@@ -22,10 +22,9 @@ impl Run {
         rules: &Rules,
         outcome: Option<Result<(), String>>,
     ) {
-        let (Some(causes), Some(outcome)) = (self.observer_mut().causes_mut(id), outcome) else {
+        let Some(outcome) = outcome.filter(|_| self.setting().is_strict) else {
             return;
         };
-        causes.is_damaged = outcome.is_err() || format.cluster_id.is_some();
         let has_all_options =
             rules.storage.format_options == releases::storage::FormatOptions::FeaturesAndQuorum;
         let Some(machine) = self.world().machine(id).filter(|_| has_all_options) else {

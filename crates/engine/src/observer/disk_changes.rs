@@ -1,0 +1,133 @@
+//! What was done to the disks from outside. It is derived from their bytes, so a command that changes nothing excuses nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use config::meta_properties;
+use invariants::inspection::Damage;
+use raft_log::quorum_state;
+use records::NodeId;
+use world::SimDisk;
+
+/// How a command has treated a disk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum DiskChange {
+    /// It has written or removed files.
+    Edited,
+    /// It has put a whole directory in its place.
+    Imported,
+    /// The storage tool has formatted it.
+    Formatted,
+    /// The storage tool has refused to format it, and it has no `meta.properties`.
+    LeftUnformatted,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct DiskChanges {
+    damage: BTreeMap<NodeId, BTreeSet<Damage>>,
+    /// Each disk that was changed since its last process, and its damage, as they were before. A later command can undo the change.
+    originals: BTreeMap<NodeId, (SimDisk, BTreeSet<Damage>)>,
+    /// The stopped nodes whose disks a command has left as they were.
+    pub(super) untouched: BTreeSet<NodeId>,
+    /// The stopped nodes whose disks have changed.
+    pub(super) touched: BTreeSet<NodeId>,
+    pub(super) cluster_ids: BTreeMap<NodeId, String>,
+    /// Whether single files were ever edited. A copy of a disk may then have these edits too.
+    has_edits: bool,
+}
+
+/// The kinds of the files that differ.
+pub(super) fn differences(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
+    let names: BTreeSet<&str> = old
+        .files_in("")
+        .chain(new.files_in(""))
+        .map(|file| file.name)
+        .collect();
+    let differs = |name: &&str| match (old.look(name), new.look(name)) {
+        // Given files are large, and shared.
+        (Some(old), Some(new)) => !std::ptr::eq(&raw const *old, &raw const *new) && old != new,
+        _ => true,
+    };
+    let kind = |name: &str| match name.rsplit('/').next() {
+        Some(meta_properties::FILE_NAME) => Damage::Identity,
+        Some(quorum_state::FILE_NAME) => Damage::Election,
+        _ => Damage::Content,
+    };
+    names.into_iter().filter(differs).map(kind).collect()
+}
+
+impl DiskChanges {
+    /// Records that a command has turned the disk `before` into that of `machine`.
+    pub(super) fn record(&mut self, machine: &world::Machine, before: SimDisk, change: DiskChange) {
+        let (node, disk) = (machine.id(), machine.disk());
+        let damage = self.damage.entry(node).or_default();
+        let (original, earlier) = self
+            .originals
+            .entry(node)
+            .or_insert_with(|| (before, damage.clone()));
+        let changed = differences(original, disk);
+        match change {
+            DiskChange::Formatted => damage.clear(),
+            DiskChange::LeftUnformatted => _ = damage.insert(Damage::Identity),
+            DiskChange::Imported if !changed.is_empty() && !self.has_edits => {
+                *damage = [Damage::Imported].into();
+                damage.extend((machine.starts() > 0).then_some(Damage::Rewound));
+            }
+            DiskChange::Imported | DiskChange::Edited => *damage = &*earlier | &changed,
+        }
+        self.has_edits |= change == DiskChange::Edited
+            && !changed.is_empty()
+            && disk.files_in("").next().is_some();
+        if change == DiskChange::Formatted
+            || (change == DiskChange::Imported && machine.starts() == 0)
+        {
+            self.originals.remove(&node);
+        }
+    }
+
+    /// Records a change of which nothing else is known.
+    pub(super) fn record_unknown(&mut self, node: NodeId) {
+        self.originals.remove(&node);
+        self.damage.insert(
+            node,
+            [Damage::Identity, Damage::Election, Damage::Content].into(),
+        );
+    }
+
+    /// Records that a process runs on the disk.
+    pub(super) fn opened(&mut self, node: NodeId) {
+        self.originals.remove(&node);
+        self.untouched.remove(&node);
+        self.touched.remove(&node);
+    }
+
+    /// Whether the log or a snapshot may differ from what Kafka writes.
+    pub(super) fn has_edited_content(&self, node: NodeId) -> bool {
+        self.damage
+            .get(&node)
+            .is_some_and(|damage| damage.contains(&Damage::Content))
+    }
+
+    /// Whether another cluster id is at least as common as that of this node.
+    pub(super) fn is_of_other_cluster(&self, node: NodeId) -> bool {
+        let count = |id: &String| {
+            self.cluster_ids
+                .values()
+                .filter(|other| *other == id)
+                .count()
+        };
+        self.cluster_ids.get(&node).is_some_and(|own| {
+            self.cluster_ids
+                .values()
+                .any(|other| other != own && count(other) >= count(own))
+        })
+    }
+
+    pub(super) fn damage_of(&self, node: NodeId) -> BTreeSet<Damage> {
+        let mut damage = self.damage.get(&node).cloned().unwrap_or_default();
+        damage.extend(
+            self.is_of_other_cluster(node)
+                .then_some(Damage::OtherCluster),
+        );
+        damage
+    }
+}

@@ -1,0 +1,262 @@
+//! The evidence about an exit: what can excuse it, and the circumstances of known failures.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::Time;
+use invariants::inspection::{Damage, Exit};
+use invariants::known_failures::Circumstance;
+use invariants::logs::Logs;
+use node::ExitReason;
+use raft::Role;
+use raft_log::batch::{Batch, MAX_BATCH_SIZE_BYTES};
+use records::feature::{METADATA_VERSION, UnstableFeatureVersions};
+use records::metadata::{MetadataRecord, VersionedRecord};
+use records::{NodeId, ReplicaKey};
+use releases::Rules;
+use releases::raft::PreVote;
+use world::Down;
+
+use super::activation::{data_records, snapshot_file};
+use super::expected_bootstrap::latest_snapshot;
+use super::log_reader;
+use super::machine_observer::MachineObserver;
+use super::notes::Notes;
+use super::seen::Seen;
+use super::stored_voters::voters_in;
+
+/// How long a broker may need to register after an outage: an election, a request that times out, and a backoff.
+const RECOVERY: Time = Time::from_secs(20);
+
+/// How long a process may need from the arrival of a fatal response to its exit, also on a slow disk.
+const HANDLING: Time = Time::from_secs(5);
+
+/// Feature levels in the order in which they were set.
+type Levels = Vec<(String, i16)>;
+
+fn level_in(record: &VersionedRecord) -> Option<(String, i16)> {
+    match &record.record {
+        MetadataRecord::FeatureLevel(level) => Some((level.name.clone(), level.feature_level)),
+        _ => None,
+    }
+}
+
+fn committed_levels(logs: &Logs) -> Levels {
+    let records = logs
+        .committed()
+        .iter()
+        .flat_map(invariants::CommittedBatch::metadata);
+    records.filter_map(level_in).collect()
+}
+
+fn has_too_new(levels: &Levels, rules: &Rules) -> bool {
+    let supported = rules
+        .features
+        .supported_features(UnstableFeatureVersions::Disabled);
+    levels.iter().any(|(feature, level)| {
+        let known = supported.iter().find(|(name, _)| name == feature);
+        known.map_or(0, |(_, range)| range.max) < *level
+    })
+}
+
+fn was_lowered(levels: &Levels, rules: &Rules) -> bool {
+    let mut last = BTreeMap::new();
+    last.extend(levels.iter().cloned());
+    has_too_new(levels, rules) && !has_too_new(&last.into_iter().collect(), rules)
+}
+
+fn last_committed_voters(logs: &Logs) -> Option<Vec<ReplicaKey>> {
+    logs.committed()
+        .iter()
+        .rev()
+        .find_map(|batch| voters_in(batch))
+}
+
+impl Notes {
+    fn had_outage(&self, now: Time, broker: NodeId) -> bool {
+        self.history
+            .outages
+            .get(&broker)
+            .is_some_and(|until| now.since(*until) <= RECOVERY)
+    }
+
+    /// The exit of a broker without a machine, whose release may be unknown.
+    pub(super) fn broker_exit(
+        &self,
+        now: Time,
+        broker: &node::Broker,
+        fault: &node::BrokerFault,
+    ) -> Exit {
+        let levels = committed_levels(self.invariants.logs());
+        Exit {
+            reason: fault.into(),
+            description: fault.to_string(),
+            is_refused_start: false,
+            damage: BTreeSet::new(),
+            has_too_new_level: broker
+                .rules()
+                .is_some_and(|rules| has_too_new(&levels, rules)),
+            had_outage: self.had_outage(now, broker.id()),
+            circumstances: BTreeSet::new(),
+        }
+    }
+}
+
+impl MachineObserver<'_> {
+    /// Handles a process that has ended or failed to start.
+    pub(super) fn exit(&mut self, seen: &mut Seen) {
+        let (machine, rules) = (self.machine, self.machine.started_rules());
+        let has_io_error = self.has_io_error();
+        let causes = self.causes();
+        (causes.earlier_errors, causes.was_error_injected) = (machine.disk().errors(), false);
+        let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down()) else {
+            return;
+        };
+        if !self.notes.is_strict && rules.release.is_jars() && reason == ExitReason::EndlessLoop {
+            self.notes.endless.insert(self.id);
+        }
+        let levels = match reason {
+            ExitReason::LevelTooOld | ExitReason::LevelTooNew | ExitReason::BrokerRegistration => {
+                vec![
+                    committed_levels(self.notes.invariants.logs()),
+                    self.stored_levels(),
+                ]
+            }
+            _ => Vec::new(),
+        };
+        let mut damage = self.notes.disks.damage_of(self.id);
+        damage.extend(has_io_error.then_some(Damage::IoError));
+        let exit = Exit {
+            reason,
+            description: down.to_string(),
+            is_refused_start: matches!(down, Down::Refused(_)),
+            damage,
+            has_too_new_level: levels.iter().any(|levels| has_too_new(levels, rules)),
+            had_outage: self.notes.had_outage(self.now, self.id),
+            circumstances: self.circumstances(seen, &levels),
+        };
+        self.notes.exited(self.now, self.id, &exit);
+    }
+
+    /// The levels in the latest snapshot, which come first in it, and in the log.
+    fn stored_levels(&self) -> Levels {
+        let snapshot = latest_snapshot(self.machine).filter(|id| id.offset > 0);
+        let file = snapshot
+            .map(|id| snapshot_file(self.machine, id))
+            .unwrap_or_default();
+        let log = log_reader::log(self.machine);
+        let records = log.quorum_changes().flat_map(invariants::records);
+        data_records(&file)
+            .map_while(|record| level_in(&record))
+            .chain(records.filter_map(|record| level_in(&record)))
+            .collect()
+    }
+
+    /// The preconditions of known exits that hold for this process.
+    fn circumstances(&self, seen: &mut Seen, levels: &[Levels]) -> BTreeSet<Circumstance> {
+        let (machine, history) = (self.machine, &self.notes.history);
+        let (replica, rules) = (machine.last_process(), machine.started_rules());
+        let is_restart = machine.starts() > 1;
+        let has_voter_set = replica.is_some_and(|node| node.log_kraft_version() > 0);
+        // A replica that is behind does not know the committed voter sets yet.
+        let is_dynamic = has_voter_set
+            || replica.is_some_and(|node| node.voters().voter_keys().next().is_none())
+            || last_committed_voters(self.notes.invariants.logs()).is_some();
+        let is_candidate_in_last_epoch = replica.is_some_and(|node| {
+            let last = node
+                .model()
+                .and_then(|node| node.replica().log().batches().next_back());
+            node.role() == Role::Candidate
+                && last.is_some_and(|last| last.leader_epoch() == node.epoch())
+        });
+        let voters = seen.voters.current(machine);
+        let is_voter = |id: &NodeId| voters.iter().any(|key| key.id == *id);
+        let has_leader_outside = history.led.iter().any(|(leader, (epoch, _))| {
+            *leader != self.id && Some(*epoch) >= seen.epoch && !is_voter(leader)
+        });
+        // A leader uses a new voter set before it is in its files.
+        let is_removed = |id: &NodeId| {
+            history.voters.contains(id)
+                && replica.is_some_and(|node| node.voters().voter(*id).is_none())
+        };
+        let has_removed_responder = machine.epoch_responses().iter().any(|(responder, at)| {
+            history
+                .led
+                .get(&self.id)
+                .is_some_and(|(_, since)| at >= since)
+                && self.now.since(*at) <= HANDLING
+                && is_removed(responder)
+        });
+        let is_too_old = |(feature, level): &(String, i16)| {
+            feature == METADATA_VERSION && *level < rules.features.minimum_supported.0
+        };
+        let segment_bytes = machine.started_config().server().metadata_log.segment_bytes;
+        let all = [
+            (Circumstance::Restart, is_restart),
+            (
+                Circumstance::NoPreVote,
+                rules.raft.pre_vote == PreVote::Absent,
+            ),
+            (
+                Circumstance::OldVote,
+                is_restart && is_candidate_in_last_epoch,
+            ),
+            (
+                Circumstance::Reformat,
+                self.notes.reformatted.contains(&self.id),
+            ),
+            (Circumstance::Removal, has_removed_responder),
+            (Circumstance::VoterSetInLog, has_voter_set),
+            (Circumstance::DynamicVoters, is_dynamic),
+            (Circumstance::LeaderOutsideVoters, has_leader_outside),
+            (
+                Circumstance::SmallSegments,
+                segment_bytes < MAX_BATCH_SIZE_BYTES as i32,
+            ),
+            (
+                Circumstance::OldFirstLevel,
+                levels.iter().flatten().any(is_too_old),
+            ),
+            (
+                Circumstance::Downgrade,
+                levels.iter().any(|levels| was_lowered(levels, rules)),
+            ),
+        ];
+        all.into_iter()
+            .filter_map(|(circumstance, holds)| holds.then_some(circumstance))
+            .collect()
+    }
+
+    /// Follows the voter sets that are appended to the log.
+    pub(super) fn follow_voters(&mut self, batch: &Batch) {
+        let Some(voters) = voters_in(batch) else {
+            return;
+        };
+        let Notes {
+            history,
+            directories,
+            invariants,
+            ..
+        } = self.notes;
+        history.voters_appended(batch.base_offset(), &voters, directories);
+        if !history.lost_voters.is_empty() {
+            invariants.circumstance_begins(self.now, Circumstance::KRaftVersionUpgrade);
+        }
+    }
+
+    /// Notices when the voters with lost directories have been removed.
+    pub(super) fn follow_lost_voters(&mut self) {
+        let Notes {
+            history,
+            invariants,
+            ..
+        } = self.notes;
+        if !history.lost_voters.is_empty()
+            && let Some(voters) = last_committed_voters(invariants.logs())
+        {
+            history.lost_voters.retain(|key| voters.contains(key));
+            if history.lost_voters.is_empty() {
+                invariants.circumstance_ends(self.now, Circumstance::KRaftVersionUpgrade);
+            }
+        }
+    }
+}

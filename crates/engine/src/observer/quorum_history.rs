@@ -1,0 +1,39 @@
+//! The past leaders and voters of a run, from which the circumstances of its failures follow.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use determinism::Time;
+use records::{NodeId, ReplicaKey, Uuid};
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct QuorumHistory {
+    /// The last epoch that each node has led, and when that began.
+    pub(super) led: BTreeMap<NodeId, (i32, Time)>,
+    /// The nodes that any voter set in any log has had.
+    pub(super) voters: BTreeSet<NodeId>,
+    /// The voters that an upgrade of kraft.version has recorded with the id of a lost directory, until they are removed.
+    pub(super) lost_voters: Vec<ReplicaKey>,
+    /// The last moment at which a command has found the quorum unavailable to each broker.
+    pub(super) outages: BTreeMap<NodeId, Time>,
+}
+
+impl QuorumHistory {
+    /// Handles a voter set that was appended to a log in a batch with this base offset.
+    pub(super) fn voters_appended(
+        &mut self,
+        offset: i64,
+        voters: &[ReplicaKey],
+        directories: &BTreeMap<NodeId, Uuid>,
+    ) {
+        // A quorum that was formatted as a dynamic one has its voters in its first batch.
+        if self.voters.is_empty() && offset > 0 {
+            let is_lost = |key: &&ReplicaKey| {
+                directories
+                    .get(&key.id)
+                    .is_some_and(|own| key.directory_id != Some(*own))
+            };
+            self.lost_voters = voters.iter().filter(is_lost).copied().collect();
+        }
+        self.voters.extend(voters.iter().map(|key| key.id));
+    }
+}

@@ -1,0 +1,52 @@
+//! Detects that the quorum is unavailable to a broker, which excuses a failed registration.
+
+use config::ProcessRole;
+use records::NodeId;
+use world::{Direction, Machine};
+
+use super::Run;
+
+impl Run {
+    /// Records the brokers that have an outage now. Commands end outages, so this precedes each command, and each such exit.
+    pub(super) fn note_outages(&mut self) {
+        let machines = self
+            .world
+            .machines()
+            .filter(|machine| machine.has_role(ProcessRole::Broker) && machine.starts() > 0);
+        let brokers = machines
+            .map(Machine::id)
+            .chain(self.registered.all.keys().copied());
+        let affected: Vec<NodeId> = brokers.filter(|id| !self.is_available_to(*id)).collect();
+        for broker in affected {
+            self.observer.outage(self.world.now(), broker);
+        }
+    }
+
+    /// Whether an active controller can exchange messages with this broker, and with a majority of its voters.
+    fn is_available_to(&self, broker: NodeId) -> bool {
+        let Some(active) = self.active_process() else {
+            return false;
+        };
+        let (network, leader) = (self.world.network(), active.id());
+        // A rule for messages or host names does not show on a link.
+        let ids = || self.world.machines().map(Machine::id);
+        let has_rule = !network.is_whole()
+            && (network.rules_used().contains(&true)
+                || !ids().any(|from| ids().any(|to| network.is_impaired(Direction { from, to }))));
+        let is_disturbed = |direction| has_rule || network.is_impaired(direction);
+        let is_reachable = |id: NodeId| {
+            let is_held =
+                |machine: &Machine| machine.is_paused() || machine.is_busy(self.world.now());
+            let directions = [(id, leader), (leader, id)].map(|(from, to)| Direction { from, to });
+            !self.world.machine(id).is_some_and(is_held)
+                && !directions.into_iter().any(is_disturbed)
+        };
+        let voters = active.voters();
+        let working = voters
+            .voter_keys()
+            .filter(|key| self.is_up(key.id) && is_reachable(key.id));
+        is_reachable(broker)
+            && is_reachable(leader)
+            && working.count() > voters.voter_keys().count() / 2
+    }
+}

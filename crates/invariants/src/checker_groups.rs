@@ -1,0 +1,100 @@
+//! The lists of the built-in checkers.
+
+use records::NodeId;
+
+use super::inspection::Inspection;
+use super::logs::Logs;
+use super::strict::{exits, process, raft_requests, snapshots};
+use super::{Breach, Checker, Compared, Invariant, Observation};
+use super::{
+    acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, brokers, callback_contract,
+    checkpoint_voters, checkpoints, committed_is_kept, formatted_as_asked, image_ladder,
+    leader_is_heard, log_matching, majority_holds, memory_is_stored, metadata_version_first,
+    monotonic_epoch, one_voter_change, partitions, single_leader, told_features, versions_allowed,
+};
+
+/// A checker, and whether it has compared anything.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Tracked<C> {
+    pub(crate) checker: C,
+    pub(crate) compared: Compared,
+}
+
+/// Declares the built-in invariants, in the order in which they receive an observation.
+macro_rules! checkers {
+    ($group:ident; $($name:ident: $kind:ty,)*) => {
+        #[derive(Clone, Debug, Default)]
+        pub(crate) struct $group {
+            $(pub(crate) $name: Tracked<$kind>,)*
+        }
+
+        impl $group {
+            pub(crate) fn all(&self) -> Vec<(&dyn Checker, Compared)> {
+                vec![$((&self.$name.checker, self.$name.compared),)*]
+            }
+
+            /// Each invariant ignores most observations. With direct calls, the compiler removes that work.
+            pub(crate) fn observe(&mut self, logs: &Logs, seen: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
+                $(if let Err(what) = self.$name.checker.check(logs, seen, &mut self.$name.compared) {
+                    report(definition(&self.$name.checker), what);
+                })*
+            }
+
+            pub(crate) fn inspect(&mut self, logs: &Logs, node: NodeId, seen: &Inspection<'_>, report: &mut dyn FnMut(Definition, Breach)) {
+                $(if let Err(what) = self.$name.checker.inspect(logs, node, seen, &mut self.$name.compared) {
+                    report(definition(&self.$name.checker), what);
+                })*
+            }
+        }
+    };
+}
+
+/// The id of an invariant, its rule and its source.
+pub(crate) type Definition = (&'static str, &'static str, &'static str);
+
+pub(crate) fn definition(invariant: &dyn Invariant) -> Definition {
+    (invariant.id(), invariant.sentence(), invariant.source())
+}
+
+checkers! {
+    StrictCheckers;
+    no_exit: exits::NoExit,
+    no_unexpected_error: exits::NoUnexpectedError,
+    snapshots_are_used: snapshots::SnapshotsAreUsed,
+    memory_matches_log: process::MemoryMatchesLog,
+    snapshots_continue: snapshots::SnapshotsContinue,
+    no_busy_loop: process::NoBusyLoop,
+    format_matches: process::FormatMatches,
+    requests_are_validated: raft_requests::RequestsAreValidated,
+}
+
+checkers! {
+    Checkers;
+    metadata_version_first: metadata_version_first::MetadataVersionFirst,
+    stable_memory: image_ladder::StableStateIsCommitted,
+    bootstrap_as_formatted: bootstrap_as_formatted::BootstrapAsFormatted,
+    load: callback_contract::CallbackContract<1>,
+    while_active: callback_contract::CallbackContract<2>,
+    activates: callback_contract::CallbackContract<3>,
+    acknowledged_is_durable: acknowledged_is_durable::AcknowledgedIsDurable,
+    memory_is_stored: memory_is_stored::MemoryIsStored,
+    versions_allowed: versions_allowed::VersionsAllowed,
+    told_features: told_features::ToldFeatures,
+    formatted_as_asked: formatted_as_asked::FormattedAsAsked,
+    single_leader: single_leader::SingleLeader,
+    monotonic_epoch: monotonic_epoch::MonotonicEpoch,
+    leader_is_heard: leader_is_heard::LeaderIsHeard,
+    answers_are_true: answers_are_true::AnswersAreTrue,
+    committed_is_kept: committed_is_kept::CommittedIsKept,
+    log_matching: log_matching::LogMatching,
+    majority_holds: majority_holds::MajorityHolds,
+    one_voter_change: one_voter_change::OneVoterChange,
+    checkpoint_of_committed: checkpoints::CheckpointOfCommitted,
+    checkpoint_at_log_start: checkpoints::CheckpointAtLogStart,
+    checkpoint_voters: checkpoint_voters::CheckpointVoters,
+    images_agree: image_ladder::ImagesMatchLog,
+    broker_image: brokers::BrokerImage,
+    broker_features: brokers::BrokerFeatures,
+    partitions: partitions::Partitions,
+    transactions_hidden: image_ladder::TransactionsAreHidden,
+}

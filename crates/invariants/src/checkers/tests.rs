@@ -1,0 +1,67 @@
+use super::super::testing::{data, no_op};
+use super::{Invariants, NodeId, Observation, Observed, Time};
+
+fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
+    invariants.observe(
+        Time::ZERO,
+        &Observation {
+            node: NodeId(node),
+            what,
+        },
+    )
+}
+
+fn leader_of_a_committed_log(invariants: &mut Invariants) {
+    for node in [1, 2] {
+        see(invariants, node, Observed::Started);
+        see(
+            invariants,
+            node,
+            Observed::Appended(&data(0, 1, &[no_op()])),
+        );
+    }
+    see(invariants, 1, Observed::HighWatermark(1));
+}
+
+#[test]
+fn a_violation_is_reported_once() {
+    let mut invariants = Invariants::new();
+    assert_eq!(see(&mut invariants, 1, Observed::Leads(1)), 0);
+    assert_eq!(see(&mut invariants, 2, Observed::Leads(1)), 1);
+    assert_eq!(see(&mut invariants, 3, Observed::Leads(1)), 0);
+    assert_eq!(invariants.violations().len(), 1);
+}
+
+#[test]
+fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
+    let mut invariants = Invariants::new();
+    leader_of_a_committed_log(&mut invariants);
+    let before = invariants.violations().len();
+    see(&mut invariants, 2, Observed::DiskReplaced);
+    see(&mut invariants, 2, Observed::Started);
+    see(&mut invariants, 2, Observed::Leads(2));
+    assert_eq!(
+        invariants.violations().len(),
+        before + 1,
+        "a leader without what is committed"
+    );
+
+    let mut invariants = Invariants::new();
+    leader_of_a_committed_log(&mut invariants);
+    let before = invariants.violations().len();
+    see(&mut invariants, 1, Observed::DiskReplaced);
+    see(&mut invariants, 2, Observed::DiskReplaced);
+    see(&mut invariants, 2, Observed::Started);
+    see(&mut invariants, 2, Observed::Leads(1));
+    assert_eq!(invariants.violations().len(), before);
+}
+
+#[test]
+fn every_invariant_explains_itself() {
+    let catalogue = Invariants::catalogue();
+    assert!(catalogue.iter().all(|(id, sentence, source)| {
+        id.contains('-') && sentence.ends_with('.') && !source.is_empty()
+    }));
+    let ids: std::collections::BTreeSet<_> = catalogue.iter().map(|(id, ..)| id).collect();
+    assert_eq!(ids.len(), catalogue.len());
+}

@@ -1,0 +1,46 @@
+//! The evidence that a check has received its input.
+
+use std::fmt;
+
+/// Whether a checker has compared anything. A checker marks it after its early returns, so the default is "not checked".
+#[derive(Clone, Copy, Default)]
+pub struct Compared(bool);
+
+impl Compared {
+    #[inline]
+    pub(crate) fn mark(&mut self) {
+        self.0 = true;
+    }
+
+    #[inline]
+    pub(crate) fn mark_if(&mut self, has_input: bool) {
+        self.0 |= has_input;
+    }
+
+    pub(crate) fn is_marked(self) -> bool {
+        self.0
+    }
+}
+
+/// This text enters fingerprints, and the mark has no effect on the rest of a run.
+impl fmt::Debug for Compared {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("_")
+    }
+}
+
+/// A comparison that the observer or a node makes, and of which a checker receives only the failures.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Comparison {
+    /// DUR-1: the written files with the durable ones.
+    Durability,
+    /// CB-1: a callback with the position of its listener.
+    ListenerPosition,
+    /// CB-2: a callback of an active controller with those that it may receive.
+    ActiveListener,
+    /// CB-3: the leadership of raft with that of the controller.
+    Activation,
+    /// FEAT-1: the features that a node advertises with those that it has loaded.
+    AdvertisedFeatures,
+}

@@ -1,0 +1,31 @@
+//! [`ProcessExit`]: a process that has exited by itself, or has refused to start.
+
+use std::collections::BTreeSet;
+
+use crate::known_failures::Circumstance;
+use crate::violation::Violation;
+
+/// An exit or a refused start. Runs that are not strict record them too.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ProcessExit {
+    /// The violation of EXIT-1 that it is, or that it would be in a strict run and without its excuse.
+    pub violation: Violation,
+    pub is_refused_start: bool,
+    /// `None` if nothing that happened to this process justifies its exit.
+    pub excuse: Option<ExitExcuse>,
+    /// The preconditions of known failures that held for this process when it exited.
+    pub circumstances: BTreeSet<Circumstance>,
+}
+
+/// Why an exit does not violate EXIT-1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum ExitExcuse {
+    /// A disk error, a change of its files from outside or a mismatch of cluster ids, of a kind that can cause this exit.
+    DiskFault,
+    /// A broker could not register while the quorum was unavailable to it.
+    Outage,
+    /// The log has a feature level that is too new for the release.
+    UnsupportedLevel,
+}
