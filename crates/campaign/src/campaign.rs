@@ -2,6 +2,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
+use engine::judge::{Accepted, Checks, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
 use engine::run::Quirks;
 use invariants::Skip;
@@ -10,16 +11,16 @@ use rehearse::upgrade::{BrokerPath, Outcome, Path, Scope, Topology, run_with};
 use releases::{Release, RuleInForce};
 use scenario::Scenario;
 use search::Failure;
-use search::explore::{Exploration, Reached};
+use search::explore::{Exploration, Reached, SeedOutcome};
 
-use crate::gate::Accepted;
 use crate::result::{
     PathEnd, PathFailure, PathResult, Point, SeedResult, Transition, ViolationRecord,
 };
+use crate::stored_checks::StoredChecks;
 
 /// What each seed runs.
 #[derive(Clone, Debug)]
-pub struct Campaign(Kind, Accepted);
+pub struct Campaign(Kind, Policy);
 
 #[derive(Clone, Debug)]
 enum Kind {
@@ -113,13 +114,13 @@ impl Campaign {
         } else {
             Accepted::Usual
         };
-        Campaign(Kind::Faults(slots), accepted)
+        Campaign(Kind::Faults(slots), Policy::of_random_runs(accepted))
     }
 
     /// The same campaign, but only failures with these causes are excused.
     #[must_use]
     pub fn accepting(self, accepted: Accepted) -> Self {
-        Campaign(self.0, accepted)
+        Campaign(self.0, Policy::of_random_runs(accepted))
     }
 
     /// The same campaign, but only the failures that this release of jars lacks fail it.
@@ -154,7 +155,7 @@ impl Campaign {
                 quirks,
                 with_brokers: false,
             }),
-            Accepted::Usual,
+            Policy::of_random_runs(Accepted::Usual),
         )
     }
 
@@ -196,6 +197,16 @@ impl Campaign {
         }
     }
 
+    fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
+        let mut judgement =
+            Judgement::of(&outcome.violations, outcome.remarks.clone(), self.1.clone());
+        // A random run expects nothing, so these are all its violations, in the same order.
+        judgement.attribute(Status::Failed, &exploration.quirks().with, |_| {
+            exploration.causes(outcome)
+        });
+        judgement
+    }
+
     fn fault_result(&self, slot: &Slot, seed: u64, rules: &[RuleInForce]) -> SeedResult {
         let Slot {
             label, exploration, ..
@@ -207,16 +218,16 @@ impl Campaign {
         let compared = slot
             .baseline
             .map(|baseline| exploration.compare(&outcome, baseline));
-        let each = outcome.all_violations().zip(exploration.causes(&outcome));
-        for (at, (violation, causes)) in each.enumerate() {
-            let is_remark = at >= outcome.violations.len();
+        let judgement = self.judge(exploration, &outcome);
+        for judged in judgement.violations() {
+            let (violation, causes) = (&judged.violation, judged.causes.iter().flatten().copied());
             if compared
                 .as_ref()
                 .is_some_and(|it| it.shared.contains(&Failure::of(violation)))
             {
                 has_hidden = true;
-            } else if self.1.excuses(&causes, exploration.quirks(), is_remark) {
-                has_hidden |= !is_remark;
+            } else if judgement.status(judged) == Status::Accepted {
+                has_hidden |= judged.is_hashed();
                 excused.extend(causes);
             } else {
                 violations.push(ViolationRecord::of(violation, owned(causes)));
@@ -241,6 +252,7 @@ impl Campaign {
                 .map(label_of)
                 .collect(),
             path: None,
+            checks: StoredChecks::of(&judgement.checks()),
             reached: outcome.reached.into_iter().map(Point::from).collect(),
             events: outcome.events,
             messages: outcome.messages,
@@ -279,12 +291,11 @@ impl Campaign {
                 {
                     writeln!(text, "  {line}").expect("writing to a string cannot fail");
                 }
-                let fails =
-                    |causes: &Vec<&str>| !self.1.excuses(causes, exploration.quirks(), true);
                 if !outcome.remarks.exits.is_empty()
-                    && exploration.causes(&outcome)[outcome.violations.len()..]
-                        .iter()
-                        .any(fails)
+                    && self
+                        .judge(exploration, &outcome)
+                        .failures()
+                        .any(|judged| !judged.is_hashed())
                 {
                     let scenario = outcome.scenario_with_all_violations();
                     let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
@@ -363,7 +374,17 @@ impl Campaign {
             false if causes.is_empty() => PathEnd::Unknown,
             false => PathEnd::KnownCause,
         };
-        let is_excused = self.1.excuses(&causes, &outcome.quirks, true);
+        let is_excused = self.1.accepts_path(&causes, &outcome.quirks.with);
+        let audited_run = &audited.as_ref().unwrap_or(outcome).rehearsal;
+        let mut checks = Checks::of(&audited_run.remarks);
+        for violation in decisive.violations() {
+            let status = if is_excused {
+                Status::Accepted
+            } else {
+                Status::Failed
+            };
+            checks.add_violated(violation.id, status, [causes.clone()].into());
+        }
         let transitions = outcome.passages().into_iter().map(|it| Transition {
             from: it.from.to_string(),
             to: it.to.to_string(),
@@ -394,6 +415,7 @@ impl Campaign {
             }),
             excused: owned(causes.into_iter().filter(|_| is_excused)),
             skipped,
+            checks: StoredChecks::of(&checks),
             ..SeedResult::default()
         }
     }

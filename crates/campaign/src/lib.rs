@@ -19,7 +19,6 @@
 mod campaign;
 mod counts;
 pub mod coverage;
-mod gate;
 pub mod jobs;
 mod ledger;
 mod profile;
@@ -30,6 +29,7 @@ mod runner;
 pub mod runs_hash;
 mod seeds;
 pub mod shard;
+mod stored_checks;
 mod summary;
 #[cfg(test)]
 mod tests;
@@ -37,7 +37,7 @@ mod wording;
 
 pub use self::campaign::{Campaign, Replay};
 pub use counts::{Count, Counts};
-pub use gate::Accepted;
+pub use engine::judge::Accepted;
 pub use ledger::{Ledger, LedgerFiles};
 pub use profile::{SeedKind, shipped};
 pub use result::{

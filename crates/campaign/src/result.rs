@@ -28,6 +28,8 @@ pub struct SeedResult {
     /// The checks that did not apply to the run, or to a part of it.
     #[serde(default)]
     pub skipped: Vec<String>,
+    #[serde(skip)]
+    pub(crate) checks: crate::stored_checks::StoredChecks,
     /// The failures that a baseline has too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shared: Vec<String>,

@@ -1,12 +1,14 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::judge::Checks;
 use files::limits::MAX_FAILURES_KEPT;
 use serde::{Deserialize, Serialize};
 
 use crate::counts::Counts;
 use crate::result::{PathEnd, PathFailure, Point, SeedResult, Transition, ViolationRecord};
 use crate::runs_hash::RunsHash;
+use crate::stored_checks::StoredChecks;
 
 /// The maximum number of seeds that are listed for a distinct failure.
 const MAX_NAMED: usize = 10;
@@ -50,6 +52,8 @@ pub struct Summary {
     pub excused: Counts<String>,
     #[serde(default)]
     pub skipped: Counts<String>,
+    #[serde(default)]
+    checks: StoredChecks,
     /// Only runs with jars have this field and the next, and those are never stored.
     #[serde(skip)]
     pub shared: Counts<String>,
@@ -106,6 +110,7 @@ impl Summary {
                 .has_failed()
                 .then(|| SeedResult {
                     reached: Vec::new(),
+                    checks: StoredChecks::default(),
                     ..result.clone()
                 })
                 .into_iter()
@@ -126,6 +131,7 @@ impl Summary {
             failed_for: Counts::of(seed, failed_for.into_iter().cloned()),
             excused: Counts::of(seed, result.excused.iter().cloned()),
             skipped: Counts::of(seed, result.skipped.iter().cloned()),
+            checks: result.checks.clone(),
             shared: Counts::of(seed, result.shared.iter().cloned()),
             fixed: Counts::of(seed, result.fixed.iter().cloned()),
         }
@@ -180,6 +186,7 @@ impl Summary {
         self.new_paths.merge(other.new_paths);
         self.failed_for.merge(other.failed_for);
         self.excused.merge(other.excused);
+        self.checks.merge(other.checks);
         self.shared.merge(other.shared);
         self.fixed.merge(other.fixed);
         self.skipped.merge(other.skipped);
@@ -207,6 +214,15 @@ impl Summary {
     /// Whether a seed has failed in this way.
     pub fn has(&self, violation: &ViolationRecord) -> bool {
         self.find(violation).is_ok()
+    }
+
+    /// The result of each invariant in all seeds.
+    pub fn checks(&self) -> Checks {
+        let violations = self.distinct.iter().map(|failure| &failure.violation);
+        let failed = violations.map(|violation| (&violation.id, &violation.known_bugs));
+        self.checks.restored(failed, |skip| {
+            self.skipped.times(&skip.name().to_owned()) > 0
+        })
     }
 
     /// The number of seeds.

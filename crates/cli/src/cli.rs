@@ -8,6 +8,7 @@ use crate::command::{
     run, shrink, step, sweep, version_mapping,
 };
 use crate::help;
+use crate::rerun_args::RerunArgs;
 use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
 
@@ -92,12 +93,13 @@ pub enum CliCommand {
 impl CliCommand {
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
-        self.run_with(Secrets::Redacted, console)
+        self.run_with(Secrets::Redacted, &RerunArgs::default(), console)
     }
 
     pub(crate) fn run_with(
         &self,
         secrets: Secrets,
+        rerun: &RerunArgs,
         console: &mut Console,
     ) -> Result<Exit, CommandError> {
         match self {
@@ -108,11 +110,11 @@ impl CliCommand {
             CliCommand::Explore(args) => explore::run(args, console),
             CliCommand::Merge(args) => explore::merge::run(args, console),
             CliCommand::Exhaust(args) => exhaust::run(args, console),
-            CliCommand::Shrink(args) => shrink::run_with(args, secrets, console),
+            CliCommand::Shrink(args) => shrink::run_with(args, secrets, rerun, console),
             CliCommand::Sweep(args) => sweep::run_with(args, secrets, console),
             CliCommand::Replay(args) => replay::run_with(args, secrets, console),
             CliCommand::Migrate(args) => migrate::run(args, console),
-            CliCommand::Step(args) => step::run_with(args, secrets, console),
+            CliCommand::Step(args) => step::run_with(args, secrets, rerun, console),
             CliCommand::Playground(args) => playground::run(args, console),
             CliCommand::Drive(args) => drive::run(args, console),
             CliCommand::Live(args) => live::run(args, console),

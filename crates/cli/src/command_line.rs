@@ -58,10 +58,14 @@ where
         Ok((
             cli::Cli::from_arg_matches(&matches)?,
             secrets_arg::requested(&matches),
+            crate::rerun_args::RerunArgs::requested(&matches)?,
         ))
     };
     match matches.and_then(parsed) {
-        Ok((cli, secrets)) => finish(cli.command.run_with(secrets, &mut guarded), &mut guarded),
+        Ok((cli, secrets, rerun)) => finish(
+            cli.command.run_with(secrets, &rerun, &mut guarded),
+            &mut guarded,
+        ),
         Err(error) => print_clap_message(&error, &mut guarded),
     }
 }

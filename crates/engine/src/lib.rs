@@ -1,9 +1,15 @@
 //! Runs actions and scenarios on a simulated world, and checks the invariants after every event.
 //!
 //! Reading order: [`run`] (a world with its observer, and the only loop that advances time), [`observer`] (the journal of
-//! events), [`playback`] (executes a scenario and compares its output), [`describe`] (records and files as text).
+//! events), [`playback`] (executes a scenario and compares its output), [`judge`] (the verdict on a run),
+//! [`describe`] (records and files as text).
 
 pub mod describe;
+pub mod judge;
 pub mod observer;
 pub mod playback;
 pub mod run;
+
+// The facades export `playback` whole, and these are not a part of the library.
+pub use playback::continued::{Continuation, OpenLines, run_continued};
+pub use playback::trial_end::{TrialEnd, judge_attempt, trial_until};

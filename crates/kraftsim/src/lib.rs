@@ -7,7 +7,8 @@
 //!   ten lines.
 //! * [`Invariants`]: what must hold after every event; an [`Invariant`] of your own is added with [`Cluster::must_hold`]
 //!   or [`upgrade::run_with_invariants`], and finds the types of records in [`metadata`].
-//! * [`Scenario`]: a text file that says what happens and carries its own expected output; [`play`] runs one.
+//! * [`Scenario`]: a text file that says what happens and carries its own expected output; [`play`] runs one, and
+//!   [`judge()`] gives the verdict of `kraftsim run`.
 //! * [`Release`]: what runs. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
 //!
 //! Only the names documented here are the intended API; other paths of release 0.1.0 still compile. `examples/` holds a program for
@@ -35,7 +36,8 @@ mod scenario;
 pub mod upgrade;
 
 pub use cluster::{Action, Cluster, Error, Request, Response, State, Target};
-pub use scenario::{play, verify};
+pub use scenario::{judge, play, verify};
+pub use simulator::judge;
 pub use upgrade::Path;
 
 pub use records::NodeId;

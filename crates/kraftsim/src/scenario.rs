@@ -1,5 +1,7 @@
-use simulator::scenario::run::{Options, ScenarioOutcome, run};
+use simulator::judge::{Judgement, Transcript};
+use simulator::scenario::run::{Given, Options, ScenarioOutcome, run};
 use simulator::scenario::{Problem, parse};
+use simulator::search::Repeatable;
 
 use crate::Error;
 
@@ -30,7 +32,30 @@ pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
     for problem in outcome.failures.iter_mut().chain(&mut outcome.warnings) {
         *problem = located(problem.clone());
     }
+    outcome.judgement.locate(text);
     Ok(outcome)
+}
+
+/// Runs the text of a scenario, and returns the verdict of `kraftsim run`, with the known causes of its failures.
+///
+/// ```
+/// use kraftsim::judge::CheckResult;
+///
+/// let judgement = kraftsim::judge("version 3\ncontrollers 1\nformat 1\nstart 1\nrun 5s\n")?;
+/// assert!(judgement.passed(), "{judgement}");
+/// // The scenario has no broker.
+/// assert!(matches!(judgement.checks().result("BRK-1"), CheckResult::NotChecked(_)));
+/// # Ok::<(), kraftsim::Problem>(())
+/// ```
+///
+/// # Errors
+///
+/// As [`play`].
+pub fn judge(text: &str) -> Result<Judgement, Problem> {
+    let mut outcome = play(text)?;
+    Repeatable::new(&parse(text)?, &Options::default(), &Given::new())
+        .attribute(&mut outcome.judgement, outcome.events);
+    Ok(outcome.judgement)
 }
 
 /// Like [`play`], but a failed expectation, an unexpected violation and output that differs from `|` lines are errors.
@@ -39,18 +64,14 @@ pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
 ///
 /// The first of these, or a text that cannot be run.
 pub fn verify(text: &str) -> Result<(), Error> {
-    let outcome = play(text)?;
-    if let Some(violation) = outcome.unexpected_violations().next() {
-        return Err(Error::Violated(Box::new(violation.clone())));
+    let mut judgement = play(text)?.judgement;
+    judgement.policy.transcript = Transcript::WhereWritten;
+    if let Some(judged) = judgement.failures().next() {
+        return Err(Error::Violated(Box::new(judged.violation.clone())));
     }
-    let differs = outcome
-        .mismatches
-        .iter()
-        .filter(|one| !one.expected.is_empty())
-        .map(|one| {
-            let what = format!("the output differs; printed: {}", one.printed.join(" / "));
-            Problem::new(one.span.clone(), what).located(text)
-        });
-    let first = outcome.failures.iter().cloned().chain(differs).next();
-    first.map_or(Ok(()), |problem| Err(problem.into()))
+    let first = judgement
+        .failed_lines()
+        .chain(judgement.other_output())
+        .next();
+    first.map_or(Ok(()), |problem| Err(problem.clone().into()))
 }

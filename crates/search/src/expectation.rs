@@ -8,7 +8,8 @@ use std::mem::{Discriminant, discriminant};
 use std::ops::Range;
 
 use engine::observer::{EventData, JournalEvent, ResponseCode};
-use engine::playback::{Given, Options, Trial, trial};
+use engine::playback::{Given, Options, Trial};
+use engine::{TrialEnd, trial_until};
 use records::NodeId;
 use scenario::action::{Action, ClientAction, Declaration};
 use scenario::condition::Fact;
@@ -42,7 +43,7 @@ pub struct ShrunkExpectation {
 }
 
 /// Shrinks the first failed expectation of a scenario, within `effort` events. `None` if there is none, or if an invariant
-/// is violated: [`shrink`](fn@crate::shrink) is for that.
+/// is violated unexpectedly: [`shrink`](fn@crate::shrink) is for that.
 ///
 /// # Errors
 ///
@@ -90,12 +91,23 @@ pub(super) fn without_time(message: &str) -> &str {
 }
 
 fn run(scenario: &Scenario, max_events: u64, given: &Given) -> Result<Trial, Problem> {
-    let (options, end) = (Options::default(), (None, max_events));
-    trial(scenario, &options, end, &mut files_of(given))
+    let (options, end) = (Options::default(), (TrialEnd::EndOfScenario, max_events));
+    trial_until(scenario, &options, end, &mut files_of(given))
 }
 
 fn is_violated(trial: &Trial) -> bool {
-    !trial.run.observer().invariants().violations().is_empty()
+    trial.judgement.failures().next().is_some()
+}
+
+/// Whether the scenario would fail by a violation or an exit without this line.
+fn expects_failure(command: &Command) -> bool {
+    match command {
+        Command::Judging(Judging::Expect(condition, _)) => {
+            let mut clauses = condition.clauses.iter();
+            clauses.any(|clause| matches!(clause.fact, Fact::Exited(..)))
+        }
+        other => matches!(other, Command::Judging(Judging::Violation(_))),
+    }
 }
 
 fn scenario_of(statements: &[Statement]) -> Scenario {
@@ -178,7 +190,11 @@ impl Search<'_> {
             let is_version = matches!(command, Command::Declaration(Declaration::Version(_)));
             if let Command::Timing(Timing::Repeat(times, body)) = command {
                 (0..*times).for_each(|_| self.unroll(body));
-            } else if self.is_failed(statement) || is_version || !only_prints_or_checks(command) {
+            } else if self.is_failed(statement)
+                || is_version
+                || expects_failure(command)
+                || !only_prints_or_checks(command)
+            {
                 let mut bare = statement.clone();
                 bare.comment = None;
                 bare.expected.value.clear();

@@ -31,6 +31,7 @@ mod expectation;
 pub mod explore;
 mod failure;
 mod fewer_nodes;
+mod judge;
 mod known_bugs;
 mod removable;
 mod script;
@@ -51,3 +52,5 @@ pub use known_bugs::{causes_of_violation, known_bugs, known_causes, named_causes
 pub use shrink::{EFFORT, FirstOf, Shrunk, one_by_one, shrink, shrink_violation};
 pub use signature::Signature;
 pub use sweep::{Sweep, SweepEnding, SweepPoint, SweepRun};
+#[doc(hidden)]
+pub use {judge::Repeatable, shrink::shrink_until, sweep::SweepTrial};

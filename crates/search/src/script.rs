@@ -54,11 +54,11 @@ impl Script {
         }
     }
 
-    /// As [`Self::scenario`], or in version 2, which reports more exits.
-    pub(super) fn scenario_with(&self, all_exits: bool) -> Scenario {
+    /// As [`Self::scenario`], in this version of the language. No command has to have its effect.
+    pub(super) fn scenario_in(&self, version: u32) -> Scenario {
         let mut scenario = self.scenario();
-        if all_exits {
-            let version = Statement::made(Command::Declaration(Declaration::Version(2)));
+        if version > 1 {
+            let version = Statement::made(Command::Declaration(Declaration::Version(version)));
             scenario.lines.insert(0, ScenarioLine::Statement(version));
             scenario = scenario.without_demands();
         }

@@ -5,11 +5,12 @@ use determinism::Time;
 use super::failure::Failure;
 use super::removable::{Removable, majority_keeps_its_disks};
 use super::script::{Script, commands_of};
-use engine::playback::{Given, Options, Trial, trial};
+use engine::playback::{Given, Options, Trial};
 use engine::run::Files;
+use engine::{TrialEnd, trial_until};
 use invariants::Violation;
 use scenario::Problem;
-use scenario::Scenario;
+use scenario::{Scenario, VersionDefault};
 
 /// The default budget of a search, in events. It takes a few seconds on one core.
 pub const EFFORT: u64 = 15_000_000;
@@ -80,16 +81,33 @@ pub fn shrink_violation(
     first_of: &FirstOf<'_>,
     effort: u64,
 ) -> Result<Option<Shrunk>, Problem> {
+    let end = invariant.map_or(TrialEnd::AnyViolation, |id| TrialEnd::Violation(id, None));
+    shrink_until(scenario, end, given, first_of, effort)
+}
+
+/// Like [`shrink`], for the first violation that matches `end`. It fails if the scenario is invalid.
+pub fn shrink_until(
+    scenario: &Scenario,
+    end: TrialEnd,
+    given: &Given,
+    first_of: &FirstOf<'_>,
+    effort: u64,
+) -> Result<Option<Shrunk>, Problem> {
     let script = Script::of(scenario);
-    let first = |all_exits| {
-        Ok::<_, Problem>(Found::of(
-            &run(&script, (invariant, u64::MAX, all_exits), given)?,
-            invariant,
-        ))
+    let first = |version| {
+        let trial = run(&script, (end, u64::MAX, version), given)?;
+        Ok::<_, Problem>((Found::of(&trial, end), version))
     };
-    let (found, all_exits) = match first(false)? {
-        None if scenario.demands_effects() => (first(true)?, true),
-        found => (found, false),
+    // Version 1 needs no `try`, and has the same runs as version 2. It only reports fewer exits.
+    let own = scenario.version().unwrap_or(1);
+    let lowest = if scenario.has_default(VersionDefault::Strict) {
+        own
+    } else {
+        1
+    };
+    let (found, version) = match first(lowest)? {
+        (None, _) if own > lowest => first(own)?,
+        found => found,
     };
     let Some(found) = found else {
         return Ok(None);
@@ -105,8 +123,8 @@ pub fn shrink_violation(
         removable: Removable::of(&failure),
         keeps_disks: majority_keeps_its_disks(&script),
         failure,
-        invariant,
-        all_exits,
+        end,
+        version,
         script,
         found,
         given,
@@ -121,7 +139,7 @@ pub fn shrink_violation(
         (scenario.clone(), violation_before, commands_before)
     } else {
         (
-            script.scenario_with(all_exits),
+            script.scenario_in(version),
             search.found.violation,
             script.len(),
         )
@@ -151,12 +169,10 @@ struct Found {
 }
 
 impl Found {
-    fn of(trial: &Trial, invariant: Option<&str>) -> Option<Self> {
-        let mut violations = trial.run.observer().reported_violations();
+    fn of(trial: &Trial, end: TrialEnd) -> Option<Self> {
+        let mut violations = trial.judgement.violations().map(|judged| &judged.violation);
         Some(Found {
-            violation: violations
-                .find(|one| invariant.is_none_or(|id| id == one.id))?
-                .clone(),
+            violation: violations.find(|violation| end.matches(violation))?.clone(),
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
             is_clean: trial.failures.is_empty(),
@@ -168,16 +184,11 @@ impl Found {
 
 fn run(
     script: &Script,
-    (invariant, max_events, all_exits): (Option<&'static str>, u64, bool),
+    (end, max_events, version): (TrialEnd, u64, u32),
     given: &Given,
 ) -> Result<Trial, Problem> {
-    let (scenario, options) = (script.scenario_with(all_exits), Options::default());
-    trial(
-        &scenario,
-        &options,
-        (invariant, max_events),
-        &mut files_of(given),
-    )
+    let (scenario, options) = (script.scenario_in(version), Options::default());
+    trial_until(&scenario, &options, (end, max_events), &mut files_of(given))
 }
 
 /// Finds the files of `load` commands in memory.
@@ -190,10 +201,9 @@ pub(super) fn files_of(given: &Given) -> impl FnMut(&str) -> Result<Files, Strin
 
 struct Search<'a> {
     failure: Failure,
-    /// The invariant, if violations of others may come first.
-    invariant: Option<&'static str>,
-    /// Whether the failure is an exit that only version 2 reports.
-    all_exits: bool,
+    end: TrialEnd,
+    /// The version of the language in which the candidates run.
+    version: u32,
     removable: Removable,
     keeps_disks: bool,
     /// The smallest script so far. `found` describes its failure.
@@ -256,13 +266,8 @@ impl Search<'_> {
             return None;
         }
         let found = Found::of(
-            &run(
-                script,
-                (self.invariant, max_events, self.all_exits),
-                self.given,
-            )
-            .ok()?,
-            self.invariant,
+            &run(script, (self.end, max_events, self.version), self.given).ok()?,
+            self.end,
         )?;
         let is_same = Failure::of(&found.violation) == self.failure
             && found.has_real_node == self.found.has_real_node;

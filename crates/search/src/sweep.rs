@@ -1,25 +1,33 @@
 //! One fault at a time: the same scenario once for each disk operation and once for each message.
 
+mod recovery;
+#[cfg(test)]
+mod tests;
+
 use std::collections::BTreeMap;
 use std::fmt;
 
 use determinism::Time;
 use records::NodeId;
 
+use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
+use super::judge::Repeatable;
 use super::removable::Removable;
 use super::script::action_of;
 use super::shrink::files_of;
 use crate::Given;
 use engine::describe::without_numbers;
-use engine::observer::{EventData, JournalEntry, JournalEvent};
+use engine::judge::{AddedFaults, Judgement, Policy};
+use engine::observer::{JournalEntry, JournalEvent};
 use engine::playback::{Options, ScenarioOutcome, run};
+use engine::run_continued;
 use scenario::Problem;
 use scenario::action::{
     Action, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
 };
-use scenario::document::{ScenarioLine, Statement};
+use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario};
 use world::{Detail, TraceEvent};
@@ -60,7 +68,7 @@ pub enum SweepEnding {
     Unmet(String),
     /// The scenario cannot continue with this fault.
     Stuck(String),
-    /// The scenario ended before the crashed process started again, so the run neither passed nor failed.
+    /// No run ends like this, because each one continues beyond its restart.
     BeforeRestart,
 }
 
@@ -71,6 +79,21 @@ pub struct SweepRun {
     pub ending: SweepEnding,
     /// A description of the outcome, with the numbers of this run.
     pub text: String,
+}
+
+/// A run with one fault, continued until the cluster has recovered or cannot.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct SweepTrial {
+    pub run: SweepRun,
+    /// `None` if a command is impossible.
+    pub outcome: Option<ScenarioOutcome>,
+    /// The scenario with the fault and with [`Self::recovery`].
+    pub scenario: Scenario,
+    /// The commands that wait for the recovery.
+    pub recovery: Vec<Command>,
+    /// The position in the text of the command that follows them; `None` if they end the scenario.
+    pub recovery_position: Option<usize>,
 }
 
 /// A scenario, and the points at which a fault can be injected.
@@ -86,6 +109,10 @@ pub struct Sweep<'a> {
     pub without: SweepRun,
     /// The warnings of that run.
     pub warnings: Vec<Problem>,
+    /// The verdict on that run.
+    pub judgement: Judgement,
+    policy: Policy,
+    recovery: Recovery,
 }
 
 impl<'a> Sweep<'a> {
@@ -130,16 +157,26 @@ impl<'a> Sweep<'a> {
             detail,
             ..options.clone()
         };
-        let outcome = run(scenario, &traced, &mut files_of(given))?;
+        let mut outcome = run(scenario, &traced, &mut files_of(given))?;
+        outcome.ignore_transcript();
+        Repeatable::new(scenario, options, given).attribute(&mut outcome.judgement, outcome.events);
         Ok(Sweep {
             scenario,
             given,
             options: options.clone(),
             line,
             points: points(&outcome.journal),
-            without: classify(&outcome),
+            without: classify(&outcome.judgement),
+            recovery: Recovery::of(scenario, options, given, &outcome)?,
+            policy: outcome.judgement.policy_with(AddedFaults::SpareRequests),
+            judgement: outcome.judgement,
             warnings: outcome.warnings,
         })
+    }
+
+    /// Whether the quorum works at the end of the scenario without a fault. Only then must it recover from each fault.
+    pub fn expects_quorum(&self) -> bool {
+        self.recovery.has_quorum()
     }
 
     /// The files that the scenario loads.
@@ -169,7 +206,7 @@ impl<'a> Sweep<'a> {
         Scenario { lines }
     }
 
-    /// Runs the scenario with a fault at this point.
+    /// Runs the scenario with a fault at this point, and continues until the cluster has recovered or cannot.
     pub fn run(&self, point: &SweepPoint) -> SweepRun {
         self.run_under(point, &self.options).0
     }
@@ -180,20 +217,81 @@ impl<'a> Sweep<'a> {
         point: &SweepPoint,
         options: &Options,
     ) -> (SweepRun, Option<ScenarioOutcome>) {
-        let scenario = self.with(point).with_demands_on_requests();
-        let outcome = run(&scenario, options, &mut files_of(self.given));
-        let ended = match &outcome {
-            Ok(outcome) if ends_before_restart(point, outcome) => SweepRun {
-                ending: SweepEnding::BeforeRestart,
-                text: "the scenario ended before the restart".to_owned(),
-            },
-            Ok(outcome) => classify(outcome),
-            Err(problem) => SweepRun {
-                ending: SweepEnding::Stuck(without_numbers(&problem.message)),
-                text: format!("cannot continue: {}", problem.message),
-            },
+        let trial = self.trial(point, options);
+        (trial.run, trial.outcome)
+    }
+
+    /// Like [`Self::run`], with the known causes and with the scenario that repeats the run.
+    pub fn judge(&self, point: &SweepPoint) -> SweepTrial {
+        let mut trial = self.trial(point, &self.options);
+        if let Some(outcome) = &mut trial.outcome {
+            Repeatable::new(&trial.scenario, &self.options, self.given)
+                .attribute(&mut outcome.judgement, outcome.events);
+        }
+        trial
+    }
+
+    fn trial(&self, point: &SweepPoint, options: &Options) -> SweepTrial {
+        let scenario = self.with(point);
+        let trial = self.continued(&scenario, scenario.lines.len(), point, options);
+        if !trial
+            .outcome
+            .as_ref()
+            .is_some_and(|outcome| fails_before_restart(point, outcome))
+        {
+            return trial;
+        }
+        // The last expectations are about a cluster that has had time to recover.
+        let acts = |line: &ScenarioLine| {
+            matches!(line, ScenarioLine::Statement(statement)
+                if !matches!(statement.command.value, Command::Judging(_) | Command::Looking(_)))
         };
-        (ended, outcome.ok())
+        let last = scenario.lines.iter().rposition(acts).unwrap_or(self.line);
+        self.continued(&scenario, last + 1, point, options)
+    }
+
+    /// Runs a scenario, and waits for the recovery before its line with this index.
+    fn continued(
+        &self,
+        scenario: &Scenario,
+        line: usize,
+        point: &SweepPoint,
+        options: &Options,
+    ) -> SweepTrial {
+        let (before, after) = scenario.lines.split_at(line);
+        let (count, load) = (statements(before).count(), &mut files_of(self.given));
+        let result = run_continued(scenario, (options, &self.policy), load, count, |cluster| {
+            if after.is_empty() && cluster.has_failed() {
+                return Ok(());
+            }
+            self.recovery.await_in(cluster, point.end())
+        });
+        let (run, outcome, recovery) = match result {
+            Ok((outcome, recovery)) => (classify(&outcome.judgement), Some(outcome), recovery),
+            Err(problem) => {
+                let ending = SweepEnding::Stuck(without_numbers(&problem.message));
+                let text = format!("cannot continue: {}", problem.message);
+                (SweepRun { ending, text }, None, Vec::new())
+            }
+        };
+        let added = recovery
+            .iter()
+            .cloned()
+            .map(Statement::made)
+            .map(ScenarioLine::Statement);
+        let lines = before
+            .iter()
+            .cloned()
+            .chain(added)
+            .chain(after.iter().cloned())
+            .collect();
+        SweepTrial {
+            run,
+            outcome,
+            scenario: Scenario { lines },
+            recovery,
+            recovery_position: statements(after).next().map(|next| next.command.span.start),
+        }
     }
 }
 
@@ -244,29 +342,22 @@ fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
     points
 }
 
-/// Whether the run says nothing about the recovery from its crash. Safety has to hold even while the node is down.
-fn ends_before_restart(point: &SweepPoint, outcome: &ScenarioOutcome) -> bool {
-    let SweepPoint::Crash { node, at, .. } = point else {
-        return false;
-    };
-    // The scenario itself may have started the node again.
-    let last_change = outcome.journal.iter().rfind(|one| {
-        one.node == Some(*node) && matches!(one.data, EventData::Start(_) | EventData::Exit(_))
-    });
+/// Whether the run may fail only because it ends while the crashed process is down. Safety has to hold even then.
+fn fails_before_restart(point: &SweepPoint, outcome: &ScenarioOutcome) -> bool {
     let is_liveness = |violation| Removable::of(&Failure::of(violation)) == Removable::Faults;
-    outcome.simulated < *at + DOWN
-        && last_change.is_some_and(|one| one.at == *at && one.data == EventData::Exit(None))
+    outcome.simulated < point.end()
+        && !outcome.judgement.passed()
         && outcome.unexpected_violations().all(is_liveness)
 }
 
-fn classify(outcome: &ScenarioOutcome) -> SweepRun {
-    if let Some(violation) = outcome.unexpected_violations().next() {
+fn classify(judgement: &Judgement) -> SweepRun {
+    if let Some(violation) = judgement.first_failure().map(|judged| &judged.violation) {
         return SweepRun {
             ending: SweepEnding::Violated(Failure::of(violation)),
             text: violation.to_string(),
         };
     }
-    let Some(failure) = outcome.failures.first() else {
+    let Some(failure) = judgement.failed_lines().next() else {
         return SweepRun {
             ending: SweepEnding::Held,
             text: "held".to_owned(),
@@ -291,6 +382,14 @@ impl SweepPoint {
     pub fn at(&self) -> Time {
         match self {
             SweepPoint::Crash { at, .. } | SweepPoint::Loss { at, .. } => *at,
+        }
+    }
+
+    /// The time at which the fault is over.
+    fn end(&self) -> Time {
+        match self {
+            SweepPoint::Crash { at, .. } => *at + DOWN,
+            SweepPoint::Loss { at, .. } => *at,
         }
     }
 
@@ -353,111 +452,5 @@ impl fmt::Display for SweepPoint {
                 )
             }
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use scenario::parse;
-
-    const BOOTSTRAP: &str =
-        "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\nrun 3s\n";
-
-    #[test]
-    fn every_point_injects_its_fault() {
-        let (scenario, given) = (parse(BOOTSTRAP).unwrap(), Given::new());
-        let sweep = Sweep::of(&scenario, &given).unwrap();
-        assert_eq!(sweep.without.ending, SweepEnding::Held);
-        let crashes = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
-        let crashes = sweep.points.iter().filter(crashes).count();
-        assert!(
-            crashes > 30 && sweep.points.len() > 3 * crashes,
-            "{crashes}"
-        );
-        // A process that crashes in the last second does not start again before the end.
-        let last = run(&scenario, &Options::default(), &mut files_of(&given)).unwrap();
-        let in_time = |point: &&SweepPoint| point.at() + DOWN < last.simulated;
-        for point in sweep.points.iter().filter(in_time).step_by(7) {
-            let outcome = run(
-                &sweep.with(point),
-                &Options::default(),
-                &mut files_of(&given),
-            );
-            let outcome = outcome.unwrap();
-            assert!(
-                outcome.warnings.is_empty(),
-                "{point}: {:?}",
-                outcome.warnings
-            );
-            if let SweepPoint::Crash { node, at, .. } = point {
-                let ends = |one: &JournalEntry| {
-                    one.node == Some(*node)
-                        && one.at == *at
-                        && matches!(one.what, JournalEvent::Ended(_) | JournalEvent::Refused(_))
-                };
-                assert!(outcome.journal.iter().any(ends), "{point}");
-            }
-        }
-    }
-
-    #[test]
-    fn a_request_that_a_fault_prevents_is_a_failure() {
-        let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
-        let (scenario, given) = (parse(text).unwrap(), Given::new());
-        let sweep = Sweep::of(&scenario, &given).unwrap();
-        assert_eq!(sweep.without.ending, SweepEnding::Held);
-        assert!(
-            sweep
-                .points
-                .iter()
-                .any(|point| matches!(sweep.run(point).ending, SweepEnding::Unmet(_)))
-        );
-    }
-
-    #[test]
-    fn a_remove_of_the_scenario_is_not_a_crash_point() {
-        let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
-        let (scenario, given) = (parse(text).unwrap(), Given::new());
-        let sweep = Sweep::of(&scenario, &given).unwrap();
-        let is_of = |file: &str, point: &SweepPoint| matches!(point, SweepPoint::Crash { operation, .. } if operation.ends_with(file));
-        assert!(
-            sweep
-                .points
-                .iter()
-                .any(|point| is_of("quorum-state", point))
-        );
-        assert!(
-            !sweep
-                .points
-                .iter()
-                .any(|point| is_of("bootstrap.checkpoint", point))
-        );
-    }
-
-    #[test]
-    fn a_process_can_start_at_a_given_time() {
-        let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
-        let (scenario, given) = (parse(text).unwrap(), Given::new());
-        assert!(Sweep::of(&scenario, &given).unwrap().points.len() > 30);
-    }
-
-    #[test]
-    fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
-        let text =
-            "release 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until working within 20s\n";
-        let (scenario, given) = (parse(text).unwrap(), Given::new());
-        let sweep = Sweep::of(&scenario, &given).unwrap();
-        let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepEnding::Unmet(_));
-        let never: Vec<String> = sweep
-            .points
-            .iter()
-            .filter(unmet)
-            .map(ToString::to_string)
-            .collect();
-        // From the vote for itself in quorum-state up to the next version of that file, which says that it leads.
-        let last =
-            "node 1 crashes at 0.000000s, before rename of /data/__cluster_metadata-0/quorum-state";
-        assert_eq!((never.len(), never[5].as_str()), (6, last));
     }
 }

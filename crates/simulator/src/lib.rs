@@ -29,6 +29,15 @@ pub use engine::describe;
 pub use world::{AdministratorAnswer, Question, Sight};
 pub use {drive, search};
 
+/// The verdict on a finished run.
+pub mod judge {
+    pub use ::invariants::{ExitExcuse, ProcessExit, Skip};
+    pub use engine::judge::{
+        Accepted, AddedFaults, CheckResult, Checks, Exits, JudgedViolation, Judgement, NotChecked,
+        Policy, Status, Transcript,
+    };
+}
+
 #[deprecated = "use `FileView`"]
 pub type FileSight<'a> = FileView<'a>;
 

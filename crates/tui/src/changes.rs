@@ -25,6 +25,14 @@ pub(super) fn lines(play: &Play, stop: usize) -> Vec<String> {
         let printed = &play.history.outcome().printed[play.stops()[stop].statement];
         lines.extend(printed.iter().map(|line| format!("| {line}")));
     }
+    if stop + 1 == play.stops().len() {
+        let verdict = format!("The run has {}", play.judgement);
+        lines.extend(
+            verdict
+                .lines()
+                .map(|line| engine::describe::visible(line).into_owned()),
+        );
+    }
     lines
 }
 

@@ -14,7 +14,6 @@ mod tests;
 mod view;
 
 use std::io::{self, IsTerminal as _};
-use std::path::Path;
 use std::thread;
 use std::time::Duration;
 
@@ -25,26 +24,29 @@ use crate::keys::press;
 use crate::stepper::Stepper;
 use files::json::Secrets;
 use files::problems::LocatedProblem;
-use files::scenarios;
+use files::scenarios::ScenarioText;
 use terminal::Interrupt;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// How long a signal from outside can remain unnoticed.
 const PATIENCE: Duration = Duration::from_millis(100);
 
-/// Opens a scenario file in the debugger, and returns when the user quits.
-pub fn run(file: &Path, secrets: Secrets, console: &mut Console) -> Result<Exit, CommandError> {
-    let source = scenarios::one(file)?;
+/// Opens a scenario in the debugger, and returns when the user quits.
+pub fn run(
+    source: &ScenarioText,
+    secrets: Secrets,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
         let told = Diagnosis::new("`kraftsim step` needs a terminal for its input and its output");
         let advice =
             "`kraftsim run FILE --trace` prints the events; `--report` writes them as a page";
         return Err(told.advice(advice).into());
     }
-    let mut stepper = match Stepper::new(&source, secrets) {
+    let mut stepper = match Stepper::new(source, secrets) {
         Ok(stepper) => stepper,
         Err(problem) => {
-            let told = LocatedProblem::new(&source, problem).rendered(console.style);
+            let told = LocatedProblem::new(source, problem).rendered(console.style);
             write!(console.err, "{told}")?;
             return Ok(Exit::BadInput);
         }
@@ -55,6 +57,11 @@ pub fn run(file: &Path, secrets: Secrets, console: &mut Console) -> Result<Exit,
     let exit = shown.map_err(|error| not_shown(&error))?;
     restored.map_err(|error| not_shown(&error))?;
     Ok(exit)
+}
+
+/// The verdict that the debugger shows for a scenario. This needs no terminal.
+pub fn judge(source: &ScenarioText) -> Result<engine::judge::Judgement, scenario::Problem> {
+    Stepper::new(source, Secrets::Redacted).map(|stepper| stepper.play.judgement)
 }
 
 fn not_shown(error: &io::Error) -> Diagnosis {

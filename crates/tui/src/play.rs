@@ -1,13 +1,15 @@
 //! [`Play`]: a scenario that was run, with everything that is needed to show it event by event.
 
 use engine::describe::visible;
-use engine::observer::{JournalEntry, JournalEvent, Weight};
-use engine::playback::{History, Stop};
+use engine::judge::{Judgement, Transcript};
+use engine::observer::{EventData, JournalEntry, JournalEvent, Weight};
+use engine::playback::{History, Options, Stop};
 use engine::run::{Roles, Run};
 use records::NodeId;
 use scenario::command::Command;
 use scenario::document::Statement;
 use scenario::{Place, Problem, Scenario, parse, without_secrets};
+use search::Repeatable;
 
 use super::lanes::Lanes;
 use files::json::Secrets;
@@ -18,6 +20,7 @@ pub(super) struct Play {
     pub(super) text: String,
     pub(super) scenario: Scenario,
     pub(super) history: History,
+    pub(super) judgement: Judgement,
     pub(super) lanes: Lanes,
     pub(super) secrets: Secrets,
     roles: Roles,
@@ -37,7 +40,13 @@ impl Play {
             let problem = Problem::new(0..0, "nothing happens in this scenario");
             return Err(problem.suggesting("add commands such as `format 1` and `start 1`"));
         };
+        let mut judgement = history.outcome().judgement.clone();
+        judgement.policy.transcript = Transcript::Ignored;
+        judgement.locate(&text);
+        Repeatable::new(&scenario, &Options::default(), &load.loaded)
+            .attribute(&mut judgement, history.outcome().events);
         Ok(Play {
+            judgement,
             lanes: Lanes::of(&history),
             roles: history.state(last).roles().clone(),
             text,
@@ -100,7 +109,14 @@ impl Play {
 
     pub(super) fn has_violation(&self, stop: usize) -> bool {
         let mut entries = self.entries(stop).iter();
-        entries.any(|entry| matches!(entry.what, JournalEvent::Violation(_)))
+        entries.any(|entry| match entry.data {
+            // An exit can fail the run without a violation in the journal.
+            EventData::Exit(Some(_)) => {
+                let mut failures = self.judgement.failures().map(|judged| &judged.violation);
+                failures.any(|violation| (violation.node, violation.at) == (entry.node, entry.at))
+            }
+            _ => matches!(entry.what, JournalEvent::Violation(_)),
+        })
     }
 
     /// The node of the most important entry of a stop, and the text for it.

@@ -73,6 +73,11 @@ impl Stepper {
     pub(super) fn new(source: &ScenarioText, secrets: Secrets) -> Result<Self, Problem> {
         let mut load = Loader::beside(&source.path);
         let play = Play::of(&source.text, secrets, &mut load)?;
+        let message = if play.judgement.passed() {
+            ""
+        } else {
+            "this run fails; its last event says why"
+        };
         Ok(Stepper {
             written: play.text.clone(),
             asked_to_quit: false,
@@ -88,7 +93,7 @@ impl Stepper {
             node: 0,
             shows_messages: false,
             mode: Mode::Run,
-            message: String::new(),
+            message: message.to_owned(),
             times: 0,
             load,
             past: Vec::new(),

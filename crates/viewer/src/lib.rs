@@ -46,7 +46,7 @@ pub use each::Each;
 pub use embedded::Embedding;
 pub use grid::{Grid, GridCell, GridRow};
 pub use recording::Recording;
-pub use report::{Causes, Report};
+pub use report::Report;
 pub use saved::with_options;
 pub use verdict::{Status, Verdict};
 
@@ -133,14 +133,7 @@ impl Report<'_> {
     /// Writes the page with these runs.
     pub fn write(&self, out: &mut impl Write, runs: &[Recording<'_>]) -> io::Result<()> {
         let loading = runs.iter().filter(|run| !run.loaded.is_empty()).count();
-        let runs: Vec<_> = runs
-            .iter()
-            .enumerate()
-            .map(|(at, run)| {
-                run.on_page(self, loading)
-                    .with(self.causes.get(at).copied())
-            })
-            .collect();
+        let runs: Vec<_> = runs.iter().map(|run| run.on_page(self, loading)).collect();
         let summaries: Vec<Value> = runs.iter().map(PageRun::summary).collect();
         let about = about(summaries.as_slice(), self.grids, self.made_by);
         page(out, self.verdict, &about, |out| {

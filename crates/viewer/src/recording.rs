@@ -3,12 +3,13 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::judge;
 use engine::playback::{
     Changed, Files, Left, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
 };
 use releases::Release;
 use scenario::{Place, Scenario};
-use search::{cause_of_violation, named_causes};
+use search::{Repeatable, cause_of_violation};
 use serde::Serialize;
 use serde::ser::{SerializeMap, Serializer};
 use serde_json::{Value, json};
@@ -18,7 +19,7 @@ use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::Events;
 use crate::saved::{Obstacle, Saved};
-use crate::{Causes, Each, Report, Status};
+use crate::{Each, Report, Status};
 
 /// A run of a scenario, in the format that the page reads. The events are in the form of `Events`. An event refers to a batch by
 /// its index in `batches`. A change of a file or of the metadata is `[event, node, kind, …]`.
@@ -46,7 +47,6 @@ impl<'a> Recording<'a> {
             recording: self,
             held: !failed && holds(self.scenario, self.outcome),
             embedding: report.embedding,
-            causes: None,
             budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(runs)),
         }
     }
@@ -63,7 +63,6 @@ pub(crate) struct PageRun<'a> {
     recording: Recording<'a>,
     held: bool,
     embedding: Embedding,
-    causes: Option<&'a Causes>,
     budget: Option<Budget>,
 }
 
@@ -131,7 +130,7 @@ impl Serialize for PageRun<'_> {
             .map(|problem| json!([problem.place(text).line, problem.message]));
         let failures = failures.chain(other_output(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
-        map.serialize_entry("violations", &violations(self.recording, self.causes))?;
+        map.serialize_entry("violations", &violations(self.recording))?;
         let rules = outcome.activations.iter().map(|one| one.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;
         map.serialize_entry("cause", &cause)?;
@@ -149,11 +148,7 @@ impl Serialize for PageRun<'_> {
     }
 }
 
-impl<'a> PageRun<'a> {
-    pub(crate) fn with(self, causes: Option<&'a Causes>) -> Self {
-        PageRun { causes, ..self }
-    }
-
+impl PageRun<'_> {
     /// The run in a few words.
     pub(crate) fn summary(&self) -> Value {
         let outcome = self.recording.outcome;
@@ -247,31 +242,26 @@ fn choices(options: &Options) -> Value {
     })
 }
 
-fn violations(run: Recording<'_>, given: Option<&Causes>) -> Vec<Value> {
-    let outcome = run.outcome;
-    let mut causes = given.cloned().unwrap_or_default();
+fn violations(run: Recording<'_>) -> Vec<Value> {
+    let mut judgement = run.outcome.judgement.clone();
     // Loaded directories can be too large to run them several more times.
     if run.loaded.is_empty() {
-        let mut open = outcome.violations.clone();
-        open.retain(|one| !causes.contains_key(one.id));
-        let found = named_causes(
-            run.scenario,
-            run.options,
-            run.loaded,
-            (&open, outcome.events),
-        );
-        causes.extend(open.iter().map(|one| one.id).zip(found));
+        let repeatable = Repeatable::new(run.scenario, run.options, run.loaded);
+        for status in [judge::Status::Failed, judge::Status::Expected] {
+            repeatable.attribute_status(&mut judgement, status, run.outcome.events);
+        }
     }
-    let violations = outcome.violations.iter().map(|one| {
+    let violations = judgement.violations().map(|judged| {
+        let one = &judged.violation;
         json!({
-            "knownBugs": causes.get(one.id),
+            "knownBugs": judged.causes,
             "id": one.id,
             "at": one.at.as_micros(),
             "node": one.node.map(|node| node.0),
             "what": invariants::standard_wording(&one.what),
             "rule": one.sentence,
             "source": one.source,
-            "expected": outcome.expected_violations.iter().any(|id| id == one.id),
+            "expected": judgement.status(judged) == judge::Status::Expected,
         })
     });
     violations.collect()

@@ -12,9 +12,4 @@ pub struct Report<'a> {
     /// The command that made the runs.
     pub made_by: Option<&'a str>,
     pub embedding: Embedding,
-    /// For each run, the known causes by invariant, as far as the caller has them. The others need several reruns.
-    pub causes: &'a [&'a Causes],
 }
-
-/// The ids of known bugs, or the name of a finding, by the id of the violated invariant.
-pub type Causes = std::collections::BTreeMap<&'static str, Vec<&'static str>>;

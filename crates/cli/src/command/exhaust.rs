@@ -30,7 +30,7 @@ use scenario::Place;
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
 numbers of faults, those with the fewest first. A path ends when a controller is active and every node has caught up, which must \
-happen within 60 s after its last fault, and again after one more record. All invariants are checked, and at the end of every path \
+happen within 60 s after its last fault, and again after one more record. All invariants and `never` lines are checked, and at the end of every path \
 the `expect` lines that end the scenario. The distinct outcomes are listed. docs/exhaustive-search.md explains the bounds. To try \
 single faults over a whole scenario, use `kraftsim sweep`.\n\n\
 A power loss of a sole voter is outside the fault model: it advances its high watermark before it syncs, which violates LOG-1.\n\n\
@@ -152,8 +152,8 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .expectations
         .first()
         .map(|one| Place::of(&source.text, one.span.start).line);
-    outcome.rows = page::rows(&outcome.searched, &search.expectations, |commands| {
-        outcomes::with_inserted((&source, &scenario), &options, line, commands)
+    outcome.rows = page::rows(&outcome.searched, &source.shown(), |commands| {
+        outcomes::with_inserted((&source, &scenario), &options, &[(line, commands)])
     });
     outcome.not_consulted = not_consulted(
         args,
@@ -167,6 +167,9 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let report = found
         .map(|found| replayed(&source, found, &options, line))
         .transpose()?;
+    if let Some(report) = &report {
+        outcome.searched.checks.merge(report.checks());
+    }
     let failing = report
         .as_ref()
         .map(|report| report.source.text.clone())
@@ -238,9 +241,9 @@ fn with_unmet(source: &ScenarioText, outcome: &Outcome, line: Option<usize>) -> 
         .searched
         .outcomes
         .iter()
-        .find(|(end, _)| !end.unmet.is_empty())?;
+        .find(|(end, _)| !end.failed_lines.is_empty())?;
     let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
-    let at = line? - 1;
+    let at = line.map_or(lines.len(), |line| line - 1);
     lines.splice(at..at, commands.iter().map(ToString::to_string));
     Some(lines.join("\n") + "\n")
 }

@@ -6,6 +6,7 @@
 //! [`random_uuid`], [`version_mapping`], [`feature_dependencies`]. For shells: [`completions`], [`man`].
 
 pub mod bench;
+mod checks;
 pub mod completions;
 pub mod diagnose;
 pub mod drive;

@@ -133,19 +133,24 @@ pub(crate) fn flags(options: &Options) -> String {
         .collect()
 }
 
-/// The command that prints the run of a scenario with more commands before a line of its text, or at its end.
+/// The command that prints the run of a scenario with more commands before lines of its text, or at its end.
 pub(crate) fn with_inserted(
     (source, scenario): (&ScenarioText, &Scenario),
     options: &Options,
-    line: Option<usize>,
-    commands: &[Command],
+    insertions: &[(Option<usize>, &[Command])],
 ) -> String {
-    let each = commands.iter().map(|command| {
-        let may_fail = scenario.demands_effects() && command.can_lack_effect();
-        format!("{}{command}", if may_fail { "try " } else { "" })
+    let insertions = insertions
+        .iter()
+        .filter(|(_, commands)| !commands.is_empty());
+    let parts = insertions.map(|(line, commands)| {
+        let each = commands.iter().map(|command| {
+            let may_fail = scenario.demands_effects() && command.can_lack_effect();
+            format!("{}{command}", if may_fail { "try " } else { "" })
+        });
+        let line = line.map(|line| format!("{line}:")).unwrap_or_default();
+        format!("{line}{}", each.collect::<Vec<_>>().join("; "))
     });
-    let line = line.map(|line| format!("{line}:")).unwrap_or_default();
-    let inserted = format!("{line}{}", each.collect::<Vec<_>>().join("; "));
+    let inserted = parts.collect::<Vec<_>>().join("; ");
     format!(
         "kraftsim run {}{} --transcript --insert {}",
         shell::path(&source.path),

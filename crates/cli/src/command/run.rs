@@ -20,7 +20,7 @@ use engine::playback as simulated;
 use engine::playback::Options;
 use releases::Release;
 use scenario::{Scenario, parse};
-use search::cause_of_violation;
+use search::{Repeatable, cause_of_violation};
 use world::{Detail, Wire};
 
 use self::report::{RunReport, RunStatus};
@@ -40,7 +40,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 #[derive(Clone, Debug, Args)]
 #[command(
     after_help = "Exit status: 0 all scenarios passed; 1 a failed expectation, different output, a violated invariant, \
-                  or a command without effect; 2 a scenario cannot be read."
+                  an unexpected exit, or a command without effect; 2 a scenario cannot be read."
 )]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub struct RunArgs {
@@ -65,7 +65,8 @@ pub struct RunArgs {
     /// Repeat the run that --seeds makes with this seed; the output is not compared then
     #[arg(long, value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,
-    /// Add commands, separated by semicolons, before this line or at the end; the output is not compared then
+    /// Add commands, separated by semicolons, before this line or at the end; a later command can name another line. The output is
+    /// not compared then
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     pub insert: Option<String>,
     /// Let every process run this release or rule-set file, whatever the scenarios say; their output is not compared then. In version
@@ -105,7 +106,7 @@ pub struct RunArgs {
     pub output: OutputArgs,
 }
 
-fn wire(text: &str) -> Result<Wire, String> {
+pub(crate) fn wire(text: &str) -> Result<Wire, String> {
     match text {
         "on" => Ok(Wire::On),
         "off" => Ok(Wire::Off),
@@ -213,8 +214,11 @@ fn run_each(
         match report {
             Ok(mut report) => {
                 explain(&mut report, load);
-                report.denies_warnings = args.deny_warnings;
-                report.outcome.mismatches.retain(|_| args.insert.is_none());
+                report.outcome.judgement.policy.denies_warnings = args.deny_warnings;
+                report.inserted.clone_from(&args.insert);
+                if args.insert.is_some() {
+                    report.outcome.ignore_transcript();
+                }
                 let baseline = args.baseline.filter(|_| report.has_real_node());
                 report.change = baseline
                     .map(|baseline| baseline::compare(&report, baseline))
@@ -340,13 +344,13 @@ pub(crate) fn report_under(
 
 /// Finds the events that led to the first unexpected violation, and the known causes that the report does not have yet.
 pub(crate) fn explain(report: &mut RunReport, load: loader::Loader) {
-    if report.outcome.unexpected_violations().next().is_some() {
+    if report.outcome.judgement.first_failure().is_some() {
         report.cause = cause(&report.scenario, &report.options, &load);
     }
     report.loaded = load.loaded;
-    if !report.scenario.has_jars() {
-        report.attribute();
-    }
+    let outcome = &mut report.outcome;
+    Repeatable::new(&report.scenario, &report.options, &report.loaded)
+        .attribute(&mut outcome.judgement, outcome.events);
 }
 
 /// Runs a scenario once, without the reruns that explain a violation.
@@ -385,12 +389,11 @@ fn unexplained(
     let mut outcome =
         run(&scenario, options, &mut |path| load.load(path), shared).map_err(located)?;
     if schedule.is_some() {
-        outcome.mismatches.clear();
+        outcome.ignore_transcript();
     }
     Ok(RunReport {
-        known_bugs: BTreeMap::new(),
         schedules: None,
-        denies_warnings: false,
+        inserted: None,
         change: None,
         jars: jars.to_vec(),
         source,
@@ -441,7 +444,7 @@ fn bless(reports: &mut [RunReport], console: &mut Console) -> Result<(), Command
                 .at(&report.source.name)
                 .advice("--bless needs the right to write to this file and to its folder")
         })?;
-        report.outcome.mismatches.clear();
+        report.outcome.ignore_transcript();
         writeln!(console.err, "blessed {}", report.source.name)?;
     }
     Ok(())

@@ -4,18 +4,21 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use clap::Args;
+use engine::TrialEnd;
 use engine::describe::{counted, visible};
+use engine::judge::{Checks, Status, describe_causes};
 use engine::playback::Options;
 use scenario::{Problem, Scenario, without_secrets};
 use search::{
-    EFFORT, FirstOf, Given, Shrunk, ShrunkExpectation, causes_of_violation, one_by_one,
-    shrink_expectation, shrink_violation, triage,
+    EFFORT, FirstOf, Given, Repeatable, Shrunk, ShrunkExpectation, one_by_one, shrink_expectation,
+    shrink_until,
 };
 use serde_json::{Value, json};
 
-use super::run::{self, report::RunReport, report::describe_causes};
+use super::run::{self, report::RunReport};
 use crate::jars_args::{self, JarsArgs, JarsInUse};
 use crate::output_args::{OutputArgs, OutputForm};
+use crate::rerun_args::RerunArgs;
 use campaign::jobs::{Jobs, MAX_JOBS};
 use files::json::Secrets;
 use files::new_folder::{Access, check_new_file};
@@ -51,6 +54,7 @@ fn events(text: &str) -> Result<u64, String> {
 /// Arguments of `kraftsim shrink`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
+#[command(args = RerunArgs::flags())]
 #[command(arg = crate::secrets_arg::flag("Print the scenario with its passwords; the file of --write always has them"))]
 pub struct ShrinkArgs {
     /// The scenario in which an invariant is violated or an expectation fails; or a folder, of which each such scenario becomes a
@@ -88,11 +92,14 @@ struct Shortest {
     commands: usize,
     runs: u64,
     is_given: bool,
+    /// The checks of the given scenario.
+    checks: Checks,
 }
 
 impl Shortest {
-    fn of_violation(shrunk: &Shrunk, bugs: Vec<&'static str>) -> Self {
+    fn of_violation(shrunk: &Shrunk, bugs: Vec<&'static str>, checks: Checks) -> Self {
         Shortest {
+            checks,
             text: commented(shrunk),
             verdict: if shrunk.scenario.has_jars() {
                 format!(
@@ -113,14 +120,21 @@ impl Shortest {
         }
     }
 
-    fn of_expectation(shrunk: &ShrunkExpectation) -> Self {
+    fn of_expectation(shrunk: &ShrunkExpectation, bugs: Vec<&'static str>, checks: Checks) -> Self {
         let verdict = visible(&shrunk.failure).into_owned();
         Shortest {
             text: format!("# {verdict}.\n{}", shrunk.scenario),
-            verdict,
+            verdict: match &bugs[..] {
+                [] => verdict,
+                bugs => format!(
+                    "{verdict}\na process exits in the given run: {}",
+                    describe_causes(bugs)
+                ),
+            },
+            checks,
             invariant: None,
             violation: Value::Null,
-            bugs: Vec::new(),
+            bugs,
             expectation: Some(shrunk.failure.clone()),
             commands_before: shrunk.commands_before,
             commands: shrunk.commands,
@@ -132,22 +146,26 @@ impl Shortest {
 
 /// Runs the command.
 pub fn run(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    run_with(args, Secrets::Redacted, console)
+    run_with(args, Secrets::Redacted, &RerunArgs::default(), console)
 }
 
 pub(crate) fn run_with(
     args: &ShrinkArgs,
     secrets: Secrets,
+    rerun: &RerunArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let _in_use = JarsInUse::of(args.jars.bound.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && args.jars.bound.is_empty() {
-        return table(args, console);
+        return table(args, rerun, console);
     }
     if let Some(path) = &args.write {
         check_new_file(path, "--write")?;
     }
-    let (source, jars) = (&scenarios::one(&args.scenario)?, &args.jars.bound);
+    let (source, jars) = (
+        &rerun.apply(scenarios::one(&args.scenario)?)?,
+        &args.jars.bound,
+    );
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = shrink(source, jars, &jobs, args.effort.effort);
     jars_args::check(jars.iter().copied())?;
@@ -194,6 +212,8 @@ pub(crate) fn run_with(
                 "interrupted": interrupted,
                 "scenario": text,
                 "expectation": shrunk.expectation,
+                "known_bugs": shrunk.bugs,
+                "checks": super::checks::document(&shrunk.checks),
             });
             files::json::print(console, &document)?;
         }
@@ -249,11 +269,16 @@ fn summary(shrunk: &Shortest, interrupted: bool) -> String {
 }
 
 /// Shrinks all scenarios of a folder that fail, and prints a line for each.
-fn table(args: &ShrinkArgs, console: &mut Console) -> Result<Exit, CommandError> {
+fn table(
+    args: &ShrinkArgs,
+    rerun: &RerunArgs,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
     let sources = scenarios::find(std::slice::from_ref(&args.scenario))?;
     let jobs = Jobs::new(args.jobs)?;
     let mut rows = Vec::new();
-    for source in &sources {
+    for source in sources {
+        let source = &rerun.apply(source)?;
         let began = Instant::now();
         let shrunk = match shrink(source, &[], &jobs, args.effort.effort) {
             Ok(shrunk) => shrunk,
@@ -309,9 +334,13 @@ fn shrink(
     let (scenario, given) = with_files(source)?;
     let scenario = scenario.with_jars(jars);
     let located = |problem| LocatedProblem::new(source, problem);
-    let Some(failures) = until_interrupted(|| triage(&scenario, &given)) else {
+    let options = Options::default();
+    let repeatable = Repeatable::new(&scenario, &options, &given);
+    let Some(judgement) = until_interrupted(|| repeatable.judge_up_to_error()) else {
         return Ok(None);
     };
+    let judgement = judgement.map_err(located)?;
+    let checks = judgement.checks();
     let what = format!("looking for a shorter {}", visible(&source.name));
     let search = Shrinking {
         jobs,
@@ -319,23 +348,36 @@ fn shrink(
         until: None,
         what,
     };
-    let Some((failure, bugs)) = failures.iter().min_by_key(|(_, bugs)| !bugs.is_empty()) else {
+    // A scenario that passes can still be the example of a violation that it expects.
+    let status = if judgement.assertions_hold() {
+        Status::Expected
+    } else {
+        Status::Failed
+    };
+    let violations = judgement
+        .violations()
+        .filter(|judged| judgement.status(judged) == status);
+    let Some(target) = violations.min_by_key(|judged| {
+        (
+            judged.causes.iter().flatten().next().is_some(),
+            judged.violation.at,
+        )
+    }) else {
         let shrunk = search
             .with_progress(|first_of| shrink_expectation(&scenario, &given, first_of, effort));
         return match shrunk {
             // Ctrl-C ends the first run with an error.
             Err(_) if jobs.interrupted() => Ok(None),
-            shrunk => Ok(shrunk
-                .map_err(located)?
-                .as_ref()
-                .map(Shortest::of_expectation)),
+            shrunk => Ok(shrunk.map_err(located)?.as_ref().map(|shrunk| {
+                Shortest::of_expectation(shrunk, Vec::from_iter(judgement.causes()), checks)
+            })),
         };
     };
-    let bugs: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
+    let bugs = target.causes.clone().unwrap_or_default();
     let shrunk = search
-        .run(&scenario, &given, (failure.id, &bugs))
+        .run(&scenario, &given, (TrialEnd::at(&target.violation), &bugs))
         .map_err(located)?;
-    Ok(shrunk.map(|shrunk| Shortest::of_violation(&shrunk, bugs)))
+    Ok(shrunk.map(|shrunk| Shortest::of_violation(&shrunk, bugs, checks)))
 }
 
 /// A search for a shorter scenario, which ends with its effort, at Ctrl-C or at a deadline.
@@ -371,17 +413,20 @@ impl Shrinking<'_> {
         &self,
         scenario: &Scenario,
         given: &Given,
-        (id, bugs): (&'static str, &[&str]),
+        (end, bugs): (TrialEnd, &[&str]),
     ) -> Result<Option<Shrunk>, Problem> {
-        let shrunk = self.with_progress(|first_of| {
-            shrink_violation(scenario, Some(id), given, first_of, self.effort)
-        });
+        let shrunk = self
+            .with_progress(|first_of| shrink_until(scenario, end, given, first_of, self.effort));
         let has_same_cause = |shrunk: &Shrunk| {
-            causes_of_violation(&shrunk.scenario, id, given).is_some_and(|found| found == bugs)
+            let found =
+                Repeatable::new(&shrunk.scenario, &Options::default(), given).causes_of(end);
+            found.is_some_and(|found| {
+                found.len() == bugs.len() && found.iter().all(|bug| bugs.contains(bug))
+            })
         };
         match shrunk? {
             Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
-                shrink_violation(scenario, Some(id), given, &one_by_one, 0)
+                shrink_until(scenario, end, given, &one_by_one, 0)
             }
             shrunk => Ok(shrunk),
         }
@@ -401,7 +446,10 @@ pub(crate) fn report_of(
         &viewer::options(),
     );
     let mut report = report.map_err(|_| unreadable())?;
-    report.known_bugs.insert(shrunk.violation.id, causes);
+    let judgement = &mut report.outcome.judgement;
+    if judgement.failures().count() == 1 {
+        judgement.attribute(Status::Failed, &[], |_| vec![causes]);
+    }
     run::explain(&mut report, files::loader::Loader::beside(&source.path));
     Ok(report)
 }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use crate::rerun_args::RerunArgs;
 use clap::Args;
 use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
@@ -9,6 +10,7 @@ use terminal::{CommandError, Console, Exit};
 /// Arguments of `kraftsim step`.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Press ? for the keys. The file is not changed; w writes a new one.")]
+#[command(args = RerunArgs::flags())]
 #[command(arg = crate::secrets_arg::flag("Show the passwords in commands"))]
 pub struct StepArgs {
     /// The scenario file
@@ -18,13 +20,15 @@ pub struct StepArgs {
 
 /// Runs the command.
 pub fn run(args: &StepArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    run_with(args, Secrets::Redacted, console)
+    run_with(args, Secrets::Redacted, &RerunArgs::default(), console)
 }
 
 pub(crate) fn run_with(
     args: &StepArgs,
     secrets: Secrets,
+    rerun: &RerunArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    tui::run(&args.file, secrets, console)
+    let source = rerun.apply(files::scenarios::one(&args.file)?)?;
+    tui::run(&source, secrets, console)
 }

@@ -1,16 +1,19 @@
 //! `kraftsim sweep`: reruns a scenario with one fault, once for each disk operation and once for each message.
 
+mod page;
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
-use engine::describe::{counted, visible};
+use engine::describe::visible;
+use engine::judge::{AddedFaults, Checks, Status};
 use engine::playback::{Options, Refusals};
 use scenario::action::Declaration;
-use search::{Sweep, SweepEnding, SweepPoint, SweepRun};
-use serde_json::{Value, json};
+use scenario::{Place, Scenario};
+use search::{Sweep, SweepEnding, SweepPoint, SweepTrial};
 
-use super::outcomes::{self, Row, Tally};
+use super::outcomes::{self, Tally};
 use super::run::report::RunReport;
 use super::run::{self, viewed};
 use crate::output_args::{OutputArgs, OutputForm};
@@ -22,18 +25,16 @@ use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, moved};
-use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use terminal::{progress_bar, until_interrupted};
 
 const AFTER_HELP: &str = "\
-Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. Runs \
-with the same outcome share a row, which has their number and the outcome. `passed` means that all expectations and invariants hold. \
-The transcript (the `|` lines) is not checked, because a fault changes it. \
-Every other row is followed by its first run, and the commands that repeat it: add them to the scenario before its first `start`, or \
-let --write do it. The rarest failure comes last. Runs that end before the restart neither pass nor fail, and have their own row. To \
-try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
-Exit status: 0 no run failed, nor did the one without a fault; 1 some failed, or all ended before the restart; 2 the scenario cannot \
+Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \
+the last line, the run continues until the cluster has recovered. A cluster or a node that stays down fails, unless it does so without \
+the fault too. The transcript (the `|` lines) is not checked, because a fault changes it.\n\n\
+Runs with the same result and the same known causes share a row, and the rarest failure comes last. Each failure is followed by its \
+first run, and by the command that repeats it. To try combinations of faults in one short phase, use `kraftsim exhaust`.\n\n\
+Exit status: 0 no run failed, nor did the one without a fault; 1 some failed, or there is no fault to try; 2 the scenario cannot \
 be read, or bad usage; 130 interrupted.";
 
 /// The kinds of faults.
@@ -79,12 +80,138 @@ pub struct SweepArgs {
 /// How many runs each job gets at a time.
 const RUNS_PER_JOB: usize = 8;
 
-/// The runs with the same outcome.
-struct OutcomeGroup<'a> {
+/// The runs with the same result and the same known causes.
+struct Group<'a> {
     count: usize,
     first: &'a SweepPoint,
-    /// How the first run ended.
-    text: String,
+    /// The first run, without its outcome.
+    trial: SweepTrial,
+    causes: Vec<&'static str>,
+    /// Whether a process exits in them, and only version 3 would fail that.
+    has_exit_warning: bool,
+}
+
+impl Group<'_> {
+    fn has_failed(&self) -> bool {
+        self.trial.run.ending.is_failure()
+    }
+
+    /// The result in human output. The JSON key `ending` has the unchanged text of the run.
+    fn description(&self) -> &str {
+        if self.has_failed() {
+            &self.trial.run.text
+        } else {
+            "passed"
+        }
+    }
+}
+
+/// What all runs of a sweep have shown.
+struct Results<'a> {
+    source: &'a ScenarioText,
+    scenario: &'a Scenario,
+    sweep: &'a Sweep<'a>,
+    /// The runs that passed, and then the failures with the rarest last.
+    groups: Vec<Group<'a>>,
+    /// The command that repeats the first run of each outcome.
+    outcomes: Tally<String>,
+    checks: Checks,
+    /// The number of runs if none is interrupted.
+    planned: usize,
+}
+
+impl<'a> Results<'a> {
+    /// Runs the scenario with a fault at each point, until Ctrl-C.
+    fn of(
+        (source, scenario): (&'a ScenarioText, &'a Scenario),
+        sweep: &'a Sweep<'a>,
+        points: &[&'a SweepPoint],
+        jobs: &Jobs,
+    ) -> Self {
+        let mut results = Results {
+            source,
+            scenario,
+            sweep,
+            groups: Vec::new(),
+            outcomes: Tally::default(),
+            checks: sweep.judgement.checks(),
+            planned: points.len(),
+        };
+        let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
+        let progress = progress_bar(points.len() as u64, template);
+        let mut groups = BTreeMap::new();
+        for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
+            let trials = jobs.each(chunk.to_vec(), |point| sweep.judge(point));
+            for (point, trial) in chunk.iter().zip(trials) {
+                let Some(trial) = trial else { continue };
+                let group = results.add(point, trial);
+                let key = (
+                    group.trial.run.ending.clone(),
+                    group.causes.clone(),
+                    group.has_exit_warning,
+                );
+                groups.entry(key).or_insert(group).count += 1;
+            }
+            progress.inc(chunk.len() as u64);
+        }
+        progress.finish_and_clear();
+        results.groups = groups.into_values().collect();
+        results
+            .groups
+            .sort_by_key(|group| (group.has_failed(), std::cmp::Reverse(group.count)));
+        results
+    }
+
+    /// Counts the outcome and the checks of a run, and returns an empty group for the runs like it.
+    fn add(&mut self, first: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
+        let (mut causes, mut has_exit_warning) = (Vec::new(), false);
+        if let Some(outcome) = trial.outcome.take() {
+            let judgement = outcome.judgement;
+            self.outcomes
+                .add(outcome.bootstrap, self.again(first, &trial));
+            self.checks.merge(judgement.checks());
+            causes.extend(judgement.causes());
+            has_exit_warning =
+                judgement.passed() && judgement.with_status(Status::Warning).next().is_some();
+        }
+        Group {
+            count: 0,
+            first,
+            trial,
+            causes,
+            has_exit_warning,
+        }
+    }
+
+    fn ran(&self) -> usize {
+        self.groups.iter().map(|group| group.count).sum()
+    }
+
+    /// The command that repeats a run.
+    fn again(&self, point: &SweepPoint, trial: &SweepTrial) -> String {
+        let text = &self.source.text;
+        let line = |position| Place::of(text, position).line;
+        let end = trial
+            .recovery_position
+            .map_or(text.lines().count() + 1, line);
+        let insertions = [
+            (Some(line(self.sweep.position())), &point.commands()[..]),
+            (Some(end), &trial.recovery),
+        ];
+        outcomes::with_inserted(
+            (self.source, self.scenario),
+            self.sweep.options(),
+            &insertions,
+        )
+    }
+
+    fn failure_without_fault(&self) -> Option<String> {
+        let without = &self.sweep.without;
+        without
+            .ending
+            .is_failure()
+            .then(|| format!("without a fault: {}", visible(&without.text)))
+    }
 }
 
 /// Runs the command.
@@ -122,29 +249,21 @@ pub(crate) fn run_with(
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
-    let (runs, tally) = run_each(&sweep, &points, &jobs);
-    let (outcomes, not_consulted) = (
-        outcome_rows(&source, &scenario, &sweep, &tally),
-        not_consulted(&source, &sweep, &points, &jobs),
-    );
+    let results = Results::of((&source, &scenario), &sweep, &points, &jobs);
+    let not_consulted = not_consulted(&source, &sweep, &points, &jobs);
     outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
-    let rows = by_outcome(&points, runs);
-    let is_interrupted = rows.iter().map(|(_, row)| row.count).sum::<usize>() < points.len();
-    let endings = rows.iter().map(|(ending, _)| ending);
-    let failed = endings.chain([&sweep.without.ending]);
-    let failed = failed.filter(|ending| ending.is_failure()).count() as u64;
-    let has_no_result = sweep.points.is_empty()
-        || matches!(rows[..], [(SweepEnding::BeforeRestart, _)]) && !is_interrupted;
-    let exit = Exit::failed_if(failed + u64::from(has_no_result))
-        .max(Exit::interrupted_if(is_interrupted));
+    let is_interrupted = results.ran() < points.len();
+    let has_failed = points.is_empty()
+        || !sweep.judgement.passed()
+        || results.groups.iter().any(Group::has_failed);
+    let exit = Exit::failed_if(has_failed.into()).max(Exit::interrupted_if(is_interrupted));
     // If something cannot be written, the results are printed first.
-    let written = args
-        .write
-        .as_ref()
-        .map_or(Ok(()), |dir| write(dir, &source, &sweep, &rows, console));
+    let written = args.write.as_ref().map_or(Ok(()), |dir| {
+        write(dir, &source, &sweep, &results.groups, console)
+    });
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
-        let reports = reports(&source, &sweep, &rows)?;
-        let details = details(&sweep, &rows);
+        let reports = reports(&source, &sweep, &results.groups)?;
+        let details = Vec::from_iter(results.failure_without_fault());
         let page = viewed::PageOptions {
             typed: Some(&console.typed),
             secrets,
@@ -155,78 +274,16 @@ pub(crate) fn run_with(
     });
     match args.output.form() {
         OutputForm::Json => {
-            let mut document = document(&source, &sweep, &rows);
+            let mut document = page::document(&results);
             document["interrupted"] = is_interrupted.into();
-            document["outcomes"] = outcomes::document(&outcomes);
             document["rules_not_consulted"] = not_consulted.into();
             document["passed"] = (exit == Exit::Held).into();
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => {
-            print(console, &source, &scenario, &sweep, &rows, points.len())?;
-            outcomes::print(console, "outcomes", &outcomes)?;
-        }
+        OutputForm::Text => page::print(console, &results)?,
     }
     written.and(saved)?;
     Ok(exit)
-}
-
-/// What the page says besides its runs.
-fn details(sweep: &Sweep<'_>, rows: &[(SweepEnding, OutcomeGroup<'_>)]) -> Vec<String> {
-    let undecided = rows
-        .iter()
-        .filter(|(ending, _)| *ending == SweepEnding::BeforeRestart);
-    let undecided =
-        undecided.map(|(_, row)| format!("{}: {}", counted(row.count as u64, "run"), row.text));
-    failure_without_fault(sweep)
-        .into_iter()
-        .chain(undecided)
-        .collect()
-}
-
-/// The run with a fault at each point, in their order; nothing for those that Ctrl-C ended.
-fn run_each<'p>(
-    sweep: &Sweep<'_>,
-    points: &[&'p SweepPoint],
-    jobs: &Jobs,
-) -> (Vec<Option<SweepRun>>, Tally<&'p SweepPoint>) {
-    let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
-    let progress = progress_bar(points.len() as u64, template);
-    let (mut runs, mut tally) = (Vec::with_capacity(points.len()), Tally::default());
-    for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
-        let results = jobs.each(chunk.to_vec(), |point| {
-            let (run, outcome) = sweep.run_under(point, sweep.options());
-            (run, outcome.map(|outcome| outcome.bootstrap))
-        });
-        for (point, result) in chunk.iter().zip(results) {
-            let (run, outcome) = result.unzip();
-            outcome
-                .flatten()
-                .into_iter()
-                .for_each(|outcome| tally.add(outcome, *point));
-            runs.push(run);
-        }
-        progress.inc(chunk.len() as u64);
-    }
-    progress.finish_and_clear();
-    (runs, tally)
-}
-
-fn outcome_rows(
-    source: &ScenarioText,
-    scenario: &scenario::Scenario,
-    sweep: &Sweep<'_>,
-    tally: &Tally<&SweepPoint>,
-) -> Vec<Row> {
-    let line = scenario::Place::of(&source.text, sweep.position()).line;
-    tally.rows(|point| {
-        outcomes::with_inserted(
-            (source, scenario),
-            sweep.options(),
-            Some(line),
-            &point.commands(),
-        )
-    })
 }
 
 fn not_consulted(
@@ -253,148 +310,21 @@ fn not_consulted(
     })
 }
 
-/// The rows of the table: the runs that passed, the failures with the rarest last, and the runs without a result.
-fn by_outcome<'a>(
-    points: &[&'a SweepPoint],
-    runs: Vec<Option<SweepRun>>,
-) -> Vec<(SweepEnding, OutcomeGroup<'a>)> {
-    let mut rows: BTreeMap<SweepEnding, OutcomeGroup<'_>> = BTreeMap::new();
-    for (point, run) in points.iter().zip(runs) {
-        let Some(SweepRun { ending, text }) = run else {
-            continue;
-        };
-        let row = rows.entry(ending).or_insert(OutcomeGroup {
-            count: 0,
-            first: point,
-            text,
-        });
-        row.count += 1;
-    }
-    let mut rows: Vec<(SweepEnding, OutcomeGroup<'_>)> = rows.into_iter().collect();
-    rows.sort_by_key(|(ending, row)| {
-        let kind = (*ending == SweepEnding::BeforeRestart, ending.is_failure());
-        (kind, std::cmp::Reverse(row.count))
-    });
-    rows
-}
-
-/// The outcome of a row in human output. The JSON key `ending` has the unchanged text of the run.
-fn description<'a>(ending: &SweepEnding, row: &'a OutcomeGroup<'_>) -> &'a str {
-    if *ending == SweepEnding::Held {
-        "passed"
-    } else {
-        &row.text
-    }
-}
-
-fn failure_without_fault(sweep: &Sweep<'_>) -> Option<String> {
-    (sweep.without.ending != SweepEnding::Held)
-        .then(|| format!("without a fault: {}", visible(&sweep.without.text)))
-}
-
 fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, CommandError> {
     write!(console.err, "{}", problem.rendered(console.style))?;
     Ok(Exit::BadInput)
 }
 
-fn print(
-    console: &mut Console,
-    source: &ScenarioText,
-    scenario: &scenario::Scenario,
-    sweep: &Sweep<'_>,
-    rows: &[(SweepEnding, OutcomeGroup<'_>)],
-    points: usize,
-) -> Result<(), CommandError> {
-    let ran: usize = rows.iter().map(|(_, row)| row.count).sum();
-    let runs = match points - ran {
-        0 => counted(ran as u64, "run"),
-        _ => format!(
-            "interrupted after {ran} of {}",
-            counted(points as u64, "run")
-        ),
-    };
-    let heading = format!("{}: {runs} with one fault each", visible(&source.name));
-    writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
-    if scenario.has_transcript() {
-        let note = "the transcript (`|` lines) is not checked";
-        writeln!(console.out, "{}", console.paint(Tone::Faint, note))?;
-    }
-    if let Some(line) = failure_without_fault(sweep) {
-        writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
-    }
-    if sweep.points.is_empty() {
-        let why = "nothing was tested: no process writes to its disk or sends a message; `kraftsim run --transcript` shows why";
-        writeln!(console.out, "{}", console.paint(Tone::Bad, why))?;
-    }
-    for (ending, row) in rows {
-        let tone = match ending {
-            SweepEnding::Held => Tone::Good,
-            SweepEnding::BeforeRestart => Tone::Strong,
-            _ => Tone::Bad,
-        };
-        let text = visible(description(ending, row)).into_owned();
-        writeln!(
-            console.out,
-            "{:>7}  {}",
-            row.count,
-            console.paint(tone, &text)
-        )?;
-        if *ending == SweepEnding::Held {
-            continue;
-        }
-        let first = row.first.to_string();
-        writeln!(console.out, "         first: {}", visible(&first))?;
-        if *ending == SweepEnding::BeforeRestart {
-            let advice =
-                "these runs neither passed nor failed; a longer scenario would decide them";
-            writeln!(console.out, "         {advice}")?;
-            continue;
-        }
-        for command in row.first.commands() {
-            writeln!(console.out, "           {command}")?;
-        }
-    }
-    Ok(())
-}
-
-fn document(
-    source: &ScenarioText,
-    sweep: &Sweep<'_>,
-    rows: &[(SweepEnding, OutcomeGroup<'_>)],
-) -> Value {
-    let rows = rows.iter().map(|(ending, row)| {
-        let commands = row.first.commands();
-        json!({
-            "ending": row.text,
-            "outcome": description(ending, row),
-            "held": *ending == SweepEnding::Held,
-            "passed": *ending == SweepEnding::Held,
-            "runs": row.count,
-            "first": row.first.to_string(),
-            "commands": commands.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            "failed": ending.is_failure(),
-        })
-    });
-    json!({
-        "file": source.name,
-        "without_fault": sweep.without.text,
-        "endings": rows.collect::<Vec<_>>(),
-    })
-}
-
-/// The first run of each outcome, for a page. A scenario that is impossible with its fault has no run, and a page would
-/// show one that ends before its restart as passed or as failed.
+/// The first run of each group, for a page. A scenario that is impossible with its fault has no run.
 fn reports(
     source: &ScenarioText,
     sweep: &Sweep<'_>,
-    rows: &[(SweepEnding, OutcomeGroup<'_>)],
+    groups: &[Group<'_>],
 ) -> Result<Vec<RunReport>, Diagnosis> {
-    let is_run = |(ending, _): &&(SweepEnding, OutcomeGroup<'_>)| {
-        !matches!(ending, SweepEnding::Stuck(_) | SweepEnding::BeforeRestart)
-    };
-    let reports = rows.iter().filter(is_run).map(|(ending, row)| {
-        let title = Declaration::Title(visible(description(ending, row)).into_owned());
-        let scenario = untitled(&sweep.with(row.first).to_string());
+    let is_run = |group: &&Group<'_>| !matches!(group.trial.run.ending, SweepEnding::Stuck(_));
+    let reports = groups.iter().filter(is_run).map(|row| {
+        let title = Declaration::Title(visible(row.description()).into_owned());
+        let scenario = untitled(&row.trial.scenario.to_string());
         let text = format!(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
             row.first, row.count
@@ -406,6 +336,12 @@ fn reports(
             ..viewer::options()
         };
         let report = run::report(ScenarioText { path, name, text }, &options);
+        let report = report.map(|mut report| {
+            let outcome = &mut report.outcome;
+            outcome.judgement.policy = sweep.judgement.policy_with(AddedFaults::SpareRequests);
+            outcome.failures = outcome.judgement.failed_lines().cloned().collect();
+            report
+        });
         report.map_err(|problem| {
             Diagnosis::new("a run with a fault cannot be repeated")
                 .found(problem.rendered(terminal::Style::Plain))
@@ -427,16 +363,16 @@ fn write(
     dir: &Path,
     source: &ScenarioText,
     sweep: &Sweep<'_>,
-    rows: &[(SweepEnding, OutcomeGroup<'_>)],
+    groups: &[Group<'_>],
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let failed = rows.iter().filter(|(ending, _)| ending.is_failure());
+    let failed = groups.iter().filter(|group| group.has_failed());
     let access = scenarios::access_for(&source.text);
     NewFolder::with_access(dir, "--write", access, |folder| {
-        for (at, (_, row)) in failed.enumerate() {
+        for (at, row) in failed.enumerate() {
             let name = format!("{}.scenario", at + 1);
-            let (scenario, ending) = (sweep.with(row.first), visible(&row.text));
-            let scenario = viewer::with_options(&scenario, sweep.options());
+            let (scenario, ending) = (&row.trial.scenario, visible(row.description()));
+            let scenario = viewer::with_options(scenario, sweep.options());
             let text = format!("# {}.\n# {ending}.\n{scenario}", row.first);
             let written = super::run::report::written(
                 &text,

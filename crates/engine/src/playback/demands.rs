@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::condition::{Fact, Sense};
-use scenario::{Condition, Demand, Problem, Statement};
+use scenario::{Condition, Demand, Problem, Span, Statement};
 
+use crate::judge::{FailedLine, UnmetDemand};
 use crate::run::{Effect, Refusal, Run};
 
 /// A command that was refused or had no effect, although its statement does not allow that.
@@ -43,15 +44,56 @@ pub(super) struct Demands {
     /// The non-default requirements, keyed by the position of the command.
     by_position: BTreeMap<usize, Demand>,
     pub(super) unmet: Vec<Ineffective>,
+    /// The commands that had to be refused, and were not.
+    not_refused: Vec<Ineffective>,
+    /// The positions of the requests.
+    requests: BTreeSet<usize>,
+    /// The position of the statement that began last.
+    pub(super) current: Span,
 }
 
 impl Demands {
-    pub(super) fn allows_anything(&self, span: &scenario::Span) -> bool {
+    pub(super) fn allows_anything(&self, span: &Span) -> bool {
         self.by_position.get(&span.start) == Some(&Demand::Any)
+    }
+
+    pub(super) fn expects_refusal(&self, span: &Span) -> bool {
+        self.by_position.get(&span.start) == Some(&Demand::Refusal)
+    }
+
+    /// The failures of a scenario and its ineffective commands, each with the kind of demand that it has not met.
+    pub(super) fn failed_lines(
+        &self,
+        failures: &[Problem],
+        ineffective: &[Ineffective],
+    ) -> Vec<FailedLine> {
+        let demand = |command: &Ineffective, expects_refusal| UnmetDemand {
+            expects_refusal,
+            is_request: self.requests.contains(&command.problem.span.start),
+            is_decided: matches!(command.effect, Effect::Granted | Effect::Refused(_)),
+        };
+        let failed = failures.iter().map(|problem| {
+            let command = self
+                .not_refused
+                .iter()
+                .find(|command| command.problem == *problem);
+            FailedLine {
+                problem: problem.clone(),
+                demand: command.map(|command| demand(command, true)),
+            }
+        });
+        let ineffective = ineffective.iter().map(|command| FailedLine {
+            problem: command.failure(),
+            demand: Some(demand(command, false)),
+        });
+        failed.chain(ineffective).collect()
     }
 
     pub(super) fn begin(&mut self, statement: &Statement) {
         let position = statement.command.span.start;
+        self.current = statement.command.span.clone();
+        self.requests
+            .extend(statement.command.value.is_request().then_some(position));
         match statement.demand.value {
             Demand::Effect => self.by_position.remove(&position),
             other => self.by_position.insert(position, other),
@@ -62,10 +104,13 @@ impl Demands {
     pub(super) fn take(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
         match (self.by_position.get(&problem.span.start), effect) {
             (Some(Demand::Refusal), Effect::Granted | Effect::None | Effect::Undecided(_)) => {
-                return Some(Problem::new(
-                    problem.span,
-                    format!("expected a refusal, but {}", problem.message),
-                ));
+                let what = format!("expected a refusal, but {}", problem.message);
+                let problem = Problem::new(problem.span, what);
+                self.not_refused.push(Ineffective {
+                    problem: problem.clone(),
+                    effect,
+                });
+                return Some(problem);
             }
             (None, Effect::None | Effect::Refused(_) | Effect::Undecided(_)) => {
                 self.unmet.push(Ineffective { problem, effect });
@@ -113,11 +158,11 @@ impl Demands {
 
     /// The unmet requirements, one per statement, in source order. A missing effect takes precedence over a refusal,
     /// because `try` allows both.
-    pub(super) fn into_unmet(mut self) -> Vec<Ineffective> {
+    pub(super) fn take_unmet(&mut self) -> Vec<Ineffective> {
         self.unmet
             .sort_by_key(|one| (one.problem.span.start, one.is_refusal()));
         let mut seen = BTreeSet::new();
         self.unmet.retain(|one| seen.insert(one.problem.span.start));
-        self.unmet
+        std::mem::take(&mut self.unmet)
     }
 }

@@ -142,6 +142,7 @@ impl<'l, 's> Executor<'l, 's> {
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
         agent.is_strict = scenario.demands_effects();
+        agent.policy = crate::judge::Policy::of(scenario);
         if agent.is_strict {
             run.observer_mut().report_all_exits();
         }

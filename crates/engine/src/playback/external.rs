@@ -127,6 +127,7 @@ impl ExternalRun {
             ineffective: Vec::new(),
             violations: Vec::new(),
             expected_violations: Vec::new(),
+            judgement: crate::judge::Judgement::default(),
             activations,
             journal,
             hash,

@@ -2,43 +2,82 @@
 
 use std::collections::BTreeSet;
 
+use invariants::{Violation, standard_wording};
 use scenario::document::{Scenario, Statement};
 use scenario::secrets::{is_same_output, output_without_secrets};
+use scenario::{Problem, Span};
 use world::Machine;
 
 use super::demands::Ineffective;
 use super::executor::{Executor, Options, unchecked, unreached_format};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
 use super::real_output::comparable;
+use super::scenario_agent::ScenarioAgent;
+use crate::judge::{Judgement, Status};
 use crate::run::{Echo, Effect, Run};
 
-impl Executor<'_, '_> {
-    /// The commands that were refused or had no effect, which become failures or warnings.
-    pub(super) fn finish_demands(&mut self) -> Vec<Ineffective> {
-        let (run, agent) = (&mut self.run, &mut self.agent);
-        run.settle_all();
-        agent.take_effects(run);
-        for waiting in std::mem::take(&mut agent.waiting) {
-            agent.skip(&waiting.command, &waiting.span);
-            agent
-                .failures
-                .extend(agent.demands.take(Effect::None, waiting.never_reached(run)));
+impl ScenarioAgent {
+    /// Ends the lines that are still open, and returns the commands that were refused or had no effect.
+    pub(super) fn finish_lines(&mut self, run: &mut Run) -> Vec<Ineffective> {
+        for fault in run.world().wire_faults() {
+            let why = format!("a message was not the same after encoding and decoding: {fault}");
+            self.fail(run, &(0..0), &why);
         }
-        let unmet = std::mem::take(&mut agent.demands).into_unmet();
-        if agent.is_strict {
-            agent
-                .failures
-                .extend(unmet.iter().map(Ineffective::failure));
-        } else {
-            let warned: BTreeSet<usize> = agent.warnings.iter().map(|one| one.span.start).collect();
-            let new = unmet
+        self.finish_never(run);
+        run.settle_all();
+        self.take_effects(run);
+        for waiting in std::mem::take(&mut self.waiting) {
+            self.skip(&waiting.command, &waiting.span);
+            self.failures
+                .extend(self.demands.take(Effect::None, waiting.never_reached(run)));
+        }
+        let unmet = self.demands.take_unmet();
+        if !self.policy.demands_effects {
+            let warned: BTreeSet<usize> = self
+                .warnings
                 .iter()
-                .filter(|one| !warned.contains(&one.problem.span.start));
-            agent.warnings.extend(new.map(|one| one.problem.clone()));
+                .map(|warning| warning.span.start)
+                .collect();
+            let problems = unmet.iter().map(|command| &command.problem);
+            self.warnings.extend(
+                problems
+                    .filter(|problem| !warned.contains(&problem.span.start))
+                    .cloned(),
+            );
         }
         unmet
     }
 
+    /// Judges the run so far, in which these commands were ineffective.
+    pub(super) fn judge(&self, run: &Run, ineffective: &[Ineffective]) -> Judgement {
+        let violations = run.observer().invariants().violations();
+        let mut judgement = Judgement::expecting(
+            violations,
+            run.remarks(),
+            self.policy.clone(),
+            self.expected.clone(),
+        );
+        judgement.lines = self.demands.failed_lines(&self.failures, ineffective);
+        judgement.has_warnings = !self.warnings.is_empty();
+        judgement
+    }
+
+    /// A warning for each exit that would fail the scenario in version 3.
+    pub(super) fn exit_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
+        let warnings = judgement.with_status(Status::Warning).filter_map(|judged| {
+            let Violation { id, node, at, what, .. } = &judged.violation;
+            let mut lines = judgement.exits().iter().zip(&self.exit_lines);
+            let line = lines.find(|(exit, _)| (exit.violation.node, exit.violation.at) == (*node, *at));
+            let (node, what) = ((*node)?, standard_wording(what));
+            let expectation = line.map_or(format!("violation {id}"), |_| format!("exited {node}"));
+            let message = format!("node {node}, after {at}: {what}; in version 3 this fails without `expect {expectation}`");
+            Some(Problem::new(line.map_or(0..0, |(_, span)| span.clone()), message))
+        });
+        warnings.collect()
+    }
+}
+
+impl Executor<'_, '_> {
     pub(super) fn finish(
         mut self,
         scenario: &Scenario,
@@ -46,16 +85,7 @@ impl Executor<'_, '_> {
         began: Vec<usize>,
         printed: Vec<Vec<String>>,
     ) -> ScenarioOutcome {
-        let faults = self.run.world().wire_faults().iter();
-        let faults = faults.map(|fault| {
-            format!("a message was not the same after encoding and decoding: {fault}")
-        });
-        let faults: Vec<String> = faults.collect();
-        for fault in faults {
-            self.agent.fail(&self.run, &(0..0), &fault);
-        }
-        self.agent.finish_never(&self.run);
-        let ineffective = self.finish_demands();
+        let ineffective = self.agent.finish_lines(&mut self.run);
         let is_compared =
             options.is_plain() && (scenario.has_transcript() || !self.agent.is_strict);
         // Only a transcript can expect such a loop.
@@ -73,10 +103,23 @@ impl Executor<'_, '_> {
             Vec::new()
         };
         let (run, agent) = (self.run, self.agent);
+        let mut judgement = agent.judge(&run, &ineffective);
+        judgement.output = mismatches
+            .iter()
+            .map(|mismatch| {
+                (
+                    other_output(&mismatch.span, &mismatch.printed),
+                    !mismatch.expected.is_empty(),
+                )
+            })
+            .collect();
+        let exits = agent.exit_warnings(&judgement);
         let mut warnings = agent.warnings;
         warnings.extend(unreached_format(scenario, options));
         warnings.extend(unchecked(scenario, &run));
         warnings.extend(super::pitfalls::not_as_formatted(scenario, &run));
+        judgement.has_warnings = !warnings.is_empty();
+        warnings.extend(exits);
         let recorded = agent.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();
         let observer = run.observer();
@@ -85,11 +128,15 @@ impl Executor<'_, '_> {
             mismatches,
             printed,
             began,
-            failures: agent.failures,
+            failures: judgement.failed_lines().cloned().collect(),
             warnings,
             ineffective,
-            violations: observer.reported_violations().cloned().collect(),
-            expected_violations: agent.expected_violations,
+            violations: judgement
+                .violations()
+                .map(|judged| judged.violation.clone())
+                .collect(),
+            expected_violations: agent.expected.invariants,
+            judgement,
             activations: observer.activations().to_vec(),
             hash: run.hash(),
             hash_with_files: run.hash_with_files(),
@@ -118,6 +165,12 @@ fn left(run: &Run) -> Vec<Left> {
         }
     };
     run.world().machines().map(of).collect()
+}
+
+/// The failure of a command that has not printed the lines of its transcript.
+pub(super) fn other_output(span: &Span, printed: &[String]) -> Problem {
+    let what = format!("the output differs; printed: {}", printed.join(" / "));
+    Problem::new(span.clone(), what)
 }
 
 /// Whether a command has printed the lines of its transcript.

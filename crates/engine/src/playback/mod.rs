@@ -8,6 +8,7 @@
 //! metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
 mod broker_sessions;
+pub(crate) mod continued;
 mod convert;
 mod demands;
 #[cfg(test)]
@@ -35,6 +36,7 @@ mod table;
 mod tests;
 mod timing;
 pub mod trial;
+pub(crate) mod trial_end;
 mod write;
 
 pub use convert::{Refusals, converted};

@@ -6,6 +6,7 @@ use determinism::Time;
 use records::NodeId;
 
 use super::recorder::StateChange;
+use crate::judge::{Judgement, Transcript};
 use crate::observer::{ActivationRow, JournalEntry};
 use invariants::Violation;
 use scenario::Problem;
@@ -34,6 +35,8 @@ pub struct ScenarioOutcome {
     pub violations: Vec<Violation>,
     /// Ids of the expected violations.
     pub expected_violations: Vec<String>,
+    /// The verdict, and the result of each check. Finding the known causes takes more runs, so it has none yet.
+    pub judgement: Judgement,
     /// All activations in order.
     pub activations: Vec<ActivationRow>,
     /// All events in order.
@@ -89,15 +92,18 @@ pub enum Verdict {
 impl ScenarioOutcome {
     /// The violations that the scenario does not expect.
     pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
-        let expected = &self.expected_violations;
-        self.violations
-            .iter()
-            .filter(|one| !expected.iter().any(|id| id == one.id))
+        self.judgement.failures().map(|judged| &judged.violation)
+    }
+
+    /// Stops comparing the output, for a run that differs from the one in the transcript.
+    pub fn ignore_transcript(&mut self) {
+        self.mismatches.clear();
+        self.judgement.policy.transcript = Transcript::Ignored;
     }
 
     /// Whether all expectations and invariants held, whatever was printed.
     pub fn expectations_hold(&self) -> bool {
-        self.failures.is_empty() && self.unexpected_violations().next().is_none()
+        self.judgement.assertions_hold()
     }
 
     /// Whether the result is as the scenario expects, including its output.

@@ -8,13 +8,15 @@ use super::keeper::{Keeper, Occasion};
 use super::never::Never;
 use super::pitfalls::true_for_some;
 use super::recorder::Recorder;
+use super::trial_end::TrialEnd;
 use crate::describe::visible;
+use crate::judge::{Expected, Policy};
 use crate::observer::{CommandKind, Weight};
-use crate::run::{Agent, Run, Said, Truth};
-use invariants::Invariants;
-use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
+use crate::run::{Agent, Effect, Refusal, Run, Said, Truth};
+use invariants::{Invariants, Violation};
+use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, Nodes, RELEASE_VERSION};
 use scenario::command::Command;
-use scenario::condition::Sense;
+use scenario::condition::{Fact, Sense};
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
 use scenario::verbs::judging::Judging;
 use scenario::{Condition, Problem, Span};
@@ -55,7 +57,10 @@ pub(super) struct ScenarioAgent {
     pub(super) waiting: Vec<WaitingCommand>,
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
-    pub(super) expected_violations: Vec<String>,
+    pub(super) policy: Policy,
+    pub(super) expected: Expected,
+    /// For each exit of a process, the statement during which it happened.
+    pub(super) exit_lines: Vec<Span>,
     pub(super) never: Vec<Never>,
     out: Vec<String>,
     /// Number of printed bytes, including output that was already taken.
@@ -64,27 +69,12 @@ pub(super) struct ScenarioAgent {
     printed_entries: usize,
     /// Number of performed actions.
     actions: u64,
-    /// The condition that ends the run before the end of the scenario.
-    pub(super) trial: Option<TrialEnd>,
+    /// The violation, and the number of events, that end the run before the end of the scenario.
+    pub(super) trial: Option<(TrialEnd, u64)>,
     /// Saves states of the run, if the caller wants to inspect them later.
     pub(super) keeper: Option<Box<Keeper<ScenarioAgent>>>,
     /// Records the files and the metadata, if the caller asked for them.
     pub(super) recorder: Option<Box<Recorder>>,
-}
-
-/// A trial ends when an invariant is violated, or after `max_events` events.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct TrialEnd {
-    pub(super) max_events: u64,
-    /// The invariant; `None` for any.
-    pub(super) invariant: Option<&'static str>,
-}
-
-impl TrialEnd {
-    pub(super) fn is_violated(self, run: &Run) -> bool {
-        let mut violations = run.observer().reported_violations();
-        violations.any(|one| self.invariant.is_none_or(|id| id == one.id))
-    }
 }
 
 impl Agent for ScenarioAgent {
@@ -112,8 +102,8 @@ impl Agent for ScenarioAgent {
 
     /// Executes the commands whose condition holds now, and checks the conditions of `never`.
     fn touched(&mut self, run: &mut Run, _node: Option<NodeId>) -> Result<(), Problem> {
-        if let Some(end) = self.trial
-            && (end.is_violated(run) || run.world().events() > end.max_events)
+        if let Some((end, max_events)) = self.trial
+            && (self.has_reached(end, run) || run.world().events() > max_events)
         {
             return Err(Problem::new(0..0, "the trial has ended"));
         }
@@ -291,7 +281,14 @@ impl ScenarioAgent {
                 at += 1;
                 continue;
             }
-            let WaitingCommand { command, span, .. } = self.waiting.remove(at);
+            let WaitingCommand {
+                command,
+                span,
+                moment,
+            } = self.waiting.remove(at);
+            if let Moment::When(condition) = &moment {
+                self.expect_exits(run, condition);
+            }
             self.print_journal(run);
             self.print(run, &format!("when: {}", run.setting().echo(&command)));
             self.command(run, &command, &span)?;
@@ -313,10 +310,18 @@ impl ScenarioAgent {
         self.never = watched;
     }
 
-    /// Reports the conditions of `never` that were unknown.
     pub(super) fn finish_never(&mut self, run: &Run) {
+        self.finish_some_never(run, |_| true);
+    }
+
+    /// Ends the `never` lines at the selected positions, and reports those that were unknown.
+    pub(super) fn finish_some_never(&mut self, run: &Run, is_selected: impl Fn(&Span) -> bool) {
         self.check_never(run);
-        for never in std::mem::take(&mut self.never) {
+        let ended: Vec<Never> = self
+            .never
+            .extract_if(.., |never| is_selected(&never.span))
+            .collect();
+        for never in ended {
             if let Some(what) = never.failure() {
                 self.fail(run, &never.span, &what);
             }
@@ -331,10 +336,47 @@ impl ScenarioAgent {
             .extend(in_part.filter(|one| !self.warnings.contains(one)));
         self.take_effects(run);
         self.demands.excuse(run, condition);
+        self.expect_exits(run, condition);
+    }
+
+    /// Expects the exits that a satisfied condition refers to.
+    fn expect_exits(&mut self, run: &Run, condition: &Condition) {
+        for clause in &condition.clauses {
+            if let (Sense::Holds, Fact::Exited(nodes, words)) = (clause.sense, &clause.fact) {
+                for id in run.select_all(nodes) {
+                    if run.holds(&Fact::Exited(Nodes::one(id), words.clone()).into()) {
+                        self.expect_last_exit(run, id);
+                    }
+                }
+            }
+        }
+    }
+
+    fn expect_last_exit(&mut self, run: &Run, id: NodeId) {
+        let exits = run.observer().invariants().process_exits();
+        if let Some(exit) = exits.iter().rfind(|exit| exit.violation.node == Some(id)) {
+            self.expected.add_exit(&exit.violation);
+        }
+    }
+
+    /// The violations so far, each with whether it fails the scenario.
+    pub(super) fn violations<'a>(
+        &'a self,
+        run: &'a Run,
+    ) -> impl Iterator<Item = (&'a Violation, bool)> {
+        self.policy
+            .violations(run.observer().invariants(), &self.expected)
     }
 
     pub(super) fn take_effects(&mut self, run: &mut Run) {
+        let exits = run.observer().invariants().process_exits().len();
+        self.exit_lines.resize(exits, self.demands.current.clone());
         for (effect, mut problem) in run.effects.take() {
+            if let Effect::Refused(Refusal::Start(id)) = effect
+                && self.demands.expects_refusal(&problem.span)
+            {
+                self.expect_last_exit(run, id);
+            }
             problem.message = run.roles().replace(&problem.message);
             self.failures.extend(self.demands.take(effect, problem));
         }
@@ -349,7 +391,7 @@ impl ScenarioAgent {
         self.fail(run, span, &run.roles().replace(&what));
     }
 
-    fn check_assertion(&mut self, run: &mut Run, assertion: &Judging, span: &Span) {
+    pub(super) fn check_assertion(&mut self, run: &mut Run, assertion: &Judging, span: &Span) {
         match assertion {
             Judging::Expect(condition, broken) => {
                 let id = broken.as_ref().map(|id| id.value.as_str());
@@ -374,12 +416,20 @@ impl ScenarioAgent {
     /// Expects the violation of an invariant, or of one of the invariants that a bug violates.
     fn violation(&mut self, run: &Run, id: &str, span: &Span) {
         let meant = Invariants::named(id);
-        let mut violated = run.observer().reported_violations();
-        if !violated.any(|violation| meant.contains(&violation.id)) {
+        if !self
+            .violations(run)
+            .any(|(violation, _)| meant.contains(&violation.id))
+        {
             let what = format!("expected a violation of {id}; there was none");
             self.fail(run, span, &what);
         }
-        self.expected_violations
+        for exit in run.observer().invariants().process_exits() {
+            if meant.contains(&exit.violation.id) {
+                self.expected.add_exit(&exit.violation);
+            }
+        }
+        self.expected
+            .invariants
             .extend(meant.into_iter().map(str::to_owned));
     }
 

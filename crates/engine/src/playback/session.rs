@@ -3,6 +3,7 @@ use node::Node;
 use records::NodeId;
 
 use super::executor::{Executor, LoadFiles, Options};
+use crate::judge::Judgement;
 use crate::observer::JournalEntry;
 use crate::run::Run;
 use invariants::Violation;
@@ -65,11 +66,8 @@ impl<'l, 's> Session<'l, 's> {
             let printed = self.executor.agent.take_printed();
             let expected = &statement.expected.value;
             if !expected.is_empty() && !super::finish::is_expected(expected, &printed) {
-                let what = format!("the output differs; printed: {}", printed.join(" / "));
-                self.executor
-                    .agent
-                    .failures
-                    .push(Problem::new(statement.command.span.clone(), what));
+                let failure = super::finish::other_output(&statement.command.span, &printed);
+                self.executor.agent.failures.push(failure);
             }
             self.keep(
                 Statement {
@@ -161,12 +159,15 @@ impl<'l, 's> Session<'l, 's> {
 
     /// The violations that no `expect violation` names.
     pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
-        let expected = &self.executor.agent.expected_violations;
-        self.executor
-            .run
-            .observer()
-            .reported_violations()
-            .filter(|one| !expected.iter().any(|id| id == one.id))
+        let violations = self.executor.agent.violations(&self.executor.run);
+        violations.filter_map(|(violation, fails)| fails.then_some(violation))
+    }
+
+    /// The verdict if the scenario ended now, without known causes. The session can continue.
+    pub fn judge(&self) -> Judgement {
+        let (mut run, mut agent) = (self.executor.run.clone(), self.executor.agent.clone());
+        let ineffective = agent.finish_lines(&mut run);
+        agent.judge(&run, &ineffective)
     }
 
     /// Adds a comment to the text, after a blank line.

@@ -2,8 +2,10 @@
 
 use determinism::Time;
 
-use super::executor::{Executor, LoadFiles, Options, unchecked};
-use super::scenario_agent::TrialEnd;
+use super::continued::OpenLines;
+use super::executor::{Executor, LoadFiles, Options};
+use super::trial_end::{TrialEnd, trial_until};
+use crate::judge::{AddedFaults, Judgement};
 use crate::run::Run;
 use scenario::Problem;
 use scenario::check::check;
@@ -18,6 +20,8 @@ pub struct Trial {
     pub failures: Vec<Problem>,
     /// The time at which each command began.
     pub began: Vec<Time>,
+    /// The verdict on the run up to there.
+    pub judgement: Judgement,
 }
 
 /// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `max_events` events.
@@ -31,28 +35,8 @@ pub fn trial(
     (invariant, max_events): (Option<&'static str>, u64),
     load: &mut LoadFiles<'_>,
 ) -> Result<Trial, Problem> {
-    check(scenario)?;
-    let mut executor = Executor::new(scenario, options, load)?;
-    let end = TrialEnd {
-        max_events,
-        invariant,
-    };
-    executor.agent.trial = Some(end);
-    let mut began = Vec::new();
-    for statement in scenario.statements() {
-        began.push(executor.run.now());
-        let done = executor.statement(statement);
-        if end.is_violated(&executor.run) {
-            break;
-        }
-        done?;
-        executor.agent.take_printed();
-    }
-    Ok(Trial {
-        run: executor.run,
-        failures: executor.agent.failures,
-        began,
-    })
+    let end = invariant.map_or(TrialEnd::AnyViolation, |id| TrialEnd::Violation(id, None));
+    trial_until(scenario, options, (end, max_events), load)
 }
 
 /// Runs a scenario up to the first command that cannot be executed. The flag is true if it ran to the end.
@@ -88,39 +72,18 @@ pub fn finished_with_warnings(
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<(Run, Vec<Problem>), Problem> {
-    check(scenario)?;
-    let mut executor = Executor::new(scenario, options, load)?;
-    for statement in scenario.statements() {
-        executor.statement(statement)?;
-        // An invariant reports only its first violation, so even an expected one would hide all later ones.
-        if let Some(violation) = executor.run.observer().reported_violations().next() {
-            let what = format!("the scenario itself fails: {violation}");
-            return Err(Problem::new(statement.command.span.clone(), what)
-                .suggesting("`kraftsim run` shows how"));
-        }
+    let (mut run, open, warnings) = OpenLines::after(scenario, options, load)?;
+    if let Some(never) = open.0.never.first() {
+        let what = "`never` is not checked beyond the end of the scenario";
+        return Err(Problem::new(never.span.clone(), what).suggesting("remove this line"));
     }
-    // A deferred command that is still pending is rejected below, even with `try`.
-    if executor.agent.is_strict && executor.agent.waiting.is_empty() {
-        executor.finish_demands();
+    if scenario.demands_effects()
+        && let Some(failure) = open
+            .finish(&mut run, &[], AddedFaults::None)
+            .failed_lines()
+            .next()
+    {
+        return Err(failure.clone());
     }
-    let Executor { run, mut agent, .. } = executor;
-    agent.warnings.extend(unchecked(scenario, &run));
-    let waiting = agent
-        .waiting
-        .first()
-        .map(|waiting| waiting.never_reached(&run));
-    let watching = agent.never.first().map(|never| {
-        Problem::new(
-            never.span.clone(),
-            "`never` is not checked beyond the end of the scenario",
-        )
-        .suggesting("remove this line")
-    });
-    agent
-        .failures
-        .into_iter()
-        .chain(waiting)
-        .chain(watching)
-        .next()
-        .map_or(Ok((run, agent.warnings)), Err)
+    Ok((run, warnings))
 }

@@ -6,8 +6,11 @@ use std::time::Duration;
 use records::NodeId;
 use releases::Release;
 use simulator::invariants::Violation;
+use simulator::judge::{Judgement, Policy};
 use simulator::observer::ResponseCode;
-use simulator::scenario::Problem;
+use simulator::scenario::run::{Given, Options, attempt};
+use simulator::scenario::{Problem, parse};
+use simulator::search::Repeatable;
 
 use super::Cluster;
 
@@ -144,9 +147,28 @@ impl Cluster {
         }
     }
 
-    /// Fails if an invariant was violated or an expectation failed, at any time of the run.
+    /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster was described with
+    /// `version 3`, a process that has exited is no error here; [`Self::judge`] reports it.
     pub fn check(&self) -> Result<(), Error> {
         self.checked(self.session.failures().first().cloned().map_or(Ok(()), Err))
+    }
+
+    /// The verdict on the run so far, with the result of each invariant. Under the default policy, an unexpected exit fails.
+    ///
+    /// Known causes are found by repeating [`Self::scenario`], so a run that differs from its scenario has none.
+    pub fn judge(&self, policy: Policy) -> Judgement {
+        let mut judgement = self.session.judge();
+        judgement.policy = policy;
+        let (world, options) = (self.session.world(), Options::default());
+        if (judgement.first_failure().is_some() || !judgement.exits().is_empty())
+            && let Ok(scenario) = parse(self.scenario())
+            && attempt(&scenario, &options, &mut |_| Err(String::new()))
+                .is_some_and(|(run, _)| run.world().hash() == world.hash())
+        {
+            Repeatable::new(&scenario, &options, &Given::new())
+                .attribute(&mut judgement, world.events());
+        }
+        judgement
     }
 
     /// A violation comes first, because it is the likely reason for any other error.

@@ -1,7 +1,9 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::playback::{Options, finished_with_warnings};
+use engine::OpenLines;
+use engine::judge::AddedFaults;
+use engine::playback::Options;
 use scenario::verbs::judging::Judging;
 use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
 
@@ -57,8 +59,7 @@ impl Exhaustion {
         bounds: Bounds,
     ) -> Result<Self, NoStart> {
         let (before, expectations) = without_last_expectations(scenario);
-        let mut search = Self::after(&before, options, given, bounds)?;
-        search.expectations = expectations;
+        let mut search = Self::after(&before, options, expectations, given, bounds)?;
         if !scenario.demands_effects() && !search.expectations.is_empty() {
             search.drop_preconditions();
         }
@@ -89,11 +90,12 @@ impl Exhaustion {
     fn after(
         scenario: &Scenario,
         options: &Options,
+        expectations: Vec<Spanned<Condition>>,
         given: &Given,
         bounds: Bounds,
     ) -> Result<Self, NoStart> {
-        let (run, warnings) = finished_with_warnings(scenario, options, &mut files_of(given))
-            .map_err(NoStart::Scenario)?;
+        let (run, mut lines, warnings) =
+            OpenLines::after(scenario, options, &mut files_of(given)).map_err(NoStart::Scenario)?;
         let began = run.now();
         let release = |machine: &world::Machine| {
             if machine.starts() > 0 {
@@ -108,7 +110,10 @@ impl Exhaustion {
             .map(|machine| (machine.id(), release(machine)))
             .collect();
         let mut cluster = Cluster::over(run, Vec::new(), releases, Supervision::OfTheKilled);
-        cluster.advance(began, |_| false);
+        cluster.advance(began, |run| {
+            lines.watch(run);
+            false
+        });
         cluster.director.restart_after(bounds.restart_after);
         for id in cluster.ids() {
             if !cluster.run.is_up(id) {
@@ -124,6 +129,7 @@ impl Exhaustion {
         let acted = cluster.ids();
         let mut state = State {
             cluster,
+            lines,
             budget,
             acted,
             deviations: Vec::new(),
@@ -134,7 +140,7 @@ impl Exhaustion {
             reductions: Reductions::On,
             keeps_ends: false,
             warnings,
-            expectations: Vec::new(),
+            expectations,
             bounds,
             trunk: Vec::new(),
             tasks: 0,
@@ -150,14 +156,32 @@ impl Exhaustion {
             }
             if walk.is_end(&state) {
                 search.tasks = task + 1;
-                let later = state.cluster.run.now() + NOTICE_TIME;
-                state.cluster.advance(later, |_| false);
-                search.warnings.extend(state.cluster.run.in_vain());
+                search.check_effects(state)?;
                 return Ok(search);
             }
             step(&mut state);
         }
         Err(NoStart::TooLong)
+    }
+
+    /// Requires that the commands have their effects on the path without deviations, which ends in this state.
+    fn check_effects(&mut self, mut state: State) -> Result<(), NoStart> {
+        state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
+        let unfired = state.cluster.run.in_vain();
+        let judgement = state.lines.finish(
+            &mut state.cluster.run,
+            &self.expectations,
+            AddedFaults::None,
+        );
+        if !judgement.policy.demands_effects {
+            self.warnings.extend(unfired);
+        }
+        // A violation is the likely reason, and the search reports it.
+        let ineffective = judgement
+            .failed_commands()
+            .next()
+            .filter(|_| judgement.first_failure().is_none());
+        ineffective.map_or(Ok(()), |problem| Err(NoStart::Scenario(problem.clone())))
     }
 
     fn walk<'a>(

@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Fingerprint, Time};
+use engine::OpenLines;
+use engine::judge::{AddedFaults, Checks, Judgement};
 use engine::observer::BootstrapOutcome;
+use engine::run::Run;
 use invariants::Violation;
 use records::NodeId;
 use scenario::action::{ClientAction, Nodes};
@@ -17,7 +20,7 @@ use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
 
 /// Longer than the default timeouts of raft and of a broker's session.
-pub(super) const NOTICE_TIME: Time = Time::from_secs(20);
+pub(crate) const NOTICE_TIME: Time = Time::from_secs(20);
 
 /// Whether the search leaves out paths that lead to the same states as others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +51,8 @@ pub struct PathEnd {
     pub outcome: BootstrapOutcome,
     /// The [expectations](super::Exhaustion::expectations) that are not true at the end, by index.
     pub unmet: Vec<usize>,
+    /// The start and end in the text of each line that fails: those expectations, a `never`, or a refused request.
+    pub failed_lines: BTreeSet<(usize, usize)>,
     /// The first invariant that the path violates.
     pub violated: Option<&'static str>,
 }
@@ -70,6 +75,8 @@ pub struct Searched {
     pub ends: BTreeSet<u128>,
     /// For each outcome: the number of its paths, and the commands of the first.
     pub outcomes: BTreeMap<PathEnd, (u64, Vec<Command>)>,
+    /// The result of each invariant on all paths, without known causes.
+    pub checks: Checks,
     /// The sum of the hashes of all paths.
     pub hash: u64,
 }
@@ -81,6 +88,7 @@ impl Searched {
         self.paths += other.paths;
         self.pruned += other.pruned;
         self.is_incomplete |= other.is_incomplete;
+        self.checks.merge(other.checks);
         self.ends.extend(other.ends);
         self.hash = self.hash.wrapping_add(other.hash);
         for (end, (count, commands)) in other.outcomes {
@@ -99,6 +107,7 @@ impl Searched {
 #[derive(Clone, Debug)]
 pub(super) struct State {
     pub(super) cluster: Cluster,
+    pub(super) lines: OpenLines,
     pub(super) budget: Budget,
     /// The nodes that wrote or sent in the last instant.
     pub(super) acted: Vec<NodeId>,
@@ -107,6 +116,20 @@ pub(super) struct State {
     pub(super) since: Time,
     /// The end of the given scenario.
     pub(super) began: Time,
+}
+
+impl State {
+    /// Advances time up to `deadline`, or until `until` holds, and watches the `never` lines meanwhile.
+    pub(super) fn advance(&mut self, deadline: Time, until: impl Fn(&Run) -> bool) {
+        self.cluster.advance(deadline, |run| {
+            self.lines.watch(run);
+            until(run)
+        });
+    }
+
+    fn is_violated(&self) -> bool {
+        self.lines.is_violated(&self.cluster.run)
+    }
 }
 
 pub(super) struct Walk<'a> {
@@ -142,7 +165,7 @@ impl Walk<'_> {
     pub(super) fn is_end(&self, state: &State) -> bool {
         let now = state.cluster.run.now();
         let is_late = next_instant(&state.cluster).is_none_or(|next| next > self.deadline(state));
-        !state.cluster.violations().is_empty()
+        state.is_violated()
             || is_late
             || state.cluster.run.is_stopped()
             || (now >= self.window_end && now > state.since && self.has_settled(state))
@@ -159,7 +182,7 @@ impl Walk<'_> {
     /// Runs the next instant. `acting` are the nodes that write or send in it.
     pub(super) fn step(state: &mut State, acting: Vec<NodeId>) {
         let next = next_instant(&state.cluster).unwrap_or(state.cluster.run.now());
-        state.cluster.advance(next, |_| false);
+        state.advance(next, |_| false);
         state.acted = acting;
     }
 
@@ -209,7 +232,7 @@ impl Walk<'_> {
             let mut next = state.clone();
             let now = next.cluster.run.now();
             next.cluster.act(deviation.action.clone());
-            next.cluster.advance(now, |_| false);
+            next.advance(now, |_| false);
             (next.budget, next.since) = (next.budget.less(deviation.kind, deviation.cost), now);
             next.deviations
                 .push(Timing::At(now, Box::new(Command::Action(deviation.action.clone()))).into());
@@ -231,28 +254,42 @@ impl Walk<'_> {
             return false;
         }
         let mut fingerprint = fingerprint(&state.cluster);
+        state
+            .lines
+            .fingerprint(&state.cluster.run, &mut fingerprint);
         fingerprint.add(&(state.budget, &state.acted, state.since));
         !self.visited.insert(fingerprint.value())
     }
 
     /// Waits until the cluster has settled again, and returns the deadline for that.
-    fn settle(&self, cluster: &mut Cluster) -> Time {
-        let deadline = cluster.run.now() + LIVENESS_BOUND;
-        cluster.advance(deadline, |run| run.holds(&self.settled));
+    fn settle(&self, state: &mut State) -> Time {
+        let deadline = state.cluster.run.now() + LIVENESS_BOUND;
+        state.advance(deadline, |run| run.holds(&self.settled));
         // A scenario cannot stop within an instant.
-        cluster.advance(cluster.run.now(), |_| false);
+        state.advance(state.cluster.run.now(), |_| false);
         deadline
     }
 
-    fn count(&mut self, cluster: &Cluster) {
-        let violated = cluster.violations().first().map(|one| one.id);
-        let is_unmet =
-            |at: &usize| violated.is_none() && !cluster.run.holds(&self.expectations[*at].value);
+    fn count(&mut self, cluster: &Cluster, judgement: &Judgement) {
+        let violated = judgement.first_failure().map(|judged| judged.violation.id);
+        // A violation ends the path before its expectations are due.
+        let failed: Vec<_> = judgement
+            .failed_lines()
+            .filter(|_| violated.is_none())
+            .collect();
+        let is_unmet = |index: &usize| {
+            violated.is_none() && !cluster.run.holds(&self.expectations[*index].value)
+        };
         let end = PathEnd {
             outcome: cluster.run.observer().bootstrap_outcome().clone(),
             unmet: (0..self.expectations.len()).filter(is_unmet).collect(),
+            failed_lines: failed
+                .iter()
+                .map(|line| (line.span.start, line.span.end))
+                .collect(),
             violated,
         };
+        self.searched.checks.merge(judgement.checks());
         let first = || (0, cluster.clone().into_script().0);
         self.searched.outcomes.entry(end).or_insert_with(first).0 += 1;
         self.searched.hash = self
@@ -262,57 +299,70 @@ impl Walk<'_> {
         self.searched.paths += 1;
     }
 
+    /// Requires that the cluster has settled, and that it does so again after one more record.
+    fn check_liveness(&self, state: &mut State) {
+        let mut deadline = self.deadline(state);
+        let is_healthy = |state: &State| !state.is_violated() && self.has_settled(state);
+        if state.deviations.is_empty() && is_healthy(state) {
+            // The scenario may leave a fault in force that no timer has noticed yet.
+            state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
+            deadline = self.settle(state);
+        }
+        // A path that has not used up its budget was checked at a smaller depth.
+        let mut written = None;
+        if state.budget.total == 0 && is_healthy(state) {
+            let grown = written.insert(write_a_record(&mut state.cluster));
+            // If the request is refused, a no-op record serves the same purpose.
+            state.advance(state.cluster.run.now() + LIVENESS_BOUND, |run| {
+                run.holds(grown)
+            });
+            deadline = self.settle(state);
+        }
+        if !state.is_violated() && !self.has_settled(state) {
+            state.advance(deadline, |_| false);
+        }
+        let length = state.cluster.run.now().since(state.began);
+        state.cluster.director.record(Timing::RunFor(length).into());
+        let required = [(Fact::Working.into(), "LIVE-1"), (settled(), "LIVE-3")];
+        for (condition, invariant) in required
+            .into_iter()
+            .chain(written.map(|grown| (grown, "LIVE-1")))
+        {
+            if !state.is_violated() {
+                state.cluster.expect(condition, invariant);
+            }
+        }
+    }
+
     /// Checks the final state of a path.
-    pub(super) fn finish(&mut self, state: State) {
-        let mut deadline = self.deadline(&state);
-        let State {
-            mut cluster,
-            deviations,
-            began,
-            budget,
-            ..
-        } = state;
+    pub(super) fn finish(&mut self, mut state: State) {
         if (self.must_stop)() {
             self.searched.is_incomplete = true;
             return;
         }
-        let is_healthy =
-            |cluster: &Cluster| cluster.violations().is_empty() && cluster.run.holds(&self.settled);
-        if deviations.is_empty() && is_healthy(&cluster) {
-            // The scenario may leave a fault in force that no timer has noticed yet.
-            let later = cluster.run.now() + NOTICE_TIME;
-            cluster.advance(later, |_| false);
-            deadline = self.settle(&mut cluster);
-        }
-        // A path that has not used up its budget was checked at a smaller depth.
-        let mut written = None;
-        if budget.total == 0 && is_healthy(&cluster) {
-            let grown = written.insert(write_a_record(&mut cluster));
-            // If the request is refused, a no-op record serves the same purpose.
-            cluster.advance(cluster.run.now() + LIVENESS_BOUND, |run| run.holds(grown));
-            deadline = self.settle(&mut cluster);
-        }
-        let is_unsettled = cluster.violations().is_empty() && !is_healthy(&cluster);
-        if is_unsettled {
-            cluster.advance(deadline, |_| false);
-        }
-        cluster
-            .director
-            .record(Timing::RunFor(cluster.run.now().since(began)).into());
-        if is_unsettled && cluster.run.holds(&Fact::Working.into()) {
-            cluster.expect(settled(), "LIVE-3");
-        } else if is_unsettled {
-            cluster.expect(Fact::Working, "LIVE-1");
-        } else if let Some(grown) = written.filter(|grown| !cluster.run.holds(grown)) {
-            cluster.expect(grown, "LIVE-1");
-        }
-        if budget.total == 0 {
-            self.count(&cluster);
-        }
+        self.check_liveness(&mut state);
+        let State {
+            mut cluster,
+            lines,
+            deviations,
+            budget,
+            ..
+        } = state;
         if self.keeps_ends {
             self.searched.ends.insert(fingerprint(&cluster).value());
         }
-        if let Some(violation) = cluster.violations().first().cloned() {
+        let judgement = lines.finish(
+            &mut cluster.run,
+            self.expectations,
+            AddedFaults::MayLoseRequests,
+        );
+        if budget.total == 0 {
+            self.count(&cluster, &judgement);
+        }
+        if let Some(violation) = judgement
+            .first_failure()
+            .map(|judged| judged.violation.clone())
+        {
             let (hash, commands) = (cluster.run.hash(), cluster.into_script().0);
             let counterexample = Some(Counterexample {
                 violation,

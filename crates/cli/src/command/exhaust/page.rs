@@ -6,10 +6,11 @@ use serde_json::{Value, json};
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
+use crate::command::checks;
 use crate::command::outcomes::{self, Row};
 use crate::command::run::report::RunReport;
 use crate::output_args::OutputForm;
-use scenario::{Command, Condition, Spanned};
+use scenario::Command;
 
 /// The limit that stopped a search before all its paths had run.
 #[derive(Clone, Copy, Debug)]
@@ -44,27 +45,27 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    /// The number of paths at whose end an expectation is not true.
+    /// The number of paths on which a line of the scenario fails.
     pub(super) fn unmet(&self) -> u64 {
         let failed = self
             .searched
             .outcomes
             .iter()
-            .filter(|(end, _)| !end.unmet.is_empty());
+            .filter(|(end, _)| !end.failed_lines.is_empty());
         failed.map(|(_, (count, _))| count).sum()
     }
 }
 
 pub(super) fn rows(
     searched: &Searched,
-    expectations: &[Spanned<Condition>],
+    text: &str,
     again: impl Fn(&[Command]) -> String,
 ) -> Vec<Row> {
     let rows = searched.outcomes.iter().map(|(end, (count, commands))| {
         let unmet = end
-            .unmet
+            .failed_lines
             .iter()
-            .map(|at| format!("fails `expect {}`", expectations[*at].value));
+            .map(|(start, end)| format!("fails `{}`", &text[*start..*end]));
         Row {
             outcome: end.outcome.clone(),
             count: *count,
@@ -78,8 +79,7 @@ pub(super) fn rows(
 }
 
 fn known_bugs(report: Option<&RunReport>) -> &[&str] {
-    let first =
-        report.and_then(|report| report.known_bugs.get(report.outcome.violations.first()?.id));
+    let first = report.and_then(|report| report.outcome.judgement.first_failure()?.causes.as_ref());
     first.map_or(&[], Vec::as_slice)
 }
 
@@ -139,6 +139,7 @@ fn document(
         "pruned": pruned,
         "outcomes": outcomes::document(&outcome.rows),
         "rules_not_consulted": outcome.not_consulted,
+        "checks": checks::document(&outcome.searched.checks),
         "limit": outcome.limit.map(Limit::name),
         "complete_up_to_faults": outcome.complete_depth,
         "counterexample": counterexample.as_ref().map(|found| json!({
@@ -187,11 +188,7 @@ pub(super) fn print(
             visible(&found.violation.to_string())
         )?;
         let causes = known_bugs(report);
-        writeln!(
-            console.out,
-            "{}",
-            crate::command::run::report::describe_causes(causes)
-        )?;
+        writeln!(console.out, "{}", engine::judge::describe_causes(causes))?;
         writeln!(
             console.out,
             "These commands at the end of the scenario repeat it:"
@@ -219,10 +216,11 @@ pub(super) fn print(
     }
     if outcome.unmet() > 0 {
         let (unmet, paths) = (outcome.unmet(), counted(*paths, "path"));
-        let failed = format!("an expectation fails at the end of {unmet} of {paths}");
+        let failed = format!("an expectation fails on {unmet} of {paths}");
         let failed = console.paint(Tone::Bad, &failed);
         writeln!(console.out, "{failed}; {}", counted(*states, "state"))?;
     }
+    checks::print_gaps(console, &outcome.searched.checks)?;
     Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
 }
 

@@ -188,13 +188,21 @@ fn shortened(
         .filter(|name| seeds.violation.known_bugs.iter().any(|it| it == name))
         .collect();
     let original = as_scenario::run_without_causes(args, outcome)?;
-    let violation = outcome
-        .violations
-        .iter()
-        .find(|one| one.id == seeds.violation.id);
+    let violation = outcome.violations.iter().find(|violation| {
+        violation.id == seeds.violation.id
+            && violation
+                .breach
+                .exit_reason()
+                .map(node::ExitReason::stored_name)
+                == seeds.violation.exit
+    });
     let shrunk = violation.and_then(|one| {
         search
-            .run(&outcome.scenario, &Given::new(), (one.id, &bugs))
+            .run(
+                &outcome.scenario,
+                &Given::new(),
+                (engine::TrialEnd::at(one), &bugs),
+            )
             .ok()
     });
     let shrunk = shrunk.flatten().ok_or_else(|| {

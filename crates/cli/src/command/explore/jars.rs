@@ -12,8 +12,8 @@ use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
 use super::arguments::ExploreArgs;
-use crate::command::run::report::describe_causes;
 use crate::jars_args;
+use engine::judge::describe_causes;
 
 impl ExploreArgs {
     /// The releases of jars among `--kafka`.

@@ -81,6 +81,7 @@ fn print(
         document["accept"] = json!(args.accept);
         document["excused"] = verdict::document(&summary.excused);
         document["skipped"] = verdict::document(&summary.skipped);
+        document["checks"] = crate::command::checks::document(&summary.checks());
         jars::document(args, summary, &mut document);
         document["failed_earlier"] = json!(earlier);
         document["passed"] = (exit == Exit::Held).into();

@@ -189,7 +189,7 @@ pub(super) fn print(
             writeln!(console.out, "{}", console.paint(Tone::Faint, &line))?;
         }
     }
-    Ok(())
+    crate::command::checks::print_gaps(console, &summary.checks())
 }
 
 /// For each name, the number of its seeds and the first one.

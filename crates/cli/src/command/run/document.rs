@@ -1,5 +1,6 @@
 //! The results as JSON.
 
+use engine::judge::{JudgedViolation, Status};
 use engine::observer::{EventData, JournalEntry};
 use engine::playback::ScenarioOutcome;
 use scenario::{Place, Problem};
@@ -7,7 +8,7 @@ use serde::ser::{Serialize, SerializeMap as _, Serializer};
 use serde_json::{Value, json};
 
 use super::report::{RunReport, RunStatus};
-use crate::command::outcomes;
+use crate::command::{checks, outcomes};
 use files::json;
 use files::json::Each;
 
@@ -100,12 +101,22 @@ fn scenario(report: &RunReport) -> Value {
             .map(|problem| problem_of(problem, text))
             .collect()
     };
+    let judgement = &outcome.judgement;
+    let violation = |judged: &JudgedViolation| {
+        let mut violation = json::violation(&judged.violation);
+        violation["expected"] = (judgement.status(judged) == Status::Expected).into();
+        violation["known_bugs"] = json!(judged.causes);
+        violation
+    };
     let seeds = report.schedules.as_ref().map(|others| {
         json!({
             "ran": others.ran,
+            "checks": checks::document(&others.checks),
             "outcomes": outcomes::document(&report.outcomes()),
             "warnings": others.warnings,
-            "failed": others.failed.iter().map(|(seed, what)| json!({ "seed": seed, "failure": what })).collect::<Vec<_>>(),
+            "failed": others.failed.iter().map(|(seed, failure)| {
+                json!({ "seed": seed, "failure": failure.what, "known_bugs": failure.causes })
+            }).collect::<Vec<_>>(),
         })
     });
     json!({
@@ -142,12 +153,9 @@ fn scenario(report: &RunReport) -> Value {
             problem["refused"] = one.is_refusal().into();
             problem
         }).collect::<Vec<_>>(),
-        "violations": outcome.violations.iter().map(|one| {
-            let mut violation = json::violation(one);
-            violation["expected"] = outcome.expected_violations.iter().any(|id| id == one.id).into();
-            violation["known_bugs"] = json!(report.known_bugs.get(one.id));
-            violation
-        }).collect::<Vec<_>>(),
+        "violations": judgement.violations().map(violation).collect::<Vec<_>>(),
+        "exit_warnings": judgement.with_status(Status::Warning).map(violation).collect::<Vec<_>>(),
+        "checks": checks::document(&judgement.checks()),
         "mismatches": outcome.mismatches.iter().map(|one| json!({
             "line": Place::of(text, one.span.start).line,
             "command": text[one.span.clone()],

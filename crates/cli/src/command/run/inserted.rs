@@ -3,28 +3,32 @@
 use files::scenarios::ScenarioText;
 use terminal::Diagnosis;
 
-/// Adds `[LINE:]COMMAND; COMMAND…` before that line, or at the end.
+/// Adds `[LINE:]COMMAND; [LINE:]COMMAND…` before those lines. A command without a number follows the previous one, or ends the text.
 pub(crate) fn insert(source: &mut ScenarioText, given: &str) -> Result<(), Diagnosis> {
-    let mut lines: Vec<&str> = source.text.lines().collect();
-    let numbered = given
-        .split_once(':')
-        .and_then(|(line, rest)| Some((line.trim().parse::<usize>().ok()?, rest)));
-    let (line, commands) = numbered.unwrap_or((lines.len() + 1, given));
-    if !(1..=lines.len() + 1).contains(&line) {
-        let error = Diagnosis::new(format!(
-            "--insert names line {line}, and the scenario has {}",
-            lines.len()
-        ));
-        return Err(error
-            .at(&source.name)
-            .advice("without a number, the commands are added at the end"));
-    }
+    let count = source.text.lines().count();
     let mut is_quoted = false;
-    let commands = commands.split(|letter| {
+    let commands = given.split(|letter| {
         is_quoted ^= letter == '"';
         letter == ';' && !is_quoted
     });
-    lines.splice(line - 1..line - 1, commands.map(str::trim));
-    source.text = lines.join("\n") + "\n";
+    let (mut lines, mut line) = (Vec::new(), count + 1);
+    for mut command in commands {
+        let numbered = command
+            .split_once(':')
+            .and_then(|(line, rest)| Some((line.trim().parse::<usize>().ok()?, rest)));
+        (line, command) = numbered.unwrap_or((line, command));
+        if !(1..=count + 1).contains(&line) {
+            let error = Diagnosis::new(format!(
+                "--insert names line {line}, and the scenario has {count}"
+            ));
+            return Err(error
+                .at(&source.name)
+                .advice("without a number, the commands are added at the end"));
+        }
+        lines.push((line, command.trim()));
+    }
+    lines.extend((1..).zip(source.text.lines()));
+    lines.sort_by_key(|(line, _)| *line);
+    source.text = lines.iter().flat_map(|(_, text)| [text, "\n"]).collect();
     Ok(())
 }

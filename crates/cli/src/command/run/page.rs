@@ -9,8 +9,9 @@ use engine::playback::Mismatch;
 use records::NodeId;
 use scenario::{Place, Problem};
 
-use super::report::{RunReport, RunStatus, describe_causes};
+use super::report::{RunReport, RunStatus};
 use engine::describe::shell;
+use engine::judge::{Checks, Status, describe_causes};
 use files::problems::rendered;
 use files::scenarios::ScenarioText;
 use terminal::console::Tone;
@@ -165,7 +166,13 @@ fn summary(
     );
     let good = passed == reports.len() && unreadable == 0;
     let tone = if good { Tone::Good } else { Tone::Bad };
-    writeln!(console.out, "\n{}", console.paint(tone, &line))?;
+    let mut checks = Checks::default();
+    for report in reports {
+        checks.merge(report.checks());
+    }
+    writeln!(console.out)?;
+    crate::command::checks::print_gaps(console, &checks)?;
+    writeln!(console.out, "{}", console.paint(tone, &line))?;
     if has_jars {
         let real = reports.iter().filter(|one| one.has_real_node()).count();
         let limits = crate::jars_args::not_applied().join(" ");
@@ -204,15 +211,7 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
             rendered(name, text, failure, console.style)
         )?;
     }
-    for violation in report.outcome.unexpected_violations() {
-        let line = format!("{name}: {violation} (after {})", violation.at);
-        let line = visible(&line);
-        writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
-        writeln!(console.out, "  {}: {}", violation.id, violation.sentence)?;
-        if let Some(bugs) = report.known_bugs.get(violation.id) {
-            writeln!(console.out, "  {}", describe_causes(bugs))?;
-        }
-    }
+    violations(console, report)?;
     cause(console, report)?;
     if report.change == Some(super::report::Change::Introduced)
         && !report.outcome.bootstrap.exited.is_empty()
@@ -241,22 +240,67 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
             "{name}: only the transcript differs; all expectations and invariants hold"
         )?;
     }
-    if let Some(others) = &report.schedules
-        && let Some((seed, what)) = others.failed.first()
-    {
-        let (failed, ran) = (others.failed.len(), others.ran);
-        let line = format!(
-            "{name}: fails in {failed} of {ran} seeds, first with seed {seed}: {}",
-            visible(what)
-        );
-        writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
-        writeln!(console.out, "  {}", visible(&report.under(*seed)))?;
-    }
+    failed_seeds(console, report)?;
     Ok(crate::command::outcomes::print(
         console,
         &format!("{name}: the outcomes of its seeds"),
         &report.outcomes(),
     )?)
+}
+
+/// Prints the violations that fail the run, and the known causes of the exits that are only warnings.
+fn violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
+    let (name, judgement) = (visible(&report.source.name), &report.outcome.judgement);
+    for judged in judgement.failures() {
+        let violation = &judged.violation;
+        let line = format!("{name}: {violation} (after {})", violation.at);
+        writeln!(console.out, "{}", console.paint(Tone::Bad, &visible(&line)))?;
+        writeln!(console.out, "  {}: {}", violation.id, violation.sentence)?;
+        if let Some(causes) = &judged.causes {
+            writeln!(console.out, "  {}", describe_causes(causes))?;
+        }
+    }
+    for judged in judgement.with_status(Status::Warning) {
+        if let (Some(node), Some(causes @ [_, ..])) =
+            (judged.violation.node, judged.causes.as_deref())
+        {
+            let (at, causes) = (judged.violation.at, describe_causes(causes));
+            writeln!(
+                console.out,
+                "{name}: node {node} exits after {at}: {causes}"
+            )?;
+        }
+    }
+    Ok(())
+}
+
+/// Prints the first failing seed for each set of known causes.
+fn failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
+    let Some(others) = report
+        .schedules
+        .as_ref()
+        .filter(|others| !others.failed.is_empty())
+    else {
+        return Ok(());
+    };
+    let mut by_causes = BTreeMap::new();
+    for (seed, failure) in &others.failed {
+        by_causes
+            .entry(&failure.causes)
+            .or_insert((0, *seed, &failure.what))
+            .0 += 1;
+    }
+    let (name, ran) = (&report.source.name, others.ran);
+    for (causes, (count, seed, what)) in by_causes {
+        let line =
+            format!("{name}: fails in {count} of {ran} seeds, first with seed {seed}: {what}");
+        writeln!(console.out, "{}", console.paint(Tone::Bad, &visible(&line)))?;
+        if !causes.is_empty() {
+            writeln!(console.out, "  {}", describe_causes(causes))?;
+        }
+        writeln!(console.out, "  {}", visible(&report.under(seed)))?;
+    }
+    writeln!(console.out, "  `step` and `shrink` take --schedule too")
 }
 
 /// Prints the lines that have warnings only with other seeds.

@@ -3,14 +3,11 @@
 use std::collections::BTreeMap;
 
 use engine::describe::visible;
+use engine::judge::Checks;
 use engine::observer::{EventData, JournalEntry};
-use engine::playback::{
-    Files, Left, Options, Refusals, ScenarioOutcome, States, Verdict, converted,
-};
+use engine::playback::{Files, Left, Options, Refusals, ScenarioOutcome, States, converted};
 use scenario::Scenario;
 use scenario::{Problem, versioned};
-
-use std::borrow::Borrow;
 
 use crate::command::outcomes::{self, Row, Tally};
 use campaign::runs_hash::RunsHash;
@@ -30,11 +27,10 @@ pub(crate) struct RunReport {
     pub(crate) loaded: BTreeMap<String, Files>,
     /// The events that led to the first violation that the scenario does not expect.
     pub(crate) cause: Vec<JournalEntry>,
-    /// The known bugs that cause each violation that the scenario does not expect, by invariant.
-    pub(crate) known_bugs: BTreeMap<&'static str, Vec<&'static str>>,
     /// The result of `--seeds`.
     pub(crate) schedules: Option<Schedules>,
-    pub(crate) denies_warnings: bool,
+    /// The value of `--insert`.
+    pub(crate) inserted: Option<String>,
     /// The result of `--baseline`.
     pub(crate) change: Option<Change>,
 }
@@ -47,12 +43,19 @@ pub(crate) struct Schedules {
     pub(crate) outcomes: Tally<u64>,
     /// Whether Ctrl-C came before the last one.
     pub(crate) is_interrupted: bool,
-    /// The seeds that failed, each with its first failure.
-    pub(crate) failed: Vec<(u64, String)>,
+    /// The seeds that failed, each with its first failure and its known causes.
+    pub(crate) failed: Vec<(u64, SeedFailure)>,
+    pub(crate) checks: Checks,
     /// The number of warnings in all of them.
     pub(crate) warnings: usize,
     /// By the position of each line with warnings: the first seed, its warning, and the number of seeds that have one.
     pub(crate) warned: BTreeMap<usize, (u64, Problem, u64)>,
+}
+
+#[derive(Debug)]
+pub(crate) struct SeedFailure {
+    pub(crate) what: String,
+    pub(crate) causes: Vec<&'static str>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -118,8 +121,16 @@ impl RunReport {
     /// The command that repeats the run with one seed of `--seeds`.
     pub(crate) fn under(&self, seed: u64) -> String {
         let file = engine::describe::shell::path(&self.source.path);
+        let inserted = self.inserted.as_ref().map(|commands| {
+            let shown: Vec<String> = commands.split(';').map(scenario::without_secrets).collect();
+            format!(
+                " --insert {}",
+                engine::describe::shell::path(shown.join(";"))
+            )
+        });
         format!(
-            "kraftsim run --schedule {seed}{}{} {file}",
+            "kraftsim run --schedule {seed}{}{}{} {file}",
+            inserted.unwrap_or_default(),
             outcomes::flags(&self.options),
             crate::jars_args::options(&self.jars)
         )
@@ -163,14 +174,13 @@ impl RunReport {
         self.cause.iter().map(line).collect()
     }
 
-    /// Finds the known causes of the unexpected violations that have no entry in `known_bugs`.
-    pub(crate) fn attribute(&mut self) {
-        let mut open: Vec<_> = self.outcome.unexpected_violations().cloned().collect();
-        open.retain(|one| !self.known_bugs.contains_key(one.id));
-        let run = (&open[..], self.outcome.events);
-        let causes = search::named_causes(&self.scenario, &self.options, &self.loaded, run);
-        self.known_bugs
-            .extend(open.iter().map(|one| one.id).zip(causes));
+    /// The result of each invariant in this run and in those of `--seeds`.
+    pub(crate) fn checks(&self) -> Checks {
+        let mut checks = self.outcome.judgement.checks();
+        if let Some(others) = &self.schedules {
+            checks.merge(others.checks.clone());
+        }
+        checks
     }
 
     /// Whether Kafka's own classes have started as a node.
@@ -200,7 +210,7 @@ impl RunReport {
             _ if self.fails_by_warnings() => RunStatus::Failed,
             _ if self.change == Some(Change::Introduced) => RunStatus::Failed,
             _ if self.change == Some(Change::Shared) => RunStatus::Shared,
-            _ if self.outcome.verdict() != Verdict::Held => RunStatus::Failed,
+            _ if !self.outcome.judgement.passed() => RunStatus::Failed,
             Some(others) if !others.failed.is_empty() => RunStatus::Failed,
             Some(others) if others.is_interrupted => RunStatus::Interrupted,
             _ => RunStatus::Passed,
@@ -208,7 +218,7 @@ impl RunReport {
     }
 
     pub(crate) fn fails_by_warnings(&self) -> bool {
-        self.denies_warnings && self.warnings() > 0
+        self.outcome.judgement.policy.denies_warnings && self.warnings() > 0
     }
 
     fn passed_with_all_seeds(&self) -> bool {
@@ -249,12 +259,4 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
         hash.take(report.outcome.hash);
     }
     hash.value()
-}
-
-/// Describes the known bugs to which a violation is attributed.
-pub(crate) fn describe_causes<S: Borrow<str>>(bugs: &[S]) -> String {
-    match bugs {
-        [] => "no known bug".to_owned(),
-        bugs => format!("this is {}", bugs.join(", ")),
-    }
 }

@@ -3,11 +3,11 @@
 use std::ops::ControlFlow;
 
 use crate::command::outcomes;
-use engine::observer::BootstrapOutcome;
 use engine::playback::{Options, ScenarioOutcome, run};
 use scenario::{Problem, Scenario};
+use search::Repeatable;
 
-use super::report::{RunReport, Schedules};
+use super::report::{RunReport, Schedules, SeedFailure};
 use campaign::Seeds;
 use campaign::jobs::Jobs;
 use terminal::Diagnosis;
@@ -44,19 +44,23 @@ pub(super) fn check(
             seeds.from..seeds.to,
             || true,
             run,
-            |(seed, (failure, warnings, outcome))| {
-                if let Some(outcome) = outcome {
-                    schedules.outcomes.add(outcome, seed);
-                }
-                schedules.warnings += warnings.len();
-                for warning in warnings {
+            |(seed, (failure, outcome))| {
+                schedules
+                    .failed
+                    .extend(failure.map(|failure| (seed, failure)));
+                let Some(outcome) = outcome else {
+                    return ControlFlow::Continue(());
+                };
+                schedules.outcomes.add(outcome.bootstrap, seed);
+                schedules.checks.merge(outcome.judgement.checks());
+                schedules.warnings += outcome.warnings.len();
+                for warning in outcome.warnings {
                     schedules
                         .warned
                         .entry(warning.span.start)
                         .or_insert((seed, warning, 0))
                         .2 += 1;
                 }
-                schedules.failed.extend(failure.map(|what| (seed, what)));
                 ControlFlow::Continue(())
             },
         );
@@ -112,28 +116,26 @@ pub(super) fn rerun(
     run(scenario, &options, &mut load)
 }
 
-/// The first failure with one seed, the warnings, and the outcome.
-fn run_seed(
-    report: &RunReport,
-    seed: u64,
-) -> (Option<String>, Vec<Problem>, Option<BootstrapOutcome>) {
+/// The failure with one seed, and the outcome unless a command is impossible.
+fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<ScenarioOutcome>) {
     let located = |problem: &Problem| problem.clone().located(&report.source.text).to_string();
-    match rerun(
-        report,
-        &report.scenario.with_schedule(seed),
-        &report.options,
-    ) {
-        Err(impossible) => (Some(located(&impossible)), Vec::new(), None),
-        Ok(outcome) => {
-            let violation = outcome
-                .unexpected_violations()
-                .next()
-                .map(ToString::to_string);
-            (
-                violation.or_else(|| outcome.failures.first().map(located)),
-                outcome.warnings,
-                Some(outcome.bootstrap),
-            )
+    let scenario = report.scenario.with_schedule(seed);
+    let mut outcome = match rerun(report, &scenario, &report.options) {
+        Ok(outcome) => outcome,
+        Err(impossible) => {
+            let (what, causes) = (located(&impossible), Vec::new());
+            return (Some(SeedFailure { what, causes }), None);
         }
-    }
+    };
+    // Results wait for those of earlier seeds, and these parts are large.
+    (outcome.journal, outcome.left) = Default::default();
+    let judgement = &mut outcome.judgement;
+    Repeatable::new(&scenario, &report.options, &report.loaded)
+        .attribute(judgement, outcome.events);
+    let violation = judgement
+        .first_failure()
+        .map(|judged| judged.violation.to_string());
+    let what = violation.or_else(|| judgement.failed_lines().next().map(located));
+    let causes = Vec::from_iter(judgement.causes());
+    (what.map(|what| SeedFailure { what, causes }), Some(outcome))
 }

@@ -107,9 +107,7 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>)
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
     let made_by = options.typed.map(repeated);
-    let causes: Vec<_> = reports.iter().map(|report| &report.known_bugs).collect();
     let mut report = Report::default();
-    report.causes = &causes;
     report.verdict = options.verdict.as_ref();
     report.grids = options.grids;
     report.made_by = made_by.as_deref();

@@ -1,0 +1,98 @@
+//! The stored form of [`Checks`], which has names in the place of references to the program's tables.
+
+use std::collections::BTreeSet;
+
+use engine::judge::{CheckResult, Checks, Status};
+use invariants::known_failures::findings;
+use invariants::{Invariants, Remarks, Skip};
+use releases::QUIRKS;
+use serde::{Deserialize, Serialize};
+
+/// The checks of one or more seeds. A shard of an earlier version has none, and so adds no evidence.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct StoredChecks {
+    is_strict: bool,
+    checked: BTreeSet<String>,
+    /// Each invariant with the causes of an accepted violation.
+    accepted: BTreeSet<(String, Vec<String>)>,
+    failed: BTreeSet<(String, Vec<String>)>,
+}
+
+impl StoredChecks {
+    pub(crate) fn of(checks: &Checks) -> Self {
+        let mut stored = StoredChecks {
+            is_strict: checks.is_strict(),
+            ..StoredChecks::default()
+        };
+        for id in checks.checked() {
+            stored.checked.insert(id.to_owned());
+            if let CheckResult::Violated { status, causes } = checks.result(id) {
+                let list = if status == Status::Failed {
+                    &mut stored.failed
+                } else {
+                    &mut stored.accepted
+                };
+                let owned = |causes: Vec<&str>| causes.into_iter().map(str::to_owned).collect();
+                list.extend(
+                    causes
+                        .into_iter()
+                        .map(|causes| (id.to_owned(), owned(causes))),
+                );
+            }
+        }
+        stored
+    }
+
+    pub(crate) fn merge(&mut self, other: StoredChecks) {
+        self.is_strict |= other.is_strict;
+        self.checked.extend(other.checked);
+        self.accepted.extend(other.accepted);
+        self.failed.extend(other.failed);
+    }
+
+    /// Adds the failures and the skips that the shards of every version have.
+    pub(crate) fn restored<'a>(
+        &'a self,
+        failed: impl Iterator<Item = (&'a String, &'a Vec<String>)>,
+        is_skipped: impl Fn(Skip) -> bool,
+    ) -> Checks {
+        let invariants = Invariants::catalogue().into_iter().map(|(id, ..)| id);
+        let causes = QUIRKS
+            .iter()
+            .map(|bug| bug.id)
+            .chain(findings().map(|(name, _)| name));
+        let names: BTreeSet<&'static str> = invariants.chain(causes).collect();
+        let known = |name: &String| names.get(name.as_str()).copied();
+        let mut remarks = Remarks::default();
+        remarks.is_strict = self.is_strict;
+        remarks
+            .checked
+            .extend(self.checked.iter().filter_map(known));
+        remarks
+            .skipped
+            .extend(Skip::ALL.iter().filter(|skip| is_skipped(**skip)));
+        let mut checks = Checks::of(&remarks);
+        let violated = failed
+            .map(|(id, causes)| (id, causes, Status::Failed))
+            .chain(
+                self.failed
+                    .iter()
+                    .map(|(id, causes)| (id, causes, Status::Failed)),
+            )
+            .chain(
+                self.accepted
+                    .iter()
+                    .map(|(id, causes)| (id, causes, Status::Accepted)),
+            );
+        for (id, causes, status) in violated {
+            if let Some(id) = known(id) {
+                checks.add_violated(
+                    id,
+                    status,
+                    [causes.iter().filter_map(known).collect()].into(),
+                );
+            }
+        }
+        checks
+    }
+}

@@ -1,0 +1,106 @@
+//! The results of a sweep, as text or as a document.
+
+use std::io;
+
+use engine::describe::{counted, visible};
+use engine::judge::describe_causes;
+use scenario::Command;
+use serde_json::{Value, json};
+use terminal::Console;
+use terminal::console::Tone;
+
+use super::{Group, Results};
+use crate::command::{checks, outcomes};
+
+pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<()> {
+    let (ran, planned) = (results.ran(), counted(results.planned as u64, "run"));
+    let runs = if ran < results.planned {
+        format!("interrupted after {ran} of {planned}")
+    } else {
+        planned
+    };
+    let heading = format!(
+        "{}: {runs} with one fault each",
+        visible(&results.source.name)
+    );
+    writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
+    if results.scenario.has_transcript() {
+        let note = "the transcript (`|` lines) is not checked";
+        writeln!(console.out, "{}", console.paint(Tone::Faint, note))?;
+    }
+    if let Some(line) = results.failure_without_fault() {
+        writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
+    }
+    if results.planned == 0 {
+        let why = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
+        writeln!(console.out, "{}", console.paint(Tone::Bad, why))?;
+    } else if !results.sweep.expects_quorum() {
+        let note = "the cluster stays down without a fault too, so its recovery is not checked";
+        writeln!(console.out, "{}", console.paint(Tone::Warning, note))?;
+    }
+    for group in &results.groups {
+        print_group(console, results, group)?;
+    }
+    checks::print_gaps(console, &results.checks)?;
+    outcomes::print(console, "outcomes", &results.outcomes.rows(String::clone))
+}
+
+fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) -> io::Result<()> {
+    let (tone, text) = match (group.has_failed(), group.has_exit_warning) {
+        (true, _) => (Tone::Bad, group.description()),
+        (false, true) => (
+            Tone::Warning,
+            "passed, with an exit that fails in version 3",
+        ),
+        (false, false) => (Tone::Good, group.description()),
+    };
+    writeln!(
+        console.out,
+        "{:>7}  {}",
+        group.count,
+        console.paint(tone, &visible(text))
+    )?;
+    if !group.causes.is_empty() {
+        writeln!(console.out, "         {}", describe_causes(&group.causes))?;
+    }
+    if group.has_failed() || group.has_exit_warning {
+        writeln!(
+            console.out,
+            "         first: {}",
+            visible(&group.first.to_string())
+        )?;
+        writeln!(
+            console.out,
+            "         {}",
+            visible(&results.again(group.first, &group.trial))
+        )?;
+    }
+    Ok(())
+}
+
+pub(super) fn document(results: &Results<'_>) -> Value {
+    let lines = |commands: &[Command]| commands.iter().map(ToString::to_string).collect::<Vec<_>>();
+    let rows = results.groups.iter().map(|group| {
+        json!({
+            "ending": group.trial.run.text,
+            "outcome": group.description(),
+            "held": !group.has_failed(),
+            "passed": !group.has_failed(),
+            "runs": group.count,
+            "first": group.first.to_string(),
+            "commands": lines(&group.first.commands()),
+            "failed": group.has_failed(),
+            "recovery": lines(&group.trial.recovery),
+            "known_bugs": group.causes,
+            "exit_warning": group.has_exit_warning,
+            "again": results.again(group.first, &group.trial),
+        })
+    });
+    json!({
+        "file": results.source.name,
+        "without_fault": results.sweep.without.text,
+        "endings": rows.collect::<Vec<_>>(),
+        "outcomes": outcomes::document(&results.outcomes.rows(String::clone)),
+        "checks": checks::document(&results.checks),
+    })
+}

@@ -1,0 +1,74 @@
+//! The options with which `step` and `shrink` take one run of `run --seeds`. They are spelled as in `run`.
+
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _};
+use engine::playback::Options;
+use files::scenarios::ScenarioText;
+use releases::Release;
+use terminal::Diagnosis;
+use world::Wire;
+
+use crate::command::run::{inserted, wire};
+use crate::release_args::{QuirkArgs, release_parser};
+
+/// Callers build the argument structs of these commands with literals, so those cannot get the fields.
+#[derive(Clone, Debug, Default, Args)]
+pub(crate) struct RerunArgs {
+    /// Take the run that `run --seeds` makes with this seed
+    #[arg(long, value_name = "SEED")]
+    schedule: Option<u64>,
+    /// Add commands, as in `run`
+    #[arg(long, value_name = "[LINE:]COMMANDS")]
+    insert: Option<String>,
+    /// Run every process on this release or rule-set file
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    kafka: Option<Release>,
+    #[command(flatten)]
+    quirks: QuirkArgs,
+    /// Let every message pass through real bytes, or none
+    #[arg(long, value_name = "on|off", value_parser = wire)]
+    wire: Option<Wire>,
+}
+
+impl RerunArgs {
+    pub(crate) fn flags() -> Vec<Arg> {
+        let command = Self::augment_args(Command::new("rerun"));
+        command.get_arguments().cloned().collect()
+    }
+
+    /// The options on the command line, if its command has them.
+    pub(crate) fn requested(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        match matches.subcommand() {
+            Some(("step" | "shrink", args)) => Self::from_arg_matches(args),
+            _ => Ok(Self::default()),
+        }
+    }
+
+    /// Writes the options into the text, so that a file that is saved from it needs none.
+    pub(crate) fn apply(&self, mut source: ScenarioText) -> Result<ScenarioText, Diagnosis> {
+        if let Some(commands) = &self.insert {
+            inserted::insert(&mut source, commands)?;
+        }
+        let options = Options {
+            wire: self.wire,
+            ..self.quirks.options(self.kafka)?
+        };
+        let is_changed =
+            self.schedule.is_some() || self.insert.is_some() || options != Options::default();
+        // An invalid text stays as it is, so that its error names the right line.
+        let valid = scenario::parse(&source.text)
+            .ok()
+            .filter(|scenario| scenario::check::check(scenario).is_ok());
+        if let Some(scenario) = valid.filter(|_| is_changed) {
+            let mut scenario = viewer::with_options(&scenario, &options);
+            if let Some(seed) = self.schedule {
+                scenario = scenario.with_schedule(seed);
+            }
+            let text = scenario.to_string();
+            let commands = text
+                .split_inclusive('\n')
+                .filter(|line| !line.starts_with('|'));
+            source.text = commands.collect();
+        }
+        Ok(source)
+    }
+}

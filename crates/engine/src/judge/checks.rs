@@ -1,0 +1,157 @@
+//! [`Checks`]: the result of each invariant.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use invariants::{Invariants, Remarks, Skip, StrictProperty};
+
+use super::policy::Status;
+
+/// The result of each invariant, in one run or in several.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Checks {
+    checked: BTreeSet<&'static str>,
+    skipped: BTreeSet<Skip>,
+    is_strict: bool,
+    /// The worst status of each violated invariant, and the distinct causes of the violations that have it.
+    violated: BTreeMap<&'static str, (Status, BTreeSet<Vec<&'static str>>)>,
+}
+
+/// The result of one invariant.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CheckResult {
+    /// It has received its input, and has held.
+    Passed {
+        /// Why it did not apply to a part of the run; empty if it applied to all.
+        skipped: Vec<Skip>,
+    },
+    /// It has not held. That fails the run only if `status` is [`Status::Failed`].
+    Violated {
+        status: Status,
+        /// The known causes of each distinct violation. An empty list is a violation without a known cause.
+        causes: BTreeSet<Vec<&'static str>>,
+    },
+    /// It has compared nothing, so the run says nothing about it.
+    NotChecked(NotChecked),
+}
+
+/// Why an invariant has compared nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NotChecked {
+    /// It is a strict property, and the run is not strict.
+    NotStrict,
+    /// It does not apply to this run.
+    Skipped(Skip),
+    /// The run never had what it needs, which the text names.
+    NoInput(&'static str),
+}
+
+impl fmt::Display for NotChecked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            NotChecked::NotStrict => f.write_str("It needs `strict` or version 3."),
+            NotChecked::Skipped(skip) => f.write_str(skip.reason()),
+            NotChecked::NoInput(input) => write!(f, "It needs {input}."),
+        }
+    }
+}
+
+impl Checks {
+    /// The checks of runs with these remarks, before their violations are added.
+    pub fn of(remarks: &Remarks) -> Self {
+        Checks {
+            checked: remarks.checked.clone(),
+            skipped: remarks.skipped.clone(),
+            is_strict: remarks.is_strict,
+            violated: BTreeMap::new(),
+        }
+    }
+
+    /// Whether the strict properties were switched on in any run.
+    pub fn is_strict(&self) -> bool {
+        self.is_strict
+    }
+
+    /// The ids of the invariants that have received their input.
+    pub fn checked(&self) -> impl Iterator<Item = &'static str> {
+        self.checked.iter().copied()
+    }
+
+    /// Records violations of an invariant, with the known causes of each.
+    pub fn add_violated(
+        &mut self,
+        id: &'static str,
+        status: Status,
+        causes: BTreeSet<Vec<&'static str>>,
+    ) {
+        self.checked.insert(id);
+        let worst = self.violated.entry(id).or_insert((status, BTreeSet::new()));
+        if status > worst.0 {
+            *worst = (status, causes);
+        } else if status == worst.0 {
+            worst.1.extend(causes);
+        }
+    }
+
+    /// Adds other runs. An invariant is violated if any run violates it, and not checked if no run has checked it.
+    pub fn merge(&mut self, other: Checks) {
+        self.checked.extend(other.checked);
+        self.skipped.extend(other.skipped);
+        self.is_strict |= other.is_strict;
+        for (id, (status, causes)) in other.violated {
+            self.add_violated(id, status, causes);
+        }
+    }
+
+    /// The result of the invariant with this id. An unknown id is not checked.
+    pub fn result(&self, id: &str) -> CheckResult {
+        let mut skipped = self
+            .skipped
+            .iter()
+            .copied()
+            .filter(|skip| skip.invariants().contains(&id));
+        if let Some((status, causes)) = self.violated.get(id).cloned() {
+            CheckResult::Violated { status, causes }
+        } else if self.checked.contains(id) {
+            CheckResult::Passed {
+                skipped: skipped.collect(),
+            }
+        } else if !self.is_strict
+            && StrictProperty::all().any(|property| property.definition().0 == id)
+        {
+            CheckResult::NotChecked(NotChecked::NotStrict)
+        } else {
+            let no_input =
+                || NotChecked::NoInput(Invariants::input_of(id).unwrap_or("an observation"));
+            CheckResult::NotChecked(skipped.next().map_or_else(no_input, NotChecked::Skipped))
+        }
+    }
+
+    /// The results of all built-in invariants, and of the custom ones that were checked, by id.
+    pub fn results(&self) -> BTreeMap<&'static str, CheckResult> {
+        let built_in = Invariants::catalogue().into_iter().map(|(id, ..)| id);
+        let ids = built_in.chain(self.checked());
+        ids.map(|id| (id, self.result(id))).collect()
+    }
+
+    /// Lines of text that name the invariants that were not checked, or only in part.
+    pub fn gaps(&self) -> Vec<String> {
+        let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for (id, result) in self.results() {
+            let heading = match result {
+                CheckResult::NotChecked(NotChecked::NotStrict) => "not checked without `strict`",
+                CheckResult::NotChecked(_) => "not checked",
+                CheckResult::Passed { skipped } if !skipped.is_empty() => "only partly checked",
+                _ => continue,
+            };
+            groups.entry(heading).or_default().push(id);
+        }
+        let lines = groups.into_iter();
+        lines
+            .map(|(heading, ids)| format!("{heading}: {}", ids.join(", ")))
+            .collect()
+    }
+}

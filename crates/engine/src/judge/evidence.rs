@@ -1,0 +1,80 @@
+//! What the judge takes from a run and from its scenario, before a policy applies.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use invariants::{ExitExcuse, ProcessExit, StrictProperty, Violation};
+use node::ExitReason;
+use records::NodeId;
+use scenario::Problem;
+
+/// How a violation became known, which decides under which [`Exits`](super::Exits) it fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// An invariant has reported it, and the run's hash covers it.
+    Invariant,
+    /// EXIT-1 has reported it apart, because version 1 was released without it.
+    DocumentedExit,
+    /// EXIT-1 permits this exit, has reported a similar one, or is not checked.
+    OtherExit,
+}
+
+/// Everything that can fail a run. An exit that EXIT-1 has reported appears a second time, as [`Origin::OtherExit`].
+pub(super) fn candidates<'a>(
+    violations: &'a [Violation],
+    documented: impl Iterator<Item = &'a Violation>,
+    exits: &'a [ProcessExit],
+) -> impl Iterator<Item = (&'a Violation, Origin)> {
+    // A disk fault injects its exit. A justified refusal is the result of its `start` line, which fails by itself.
+    let others = exits.iter().filter(|exit| {
+        exit.excuse
+            .is_none_or(|excuse| excuse != ExitExcuse::DiskFault && !exit.is_refused_start)
+    });
+    violations
+        .iter()
+        .map(|violation| (violation, Origin::Invariant))
+        .chain(documented.map(|violation| (violation, Origin::DocumentedExit)))
+        .chain(others.map(|exit| (&exit.violation, Origin::OtherExit)))
+}
+
+/// The node and the reason of an exit; `None` for the violation of another invariant.
+pub(super) fn exit_of(violation: &Violation) -> Option<(NodeId, ExitReason)> {
+    let exit = violation.node.zip(violation.breach.exit_reason());
+    exit.filter(|_| violation.id == StrictProperty::NoExit.definition().0)
+}
+
+/// The violations and exits that the lines of a scenario expect.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Expected {
+    pub(crate) invariants: Vec<String>,
+    exits: BTreeSet<(Time, (NodeId, ExitReason))>,
+}
+
+impl Expected {
+    /// Expects this exit, and no later one of its node.
+    pub(crate) fn add_exit(&mut self, violation: &Violation) {
+        self.exits
+            .extend(exit_of(violation).map(|exit| (violation.at, exit)));
+    }
+
+    pub(super) fn has_exit(&self, violation: &Violation) -> bool {
+        exit_of(violation).is_some_and(|exit| self.exits.contains(&(violation.at, exit)))
+    }
+}
+
+/// A line of a scenario whose result is not the one that it asks for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct FailedLine {
+    pub(crate) problem: Problem,
+    /// `None` for an assertion or a wait.
+    pub(crate) demand: Option<UnmetDemand>,
+}
+
+/// A command that was refused or had no effect, or that was not refused although it had to be.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct UnmetDemand {
+    pub(crate) expects_refusal: bool,
+    pub(crate) is_request: bool,
+    /// Whether it was definitely granted or refused.
+    pub(crate) is_decided: bool,
+}

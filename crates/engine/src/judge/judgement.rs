@@ -1,0 +1,281 @@
+//! [`Judgement`]: the verdict on one run.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use invariants::{ProcessExit, Remarks, Violation};
+use scenario::Problem;
+
+use super::checks::Checks;
+use super::evidence::{Expected, FailedLine, Origin, candidates, exit_of};
+use super::policy::{AddedFaults, Policy, Status, Transcript};
+
+/// The rule for an exit that EXIT-1 does not report.
+const UNEXPECTED_EXIT: &str = "A process exits only if a line injects that, or expects it with `expect exited NODE` or `refused start NODE`.";
+
+/// A violation, or the exit of a process, with its known causes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct JudgedViolation {
+    pub violation: Violation,
+    /// The known bugs or the finding that cause it. It is empty for a new failure, and `None` if they were not searched for.
+    pub causes: Option<Vec<&'static str>>,
+    origin: Origin,
+}
+
+impl JudgedViolation {
+    /// Whether the run's hash covers it, so that a scenario of any version reports it.
+    pub fn is_hashed(&self) -> bool {
+        self.origin == Origin::Invariant
+    }
+}
+
+/// The verdict on one run, with its reasons. `Display` prints them.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+#[must_use = "a failed run is a judgement too, and is no error"]
+pub struct Judgement {
+    /// What fails the run. All methods follow a change of it.
+    pub policy: Policy,
+    violations: Vec<JudgedViolation>,
+    remarks: Remarks,
+    expected: Expected,
+    /// The bugs that were added to the run.
+    injected: Vec<String>,
+    pub(crate) lines: Vec<FailedLine>,
+    /// The commands with other output, each with whether it has `|` lines.
+    pub(crate) output: Vec<(Problem, bool)>,
+    pub(crate) has_warnings: bool,
+}
+
+impl Judgement {
+    /// Judges a run that has no scenario, from what its invariants have reported.
+    pub fn of(violations: &[Violation], remarks: Remarks, policy: Policy) -> Self {
+        Self::expecting(violations, remarks, policy, Expected::default())
+    }
+
+    pub(crate) fn expecting(
+        violations: &[Violation],
+        remarks: Remarks,
+        policy: Policy,
+        expected: Expected,
+    ) -> Self {
+        // A process that a supervisor restarts can exit many times for the same reason.
+        let mut listed = BTreeSet::new();
+        let violations = candidates(violations, remarks.exits.iter(), &remarks.process_exits)
+            .filter(|(violation, origin)| {
+                listed.insert((exit_of(violation), expected.has_exit(violation)))
+                    || *origin != Origin::OtherExit
+            })
+            .map(|(violation, origin)| {
+                let mut violation = violation.clone();
+                if origin == Origin::OtherExit {
+                    violation.sentence = UNEXPECTED_EXIT;
+                }
+                JudgedViolation {
+                    violation,
+                    causes: None,
+                    origin,
+                }
+            })
+            .collect();
+        Judgement {
+            policy,
+            violations,
+            remarks,
+            expected,
+            ..Judgement::default()
+        }
+    }
+
+    /// Whether nothing fails the run. [`Self::checks`] says which invariants that covers.
+    pub fn passed(&self) -> bool {
+        self.assertions_hold() && self.other_output().next().is_none() && !self.fails_by_warnings()
+    }
+
+    /// Like [`Self::passed`], whatever the run has printed or warned of.
+    pub fn assertions_hold(&self) -> bool {
+        self.failures().next().is_none() && self.failed_lines().next().is_none()
+    }
+
+    /// Whether the run has a warning that the policy denies.
+    pub fn fails_by_warnings(&self) -> bool {
+        self.policy.denies_warnings
+            && (self.has_warnings || self.with_status(Status::Warning).next().is_some())
+    }
+
+    /// What one of its violations means for the verdict.
+    pub fn status(&self, judged: &JudgedViolation) -> Status {
+        let causes = judged.causes.as_deref().unwrap_or_default();
+        match self
+            .policy
+            .status(&judged.violation, judged.origin, &self.expected)
+        {
+            Status::Failed
+                if self
+                    .policy
+                    .accepts(causes, &self.injected, !judged.is_hashed()) =>
+            {
+                Status::Accepted
+            }
+            status => status,
+        }
+    }
+
+    /// The violations and exits with this status.
+    pub fn with_status(&self, status: Status) -> impl Iterator<Item = &JudgedViolation> {
+        self.violations
+            .iter()
+            .filter(move |judged| self.status(judged) == status)
+    }
+
+    /// The violations that fail the run.
+    pub fn failures(&self) -> impl Iterator<Item = &JudgedViolation> {
+        self.with_status(Status::Failed)
+    }
+
+    /// The earliest of [`Self::failures`], which is the likely reason for the others.
+    pub fn first_failure(&self) -> Option<&JudgedViolation> {
+        self.failures().min_by_key(|judged| judged.violation.at)
+    }
+
+    /// The violations that fail the run, or would if they were not expected or accepted.
+    pub fn violations(&self) -> impl Iterator<Item = &JudgedViolation> {
+        self.violations
+            .iter()
+            .filter(|judged| self.policy.reports(judged.origin))
+    }
+
+    /// The assertions, waits and commands that fail the run.
+    pub fn failed_lines(&self) -> impl Iterator<Item = &Problem> {
+        let failed = self.lines.iter().filter(|line| self.policy.fails(line));
+        failed.map(|line| &line.problem)
+    }
+
+    /// Those of [`Self::failed_lines`] that are neither assertions nor waits.
+    pub fn failed_commands(&self) -> impl Iterator<Item = &Problem> {
+        let failed = self
+            .lines
+            .iter()
+            .filter(|line| line.demand.is_some() && self.policy.fails(line));
+        failed.map(|line| &line.problem)
+    }
+
+    /// The commands that fail the run because their output differs from the transcript.
+    pub fn other_output(&self) -> impl Iterator<Item = &Problem> {
+        let failed = self
+            .output
+            .iter()
+            .filter(|(_, is_written)| match self.policy.transcript {
+                Transcript::Compared => true,
+                Transcript::WhereWritten => *is_written,
+                Transcript::Ignored => false,
+            });
+        failed.map(|(problem, _)| problem)
+    }
+
+    /// Every exit of a process by itself, and every refused start, in order.
+    pub fn exits(&self) -> &[ProcessExit] {
+        &self.remarks.process_exits
+    }
+
+    /// The known causes of the failures, and of the exits that are warnings. It is empty if any failed violation is new.
+    pub fn causes(&self) -> BTreeSet<&'static str> {
+        if self
+            .failures()
+            .any(|judged| judged.causes.as_ref().is_none_or(Vec::is_empty))
+        {
+            return BTreeSet::new();
+        }
+        let open = self.failures().chain(self.with_status(Status::Warning));
+        open.flat_map(|judged| judged.causes.iter().flatten().copied())
+            .collect()
+    }
+
+    /// The result of each invariant.
+    pub fn checks(&self) -> Checks {
+        let mut checks = Checks::of(&self.remarks);
+        for judged in &self.violations {
+            // An exit that EXIT-1 has not reported says nothing about that invariant, unless it fails the run.
+            let status = self.status(judged);
+            if judged.origin != Origin::OtherExit || status >= Status::Accepted {
+                checks.add_violated(
+                    judged.violation.id,
+                    status,
+                    judged.causes.iter().cloned().collect(),
+                );
+            }
+        }
+        checks
+    }
+
+    /// The policy for runs of the same scenario to which a search adds faults. These can move the exits that this run expects.
+    pub fn policy_with(&self, added_faults: AddedFaults) -> Policy {
+        let expected = self.with_status(Status::Expected);
+        Policy {
+            permitted_exits: expected
+                .filter_map(|judged| exit_of(&judged.violation))
+                .collect(),
+            added_faults,
+            transcript: Transcript::Ignored,
+            ..self.policy.clone()
+        }
+    }
+
+    /// Gives their causes to the violations with this status that have none yet. `find` returns one list for each violation, and
+    /// `injected` names the bugs that were added to the run.
+    pub fn attribute(
+        &mut self,
+        status: Status,
+        injected: &[String],
+        find: impl FnOnce(&[Violation]) -> Vec<Vec<&'static str>>,
+    ) {
+        injected.clone_into(&mut self.injected);
+        let (indexes, open): (Vec<usize>, Vec<Violation>) = (0..)
+            .zip(&self.violations)
+            .filter(|(_, judged)| judged.causes.is_none() && self.status(judged) == status)
+            .map(|(index, judged)| (index, judged.violation.clone()))
+            .unzip();
+        if !open.is_empty() {
+            for (index, causes) in indexes.into_iter().zip(find(&open)) {
+                self.violations[index].causes = Some(causes);
+            }
+        }
+    }
+
+    /// Gives the failed lines their numbers in the text of the scenario.
+    pub fn locate(&mut self, text: &str) {
+        let lines = self.lines.iter_mut().map(|line| &mut line.problem);
+        for problem in lines.chain(self.output.iter_mut().map(|(problem, _)| problem)) {
+            *problem = problem.clone().located(text);
+        }
+    }
+}
+
+impl fmt::Display for Judgement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.passed() { "passed" } else { "failed" })?;
+        for judged in &self.violations {
+            let (status, violation) = (self.status(judged).name(), &judged.violation);
+            write!(f, "\n{status}: {violation} (after {})", violation.at)?;
+            if let Some(causes) = &judged.causes {
+                write!(f, "; {}", describe_causes(causes))?;
+            }
+        }
+        for problem in self.failed_lines().chain(self.other_output()) {
+            write!(f, "\nfailed: {problem}")?;
+        }
+        self.checks()
+            .gaps()
+            .iter()
+            .try_for_each(|gap| write!(f, "\n{gap}"))
+    }
+}
+
+/// Describes the known bugs or the finding to which a violation is attributed.
+pub fn describe_causes<S: std::borrow::Borrow<str>>(causes: &[S]) -> String {
+    match causes {
+        [] => "no known bug".to_owned(),
+        causes => format!("this is {}", causes.join(", ")),
+    }
+}

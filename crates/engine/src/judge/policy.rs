@@ -1,0 +1,240 @@
+//! [`Policy`]: everything in which the verdicts of two commands can differ.
+
+use std::collections::BTreeSet;
+
+use invariants::{Invariants, Violation};
+use node::ExitReason;
+use records::NodeId;
+use releases::Rules;
+use scenario::{Scenario, VersionDefault};
+
+use super::evidence::{Expected, FailedLine, Origin, candidates, exit_of};
+
+/// What fails a run. The default is the policy of `kraftsim run` for a scenario of version 3.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Policy {
+    pub exits: Exits,
+    /// The nodes that may exit for a reason at any time, because the scenario expects that in its run without added faults.
+    pub(crate) permitted_exits: BTreeSet<(NodeId, ExitReason)>,
+    pub accepted: Accepted,
+    /// Whether a command fails if it is refused or has no effect.
+    pub demands_effects: bool,
+    pub added_faults: AddedFaults,
+    pub transcript: Transcript,
+    /// Whether a run with a warning fails.
+    pub denies_warnings: bool,
+}
+
+/// The exits that fail a run. The others are warnings, unless a line injects or expects them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Exits {
+    /// The violations of EXIT-1 except the documented exits, as in version 1.
+    Undocumented,
+    /// The violations of EXIT-1, as in version 2 and in random runs.
+    Violations,
+    /// Every exit that no line injects or expects, as in version 3.
+    Unexpected,
+}
+
+/// The known causes that do not fail a run. A new failure always does, and so does one that an injected bug causes.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Accepted {
+    /// The known causes of failed upgrade paths, and of the exits that version 1 scenarios do not report.
+    #[default]
+    Usual,
+    All,
+    /// Only these known bugs (by id) and findings (by name).
+    Only(BTreeSet<String>),
+}
+
+/// What the faults that a search adds to a scenario may do to its commands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum AddedFaults {
+    /// The scenario runs as it is written.
+    None,
+    /// Only requests must still have their effect, as in `sweep`.
+    SpareRequests,
+    /// A request may also be lost or time out, as in `exhaust`. A definite refusal fails.
+    MayLoseRequests,
+}
+
+/// The commands whose output must equal their `|` lines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Transcript {
+    /// Every command, so one without such lines must print nothing.
+    Compared,
+    /// Only the commands that have such lines.
+    WhereWritten,
+    Ignored,
+}
+
+/// What a violation or an exit means for the verdict.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Status {
+    /// An exit that fails only under a stricter value of [`Exits`].
+    Warning,
+    /// A line of the scenario expects it.
+    Expected,
+    /// The policy accepts all its known causes.
+    Accepted,
+    Failed,
+}
+
+impl Status {
+    /// The value in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Status::Warning => "warning",
+            Status::Expected => "expected",
+            Status::Accepted => "accepted",
+            Status::Failed => "failed",
+        }
+    }
+}
+
+impl Default for Policy {
+    fn default() -> Self {
+        Policy {
+            exits: Exits::Unexpected,
+            permitted_exits: BTreeSet::new(),
+            accepted: Accepted::Only(BTreeSet::new()),
+            demands_effects: true,
+            added_faults: AddedFaults::None,
+            transcript: Transcript::Compared,
+            denies_warnings: false,
+        }
+    }
+}
+
+impl Policy {
+    /// The policy of the scenario's version.
+    pub fn of(scenario: &Scenario) -> Self {
+        let exits = if scenario.has_default(VersionDefault::ExitsFail) {
+            Exits::Unexpected
+        } else if scenario.demands_effects() {
+            Exits::Violations
+        } else {
+            Exits::Undocumented
+        };
+        Policy {
+            exits,
+            demands_effects: scenario.demands_effects(),
+            ..Policy::default()
+        }
+    }
+
+    /// The policy of `explore`. A generated command need not have an effect, and cannot expect an exit that EXIT-1 permits.
+    pub fn of_random_runs(accepted: Accepted) -> Self {
+        Policy {
+            exits: Exits::Violations,
+            accepted,
+            demands_effects: false,
+            transcript: Transcript::Ignored,
+            ..Policy::default()
+        }
+    }
+
+    /// Whether a failed upgrade path with these known causes passes. `injected` names the bugs that were added to the run.
+    pub fn accepts_path(&self, causes: &[&str], injected: &[String]) -> bool {
+        self.accepts(causes, injected, true)
+    }
+
+    /// `is_usual` says whether [`Accepted::Usual`] includes the failure.
+    pub(super) fn accepts(&self, causes: &[&str], injected: &[String], is_usual: bool) -> bool {
+        let is_injected = |cause| injected.iter().any(|id| Rules::known_bug(id) == Ok(cause));
+        let is_accepted = |cause: &str| match &self.accepted {
+            Accepted::Usual => is_usual,
+            Accepted::All => true,
+            Accepted::Only(names) => names.contains(cause),
+        };
+        !causes.is_empty()
+            && causes
+                .iter()
+                .all(|cause| is_accepted(cause) && !is_injected(*cause))
+    }
+
+    /// Whether this origin is a violation, expected or not.
+    pub(super) fn reports(&self, origin: Origin) -> bool {
+        match origin {
+            Origin::Invariant => true,
+            Origin::DocumentedExit => self.exits != Exits::Undocumented,
+            Origin::OtherExit => self.exits == Exits::Unexpected,
+        }
+    }
+
+    /// The status before the causes are known.
+    pub(super) fn status(
+        &self,
+        violation: &Violation,
+        origin: Origin,
+        expected: &Expected,
+    ) -> Status {
+        let is_reported = self.reports(origin);
+        let is_expected = match exit_of(violation) {
+            Some(exit) if self.exits == Exits::Unexpected || !is_reported => {
+                expected.has_exit(violation) || self.permitted_exits.contains(&exit)
+            }
+            _ => expected.invariants.iter().any(|id| id == violation.id),
+        };
+        match (is_expected, is_reported) {
+            (true, _) => Status::Expected,
+            (false, true) => Status::Failed,
+            (false, false) => Status::Warning,
+        }
+    }
+
+    /// The violations so far, each with whether it fails. An exit can appear twice. This is cheap enough for every event.
+    pub(crate) fn violations<'a>(
+        &'a self,
+        invariants: &'a Invariants,
+        expected: &'a Expected,
+    ) -> impl Iterator<Item = (&'a Violation, bool)> {
+        let hashed = invariants.violations();
+        let documented = invariants.all_violations().skip(hashed.len());
+        candidates(hashed, documented, invariants.process_exits())
+            .filter(|(_, origin)| self.reports(*origin))
+            .map(|(violation, origin)| {
+                (
+                    violation,
+                    self.status(violation, origin, expected) == Status::Failed,
+                )
+            })
+    }
+
+    pub(super) fn fails(&self, line: &FailedLine) -> bool {
+        line.demand.is_none_or(|demand| {
+            (self.demands_effects || demand.expects_refusal)
+                && match self.added_faults {
+                    AddedFaults::None => true,
+                    AddedFaults::SpareRequests => demand.is_request,
+                    AddedFaults::MayLoseRequests => demand.is_request && demand.is_decided,
+                }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_cause_must_be_accepted_and_none_injected() {
+        let (a, b) = ("MISSING-EPOCHS", "KAFKA-20839");
+        let [only, all, usual] = [
+            Accepted::Only([a.to_owned()].into()),
+            Accepted::All,
+            Accepted::Usual,
+        ]
+        .map(Policy::of_random_runs);
+        assert!(only.accepts(&[a], &[], false) && all.accepts(&[a, b], &[], false));
+        assert!(!only.accepts(&[a, b], &[], true) && !all.accepts(&[], &[], true));
+        assert!(!all.accepts(&[a, b], &["20839".to_owned()], true));
+        assert!(usual.accepts(&[a], &[], true) && !usual.accepts(&[a], &[], false));
+    }
+}

@@ -1,0 +1,165 @@
+//! Runs that go on after their scenario has ended, as those of `sweep` and `exhaust`.
+
+use determinism::Fingerprint;
+use invariants::Violation;
+use scenario::check::check;
+use scenario::verbs::judging::Judging;
+use scenario::{Command, Condition, Problem, Scenario, Span, Spanned, Statement};
+
+use super::executor::{Executor, LoadFiles, Options, unchecked};
+use super::outcome::ScenarioOutcome;
+use super::scenario_agent::ScenarioAgent;
+use crate::judge::{AddedFaults, Judgement, Policy};
+use crate::run::Run;
+
+/// A scenario in the middle of its run, to which the caller adds commands.
+pub struct Continuation<'e, 'l, 's> {
+    executor: &'e mut Executor<'l, 's>,
+    commands: Vec<Command>,
+}
+
+impl Continuation<'_, '_, '_> {
+    /// The current state.
+    pub fn run(&self) -> &Run {
+        &self.executor.run
+    }
+
+    /// Whether a violation or an assertion has failed the run so far.
+    pub fn has_failed(&self) -> bool {
+        !self.executor.agent.judge(self.run(), &[]).assertions_hold()
+    }
+
+    /// Executes a command, and records it.
+    pub fn execute(&mut self, command: Command) -> Result<(), Problem> {
+        self.commands.push(command.clone());
+        self.executor.statement(&Statement::made(command))
+    }
+
+    /// Ends the `never` lines at these positions.
+    pub fn stop_watching(&mut self, lines: &[Span]) {
+        let Executor { run, agent, .. } = &mut *self.executor;
+        agent.finish_some_never(run, |span| lines.contains(span));
+    }
+}
+
+/// Runs a scenario under a policy, and calls `add` after its first `count` statements. Also returns the commands that it added.
+pub fn run_continued(
+    scenario: &Scenario,
+    (options, policy): (&Options, &Policy),
+    load: &mut LoadFiles<'_>,
+    count: usize,
+    mut add: impl FnMut(&mut Continuation<'_, '_, '_>) -> Result<(), Problem>,
+) -> Result<(ScenarioOutcome, Vec<Command>), Problem> {
+    check(scenario)?;
+    let mut executor = Executor::new(scenario, options, load)?;
+    executor.agent.policy = policy.clone();
+    let (mut began, mut printed, mut added) = (Vec::new(), Vec::new(), Vec::new());
+    for statement in scenario.statements() {
+        began.push(executor.run.observer().journal().len());
+        executor.statement(statement)?;
+        if began.len() == count {
+            let mut continuation = Continuation {
+                executor: &mut executor,
+                commands: Vec::new(),
+            };
+            add(&mut continuation)?;
+            added = continuation.commands;
+        }
+        printed.push(executor.agent.take_printed());
+    }
+    Ok((executor.finish(scenario, options, began, printed), added))
+}
+
+/// The lines of a scenario that are still open after its last command: `never`, requests without a response, and planned faults.
+#[derive(Clone, Debug)]
+pub struct OpenLines(pub(super) ScenarioAgent);
+
+impl OpenLines {
+    /// Runs a scenario for a caller that continues the run with an agent of its own. Also returns the warnings so far.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the scenario has already failed, or if a deferred command is still waiting.
+    pub fn after(
+        scenario: &Scenario,
+        options: &Options,
+        load: &mut LoadFiles<'_>,
+    ) -> Result<(Run, Self, Vec<Problem>), Problem> {
+        check(scenario)?;
+        let mut executor = Executor::new(scenario, options, load)?;
+        let mut ends = Vec::new();
+        for statement in scenario.statements() {
+            executor.statement(statement)?;
+            executor.agent.take_printed();
+            ends.push((executor.run.now(), statement.command.span.clone()));
+        }
+        let Executor { run, mut agent, .. } = executor;
+        // An invariant reports only its first violation, so even an expected one would hide all later ones. Exits hide nothing.
+        let hides = |violation: &Violation| {
+            agent
+                .expected
+                .invariants
+                .iter()
+                .any(|id| id == violation.id)
+        };
+        let blocking = agent
+            .violations(&run)
+            .find(|(violation, fails)| *fails || hides(violation));
+        if let Some((violation, _)) = blocking {
+            let line = ends.into_iter().find(|(end, _)| *end >= violation.at);
+            let what = format!("the scenario itself fails: {violation}");
+            return Err(Problem::new(line.map_or(0..0, |(_, span)| span), what)
+                .suggesting("`kraftsim run` shows how"));
+        }
+        let waiting = agent
+            .waiting
+            .first()
+            .map(|waiting| waiting.never_reached(&run));
+        if let Some(problem) = agent.failures.first().cloned().or(waiting) {
+            return Err(problem);
+        }
+        let mut warnings = std::mem::take(&mut agent.warnings);
+        warnings.extend(unchecked(scenario, &run));
+        warnings.extend(agent.exit_warnings(&agent.judge(&run, &[])));
+        Ok((run, OpenLines(agent), warnings))
+    }
+
+    /// Evaluates the `never` lines. Call it after every event and action.
+    pub fn watch(&mut self, run: &Run) {
+        if !self.0.never.is_empty() {
+            self.0.check_never(run);
+        }
+    }
+
+    /// Whether a violation or an exit has failed the run.
+    pub fn is_violated(&self, run: &Run) -> bool {
+        self.0.violations(run).any(|(_, fails)| fails)
+    }
+
+    /// Adds the state that decides which lines fail.
+    pub fn fingerprint(&self, run: &Run, into: &mut Fingerprint) {
+        for never in &self.0.never {
+            into.add(&(never.span.start, never.failure().is_some()));
+        }
+        into.add(&run.answers());
+    }
+
+    /// Ends the run with these `expect` lines, and judges it.
+    pub fn finish(
+        self,
+        run: &mut Run,
+        expectations: &[Spanned<Condition>],
+        added_faults: AddedFaults,
+    ) -> Judgement {
+        let mut agent = self.0;
+        agent.policy.added_faults = added_faults;
+        for expectation in expectations {
+            let assertion = Judging::Expect(expectation.value.clone(), None);
+            agent.check_assertion(run, &assertion, &expectation.span);
+        }
+        let mut ineffective = agent.finish_lines(run);
+        // The actions of the caller's agent have no position, and need not have an effect.
+        ineffective.retain(|command| !command.problem.span.is_empty());
+        agent.judge(run, &ineffective)
+    }
+}

@@ -1,0 +1,81 @@
+//! Completes a [`Judgement`] with the known causes, which only reruns can show.
+
+use engine::judge::{Judgement, Status};
+use engine::playback::{Given, Options};
+use engine::{TrialEnd, judge_attempt};
+use scenario::action::Declaration;
+use scenario::{Command, Problem, Scenario};
+
+use crate::known_bugs::named_causes;
+use crate::shrink::files_of;
+
+/// A scenario with everything else that its run depends on.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Repeatable<'a> {
+    scenario: &'a Scenario,
+    options: &'a Options,
+    given: &'a Given,
+}
+
+impl<'a> Repeatable<'a> {
+    /// `given` has the files that the scenario loads.
+    pub fn new(scenario: &'a Scenario, options: &'a Options, given: &'a Given) -> Self {
+        Repeatable {
+            scenario,
+            options,
+            given,
+        }
+    }
+
+    /// Judges the run up to the first impossible command, with the known causes of all its violations. It fails if the scenario
+    /// is invalid.
+    pub fn judge_up_to_error(self) -> Result<Judgement, Problem> {
+        let (mut judgement, events) = self.attempt()?;
+        self.attribute(&mut judgement, events);
+        self.attribute_status(&mut judgement, Status::Expected, events);
+        Ok(judgement)
+    }
+
+    /// Runs the scenario, and returns the known causes of its first such violation; `None` if it has none.
+    pub fn causes_of(self, end: TrialEnd) -> Option<Vec<&'static str>> {
+        let (judgement, events) = self.attempt().ok()?;
+        let judged = judgement
+            .violations()
+            .find(|judged| end.matches(&judged.violation))?;
+        let run = (std::slice::from_ref(&judged.violation), events);
+        named_causes(self.scenario, self.options, self.given, run).pop()
+    }
+
+    fn attempt(self) -> Result<(Judgement, u64), Problem> {
+        judge_attempt(self.scenario, self.options, &mut files_of(self.given))
+    }
+
+    /// Finds the known causes of the failures and of the unexpected exits of its run, which had so many events.
+    pub fn attribute(self, judgement: &mut Judgement, events: u64) {
+        for status in [Status::Failed, Status::Warning] {
+            self.attribute_status(judgement, status, events);
+        }
+    }
+
+    /// Like [`Self::attribute`], for the violations with this status. A bug cannot be removed from jars, so they get no causes.
+    pub fn attribute_status(self, judgement: &mut Judgement, status: Status, events: u64) {
+        if judgement.with_status(status).next().is_none() || self.scenario.has_jars() {
+            return;
+        }
+        let statements = self.scenario.all_statements().into_iter();
+        let declared = statements.filter_map(|statement| match &statement.command.value {
+            Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
+            _ => None,
+        });
+        let injected: Vec<String> = declared.chain(&self.options.quirks.with).cloned().collect();
+        judgement.attribute(status, &injected, |violations| {
+            named_causes(
+                self.scenario,
+                self.options,
+                self.given,
+                (violations, events),
+            )
+        });
+    }
+}

@@ -1,0 +1,209 @@
+//! Continues a run with a fault until the cluster has recovered, as far as it does without the fault.
+
+use std::collections::BTreeSet;
+
+use config::ProcessRole;
+use determinism::Time;
+use engine::playback::{Given, Options, ScenarioOutcome};
+use engine::run::Run;
+use engine::{Continuation, run_continued};
+use node::ExitReason;
+use records::NodeId;
+use scenario::action::Nodes;
+use scenario::condition::{Count, Fact};
+use scenario::verbs::judging::Judging;
+use scenario::verbs::time::Timing;
+use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
+use world::{Direction, LinkState, Machine};
+
+use crate::exhaust::NOTICE_TIME;
+use crate::explore::LIVENESS_BOUND;
+use crate::shrink::files_of;
+
+/// How long a restarted process is watched if there is nothing to wait for. It is longer than an election.
+const WATCH_TIME: Time = Time::from_secs(5);
+
+/// A stage of the recovery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Quorum,
+    Nodes,
+    Brokers,
+}
+
+impl Stage {
+    const ALL: [Stage; 3] = [Stage::Quorum, Stage::Nodes, Stage::Brokers];
+
+    fn invariant(self) -> Spanned<String> {
+        let id = match self {
+            Stage::Quorum => "LIVE-1",
+            Stage::Nodes => "LIVE-3",
+            Stage::Brokers => "LIVE-2",
+        };
+        Spanned::made(id.to_owned())
+    }
+
+    /// What holds once it is complete; `None` if it concerns no node.
+    fn condition(self, run: &Run) -> Option<Condition> {
+        let mut ids = unimpaired(run);
+        ids.retain(|id| self != Stage::Brokers || run.has_role(*id, ProcessRole::Broker));
+        let nodes = match ids.len() {
+            0 if self != Stage::Quorum => return None,
+            count if count == run.world().machines().count() => Nodes::all(),
+            _ => Nodes::some(ids),
+        };
+        Some(match self {
+            Stage::Quorum => Condition::all([Fact::Working]),
+            Stage::Brokers => Fact::Unfenced(nodes).into(),
+            Stage::Nodes => {
+                // `caught-up` alone holds for a node that does not know that it lags.
+                let offset = Count::AtLeast(run.high_watermark());
+                let committed = nodes
+                    .0
+                    .iter()
+                    .map(|node| Fact::Committed(offset, Some(node.clone())));
+                Condition::all(
+                    [Fact::CaughtUp(nodes.clone()), Fact::Answered]
+                        .into_iter()
+                        .chain(committed),
+                )
+            }
+        })
+    }
+}
+
+/// The running nodes that the scenario has neither paused nor cut off from the leader. It may have chosen them by role, so they
+/// differ from run to run.
+fn unimpaired(run: &Run) -> Vec<NodeId> {
+    let is_cut = |from, to| run.world().network().state(Direction { from, to }) == LinkState::Cut;
+    let is_cut_off = |id| {
+        run.leader()
+            .is_some_and(|leader| is_cut(id, leader) || is_cut(leader, id))
+    };
+    let awake = run
+        .world()
+        .machines()
+        .filter(|machine| !machine.is_paused());
+    awake
+        .map(Machine::id)
+        .filter(|id| run.is_up(*id) && !is_cut_off(*id))
+        .collect()
+}
+
+/// The state that the scenario reaches without a fault, if it is given time.
+#[derive(Debug, Default)]
+pub(super) struct Recovery {
+    stages: BTreeSet<Stage>,
+    /// The reason of each node that stays down by itself.
+    exits: Vec<ExitReason>,
+    /// The `never` lines that hold only because the scenario ends.
+    bounded: Vec<Span>,
+}
+
+impl Recovery {
+    /// Continues the scenario whose run without a fault has this outcome.
+    pub(super) fn of(
+        scenario: &Scenario,
+        options: &Options,
+        given: &Given,
+        plain: &ScenarioOutcome,
+    ) -> Result<Self, Problem> {
+        let mut recovery = Recovery::default();
+        let observe = |cluster: &mut Continuation<'_, '_, '_>| {
+            // The scenario may leave a fault in force that no timer has noticed yet.
+            cluster.execute(Timing::RunFor(NOTICE_TIME).into())?;
+            for stage in Stage::ALL {
+                if !wait_for(stage, cluster)? {
+                    break;
+                }
+                recovery.stages.insert(stage);
+            }
+            recovery.exits = cluster
+                .run()
+                .world()
+                .machines()
+                .filter_map(Machine::exit_reason)
+                .collect();
+            Ok(())
+        };
+        let (count, policy) = (scenario.statements().count(), &plain.judgement.policy);
+        let (longer, _) = run_continued(
+            scenario,
+            (options, policy),
+            &mut files_of(given),
+            count,
+            observe,
+        )?;
+        recovery.bounded = longer
+            .failures
+            .into_iter()
+            .map(|failure| failure.span)
+            .collect();
+        Ok(recovery)
+    }
+
+    /// Whether the quorum works at the end.
+    pub(super) fn has_quorum(&self) -> bool {
+        self.stages.contains(&Stage::Quorum)
+    }
+
+    /// Waits for the restart at this time, and then for the same state. A timeout violates a liveness property.
+    pub(super) fn await_in(
+        &self,
+        cluster: &mut Continuation<'_, '_, '_>,
+        restart: Time,
+    ) -> Result<(), Problem> {
+        cluster.stop_watching(&self.bounded);
+        let earliest = if self.stages.contains(&Stage::Nodes) {
+            restart
+        } else {
+            restart + WATCH_TIME
+        };
+        if cluster.run().now() <= earliest {
+            cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
+        }
+        for stage in &self.stages {
+            // A node that exits without the fault too is not waited for.
+            if *stage == Stage::Nodes && self.compare_exits(cluster.run()).1 > 0 {
+                cluster.execute(Timing::RunFor(NOTICE_TIME).into())?;
+            }
+            if !wait_for(*stage, cluster)? {
+                return Ok(());
+            }
+        }
+        let (exited, _) = self.compare_exits(cluster.run());
+        if exited.is_empty() {
+            return Ok(());
+        }
+        let running = Fact::Running(Nodes::some(exited)).into();
+        cluster.execute(Command::Judging(Judging::Expect(
+            running,
+            Some(Stage::Nodes.invariant()),
+        )))
+    }
+
+    /// The nodes that are down by themselves only in this run, and the number of exits that only the run without a fault has.
+    fn compare_exits(&self, run: &Run) -> (Vec<NodeId>, usize) {
+        let (mut usual, mut more) = (self.exits.clone(), Vec::new());
+        for machine in run.world().machines() {
+            let Some(reason) = machine.exit_reason() else {
+                continue;
+            };
+            match usual.iter().position(|other| *other == reason) {
+                Some(index) => _ = usual.swap_remove(index),
+                None => more.push(machine.id()),
+            }
+        }
+        (more, usual.len())
+    }
+}
+
+/// Returns whether the stage completes in time.
+fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool, Problem> {
+    let Some(condition) = stage.condition(cluster.run()) else {
+        return Ok(true);
+    };
+    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.invariant()));
+    cluster.execute(wait.into())?;
+    Ok(cluster.run().holds(&condition))
+}

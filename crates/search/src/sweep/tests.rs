@@ -1,0 +1,102 @@
+use super::*;
+use scenario::parse;
+
+const BOOTSTRAP: &str =
+    "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\nrun 3s\n";
+
+#[test]
+fn every_point_injects_its_fault() {
+    let (scenario, given) = (parse(BOOTSTRAP).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &given).unwrap();
+    assert_eq!(sweep.without.ending, SweepEnding::Held);
+    let crashes = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
+    let crashes = sweep.points.iter().filter(crashes).count();
+    assert!(
+        crashes > 30 && sweep.points.len() > 3 * crashes,
+        "{crashes}"
+    );
+    // A process that crashes in the last second does not start again before the end.
+    let last = run(&scenario, &Options::default(), &mut files_of(&given)).unwrap();
+    let in_time = |point: &&SweepPoint| point.at() + DOWN < last.simulated;
+    for point in sweep.points.iter().filter(in_time).step_by(7) {
+        let outcome = run(
+            &sweep.with(point),
+            &Options::default(),
+            &mut files_of(&given),
+        );
+        let outcome = outcome.unwrap();
+        assert!(
+            outcome.warnings.is_empty(),
+            "{point}: {:?}",
+            outcome.warnings
+        );
+        if let SweepPoint::Crash { node, at, .. } = point {
+            let ends = |one: &JournalEntry| {
+                one.node == Some(*node)
+                    && one.at == *at
+                    && matches!(one.what, JournalEvent::Ended(_) | JournalEvent::Refused(_))
+            };
+            assert!(outcome.journal.iter().any(ends), "{point}");
+        }
+    }
+}
+
+#[test]
+fn a_request_that_a_fault_prevents_is_a_failure() {
+    let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
+    let (scenario, given) = (parse(text).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &given).unwrap();
+    assert_eq!(sweep.without.ending, SweepEnding::Held);
+    assert!(
+        sweep
+            .points
+            .iter()
+            .any(|point| matches!(sweep.run(point).ending, SweepEnding::Unmet(_)))
+    );
+}
+
+#[test]
+fn a_remove_of_the_scenario_is_not_a_crash_point() {
+    let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
+    let (scenario, given) = (parse(text).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &given).unwrap();
+    let is_of = |file: &str, point: &SweepPoint| matches!(point, SweepPoint::Crash { operation, .. } if operation.ends_with(file));
+    assert!(
+        sweep
+            .points
+            .iter()
+            .any(|point| is_of("quorum-state", point))
+    );
+    assert!(
+        !sweep
+            .points
+            .iter()
+            .any(|point| is_of("bootstrap.checkpoint", point))
+    );
+}
+
+#[test]
+fn a_process_can_start_at_a_given_time() {
+    let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
+    let (scenario, given) = (parse(text).unwrap(), Given::new());
+    assert!(Sweep::of(&scenario, &given).unwrap().points.len() > 30);
+}
+
+#[test]
+fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
+    let text =
+        "release 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until working within 20s\n";
+    let (scenario, given) = (parse(text).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &given).unwrap();
+    let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepEnding::Unmet(_));
+    let never: Vec<String> = sweep
+        .points
+        .iter()
+        .filter(unmet)
+        .map(ToString::to_string)
+        .collect();
+    // From the vote for itself in quorum-state up to the next version of that file, which says that it leads.
+    let last =
+        "node 1 crashes at 0.000000s, before rename of /data/__cluster_metadata-0/quorum-state";
+    assert_eq!((never.len(), never[5].as_str()), (6, last));
+}
