@@ -103,7 +103,8 @@ impl Bug {
         older.into_iter().chain([self.release]).collect()
     }
 
-    fn exploration(self, profile: &str, with: Option<&str>) -> Exploration {
+    /// The runs of a profile without any known bug, except `with`.
+    pub fn exploration(self, profile: &str, with: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
         let others = QUIRKS
             .iter()

@@ -41,6 +41,7 @@ mod museum_page;
 mod mutants;
 mod new_releases;
 mod not_read;
+mod one_verdict;
 mod opened_by_kafka;
 mod pages;
 mod paths;

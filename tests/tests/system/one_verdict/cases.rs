@@ -1,0 +1,172 @@
+//! Runs whose right verdict is known.
+
+use kraftsim::judge::{CheckResult, NotChecked, Status};
+use serde_json::{Value, json};
+
+use super::entry_points::{File, command};
+
+const THREE: &str = "controllers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
+const ROLLBACK: &str = "upgrade 3 to 4.0.2\nrun 5s\n";
+const SOLE_VOTER: &str = "controllers 1\nrelease 3.9.2\nset metadata.max.idle.interval.ms 0\nformat 1\nstart 1\nrun 5s\n";
+
+/// The numbers of passed and of failed runs.
+fn counts(sweep: &Value) -> [u64; 2] {
+    [false, true].map(|failed| {
+        let rows = sweep["endings"].as_array().unwrap().iter();
+        rows.filter(|row| row["failed"] == failed)
+            .map(|row| row["runs"].as_u64().unwrap())
+            .sum()
+    })
+}
+
+#[test]
+fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
+    let file = File::new(&format!("version 2\n{THREE}{ROLLBACK}"));
+    assert_eq!(file.agreed().with_status(Status::Warning).count(), 1);
+    assert_eq!(
+        ["run", "run --deny-warnings"].map(|line| file.ask(line).0),
+        [0, 1]
+    );
+    assert!(
+        !File::new(&format!("version 3\n{THREE}{ROLLBACK}"))
+            .agreed()
+            .passed()
+    );
+}
+
+#[test]
+fn an_expectation_covers_one_exit() {
+    for line in ["expect exited 3", "expect violation EXIT-1"] {
+        let expected = format!("version 3\n{THREE}{ROLLBACK}{line}\n");
+        for (more, passes) in [
+            ("", true),
+            ("start 3\nrun 5s\n", false),
+            ("upgrade 2 to 4.0.2\nstart 3 on 4.4.0\nrun 9s\n", false),
+        ] {
+            let judgement = kraftsim::judge(&format!("{expected}{more}")).unwrap();
+            assert_eq!(
+                judgement.first_failure().is_none(),
+                passes,
+                "{line}, {more}{judgement}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_injected_exit_and_an_expected_refusal_pass() {
+    for lines in [
+        "fail 3 at append 1 of *.log\nrun 5s\nexpect down 3\n",
+        "stop 3\nwipe 3\nrefused start 3\n",
+    ] {
+        let judgement = File::new(&format!("version 3\n{THREE}{lines}")).agreed();
+        assert!(
+            judgement.passed() && judgement.exits().len() == 1,
+            "{judgement}"
+        );
+    }
+}
+
+#[test]
+fn a_check_without_its_input_has_not_passed() {
+    let checks = kraftsim::judge(&format!("version 2\n{THREE}"))
+        .unwrap()
+        .checks();
+    assert!(matches!(checks.result("LOG-1"), CheckResult::Passed { .. }));
+    assert!(matches!(
+        checks.result("BRK-1"),
+        CheckResult::NotChecked(NotChecked::NoInput(_))
+    ));
+    assert_eq!(
+        checks.result("EXIT-1"),
+        CheckResult::NotChecked(NotChecked::NotStrict)
+    );
+}
+
+#[test]
+fn a_failing_seed_names_its_finding_and_can_be_shrunk() {
+    for version in [2, 3] {
+        let file = File::new(&format!(
+            "version {version}\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until quiet within 10s\n\
+             kill 3\nwipe 3\nformat 3 no-initial-controllers\nstart 3\nrun until caught-up 3 within 20s\n"
+        ));
+        let failed = &file.ask("run --seeds 4..=4").1["scenarios"][0]["seeds"]["failed"][0];
+        assert_eq!(failed["known_bugs"], json!(["leader-with-an-empty-disk"]));
+        let (_, shrunk) = file.ask("shrink --schedule 4 --effort 50000");
+        assert_eq!(shrunk["known_bugs"], failed["known_bugs"]);
+        assert_eq!(
+            File::new(shrunk["scenario"].as_str().unwrap()).ask("run").0,
+            1
+        );
+    }
+}
+
+#[test]
+fn a_sweep_fails_a_controller_that_stays_down() {
+    for (version, end) in [(1, ""), (2, ""), (3, ""), (2, "stop 1\n")] {
+        let file = File::new(&format!("version {version}\n{SOLE_VOTER}{end}"));
+        let written = file.folder.path().join("failed");
+        let (status, sweep) = file.ask(&format!(
+            "sweep --only crashes --write '{}'",
+            written.display()
+        ));
+        assert_eq!((status, counts(&sweep)[1]), (1, 6), "{sweep}");
+        let row = &sweep["endings"][1];
+        assert_eq!(row["known_bugs"], json!(["sole-voter-killed-while-voting"]));
+        for again in [
+            row["again"].as_str().unwrap(),
+            &format!("kraftsim run '{}'", written.display()),
+        ] {
+            assert_eq!(command(again).0, 1, "{again}");
+        }
+    }
+}
+
+#[test]
+fn a_sweep_asks_for_no_more_than_the_run_without_a_fault() {
+    let ends = [
+        ("expect running all\n", "passed"),
+        ("kill leader\n", "passed"),
+        ("isolate follower\nrun 1s\n", "passed"),
+        ("never log-end at-least 40\n", "passed"),
+        ("run 2s\nkill 1 2\n", "not-checked"),
+    ];
+    for (end, liveness) in ends {
+        let (status, sweep) =
+            File::new(&format!("version 3\n{THREE}{end}")).ask("sweep --only crashes");
+        assert_eq!(
+            (status, &sweep["checks"]["LIVE-1"]["result"]),
+            (0, &json!(liveness)),
+            "{end}{}",
+            sweep["endings"]
+        );
+    }
+}
+
+#[test]
+fn exhaust_searches_a_pending_request_and_watches_never() {
+    let request = "run until quiet within 5s\nset-credential a SCRAM-SHA-256\n";
+    let cases = [
+        ("never epoch at-least 2\n".to_owned(), [0, 1]),
+        ("never epoch at-least 9\n".to_owned(), [0, 0]),
+        (request.to_owned(), [0, 0]),
+        (
+            format!("{request}expect records UserScramCredentialRecord 1\n"),
+            [0, 1],
+        ),
+        (
+            "run until quiet within 5s\ndelete-topic unknown\n".to_owned(),
+            [2, 2],
+        ),
+    ];
+    for (end, statuses) in cases {
+        let file = File::new(&format!(
+            "version 3\ncontrollers 1\nformat 1\nstart 1\n{end}"
+        ));
+        let status = |crashes| {
+            file.ask(&format!("exhaust --drops 0 --crashes {crashes}"))
+                .0
+        };
+        assert_eq!([0, 1].map(status), statuses, "{end}");
+    }
+}

@@ -1,0 +1,112 @@
+//! Generates scenarios as people write them: a small cluster, and a few of the manual's commands.
+
+use proptest::prelude::*;
+use proptest::sample::{select, subsequence};
+use proptest::strategy::ValueTree as _;
+use proptest::test_runner::TestRunner;
+
+/// Any cluster survives these.
+const HARMLESS: &[&str] = &[
+    "run 1s",
+    "restart 1\nrun 8s",
+    "crash 1\nstart 1\nrun 8s",
+    "alter-config cluster set log.retention.ms 7\nrun until answered within 10s",
+    "pause 1 for 300ms\nrun 1s",
+    "roll",
+    "expect working",
+    "audit",
+];
+
+/// These can make a process exit, lose records, or leave a line without effect.
+const RISKY: &[&str] = &[
+    "upgrade 1 to 4.4.0\nrun 3s",
+    "upgrade 1 to 4.0.2\nrun 3s",
+    "upgrade 1 to 3.9.2\nrun 3s\nexpect exited 1",
+    "try crash 1\ncrash 1 at rename 2 of quorum-state\nstart 1\nrun 5s\ntry start 1\nrun 2s",
+    "try crash 1\nwipe 1\ntry start 1\nrun 1s",
+    "fail 1 at append 1 of *.log\nrun 2s",
+    "try crash leader\nrun 1s",
+    "never epoch at-least 2\ntry restart 1\nrun 3s",
+    "try drop vote-request next 1\nheal\nrun 1s",
+];
+
+/// Two spellings with the same meaning.
+const RESPELLINGS: &[(&str, &str)] = &[
+    (
+        " metadata-version",
+        " cluster-id MkU3OEVBNTcwNTJENDM2Qg metadata-version",
+    ),
+    ("format all", "wire off\nformat all"),
+    (
+        "format all",
+        "set controller.quorum.fetch.timeout.ms 2000\nformat all",
+    ),
+    ("format all", "clock 2025-01-01T00:00:00Z\nformat all"),
+    ("version 3\n", "version 3\nstrict\n"),
+    ("start all", "start controllers"),
+    ("crash 1\n", "kill 1\n"),
+    ("run 1s", "run 1000ms"),
+    ("quiet", "quiescent"),
+    ("working", "ready"),
+    ("answered", "requests-completed"),
+];
+
+#[derive(Clone, Debug)]
+pub(super) struct Generated {
+    pub(super) text: String,
+    /// The same scenario in other words.
+    pub(super) respelled: String,
+    /// Whether it has only harmless steps, and so must pass.
+    pub(super) is_healthy: bool,
+}
+
+/// The same scenarios in every run, with so many voters and at most so many steps.
+pub(super) fn scenarios(
+    count: usize,
+    voters: &'static [&'static str],
+    steps: usize,
+) -> Vec<Generated> {
+    let versions = select(&["version 3", "version 3", "version 2\nstrict", "version 2"][..]);
+    let releases = select(
+        &[
+            ("3.9.2", "3.3-IV0"),
+            ("3.9.2", "3.9-IV0"),
+            ("4.0.2", "4.0-IV3"),
+            ("4.3.1", "4.3-IV0"),
+            ("4.4.0", "4.4-IV2"),
+        ][..],
+    );
+    let header = (versions, 1..100_u32, select(voters), releases, any::<bool>()).prop_map(
+        |(version, seed, voters, (release, level), is_dynamic)| {
+            let (quorum, option) = if is_dynamic && level != "3.3-IV0" { ("dynamic", " initial-controllers") } else { ("static", "") };
+            format!(
+                "{version}\nseed {seed}\nrandom delays\ncontrollers {voters}\nquorum {quorum}\nrelease {release}\n\
+                 format all{option} metadata-version {level}\nstart all\n"
+            )
+        },
+    );
+    let harmless = prop::collection::vec(select(HARMLESS), 0..=steps);
+    let risky = prop::option::weighted(0.6, select(RISKY));
+    let respellings = subsequence(RESPELLINGS, 4..RESPELLINGS.len());
+    let strategy = (header, harmless, risky, respellings).prop_map(
+        |(header, harmless, risky, respellings)| {
+            let lines = ["run until quiet within 20s"]
+                .into_iter()
+                .chain(harmless)
+                .chain(risky);
+            let text = lines.fold(header, |text, line| text + line + "\n");
+            let respelled = respellings
+                .iter()
+                .fold(text.clone(), |text, (old, new)| text.replace(old, new));
+            Generated {
+                text,
+                respelled,
+                is_healthy: risky.is_none(),
+            }
+        },
+    );
+    let mut runner = TestRunner::deterministic();
+    (0..count)
+        .map(|_| strategy.new_tree(&mut runner).unwrap().current())
+        .collect()
+}

@@ -1,0 +1,241 @@
+//! Generated runs, healthy and with each mutant, through every entry point that can run them.
+
+use std::collections::BTreeSet;
+
+use campaign::{Accepted, Campaign, Summary};
+use kraftsim::judge::{AddedFaults, Judgement, Status};
+use kraftsim::{EventData, Release};
+use kraftsim_tests::bug_search::read_searches;
+use kraftsim_tests::mutants::{RESULTS, planted, searched};
+use kraftsim_tests::tier;
+use releases::Mutant;
+use simulator::explore::{Exploration, Profile};
+use simulator::run::Quirks;
+use simulator::scenario::parse;
+use simulator::search::{Given, Sweep};
+
+use super::entry_points::{File, assert_same, command, printed, results};
+use super::generator::{Generated, scenarios};
+
+const ANY_SIZE: &[&str] = &["1", "1 2 3"];
+
+fn size(usual: usize) -> usize {
+    tier::sample_or_whole(usual, 10 * usual)
+}
+
+/// Scenarios without a mutant, and then one with each mutant.
+fn with_mutants(plain: usize, voters: &'static [&'static str], steps: usize) -> Vec<Generated> {
+    let mut all = scenarios(plain + Mutant::ALL.len(), voters, steps);
+    for (generated, mutant) in all[plain..].iter_mut().zip(Mutant::ALL) {
+        for text in [&mut generated.text, &mut generated.respelled] {
+            *text = text.replace("format all", &format!("with {}\nformat all", mutant.name()));
+        }
+        generated.is_healthy = false;
+    }
+    all
+}
+
+/// Compares `explore` with the other entry points on the scenario of a seed, under a policy that accepts nothing.
+fn agreed_with_explore(exploration: Exploration, seed: u64) -> Judgement {
+    let text = exploration
+        .seed(seed)
+        .scenario_with_all_violations()
+        .to_string();
+    let campaign =
+        Campaign::of_faults(exploration, false).accepting(Accepted::Only(BTreeSet::new()));
+    let (result, judgement) = (campaign.seed(seed, &[]), File::new(&text).agreed());
+    assert_eq!(
+        result.has_failed(),
+        !judgement.passed(),
+        "{text}{judgement}"
+    );
+    assert_same(
+        &results(&Summary::of(&result).checks()),
+        &results(&judgement.checks()),
+        &text,
+    );
+    judgement
+}
+
+#[test]
+fn every_mutant_fails_alike_everywhere() {
+    let searches = read_searches(RESULTS).unwrap();
+    for mutant in searched() {
+        let search = &searches[mutant.name()];
+        let hits = search.median.iter().chain(search.alone.values());
+        let hit = hits.min_by_key(|hit| hit.millis / hit.seeds()).unwrap();
+        let exploration = planted(mutant).exploration(&hit.profile, Some(mutant.name()));
+        let judgement = agreed_with_explore(exploration, hit.seed);
+        assert!(
+            !judgement.passed() && judgement.causes().is_empty(),
+            "{}: {judgement}",
+            mutant.name()
+        );
+    }
+}
+
+#[test]
+fn random_runs_of_releases_have_one_verdict() {
+    let (mut passed, mut causes) = (0, BTreeSet::new());
+    for (profile, release) in [
+        ("bootstrap", Release::V3_9_2),
+        ("membership", Release::V4_4_0),
+    ] {
+        for seed in 1..=size(15) as u64 {
+            let exploration = Exploration::new(
+                profile.parse::<Profile>().unwrap(),
+                &[release],
+                Quirks::default(),
+            );
+            let judgement = agreed_with_explore(exploration.unwrap(), seed);
+            passed += u32::from(judgement.passed());
+            causes.extend(judgement.causes());
+        }
+    }
+    assert!(passed > 10 && !causes.is_empty(), "{passed} {causes:?}");
+}
+
+#[test]
+fn written_scenarios_have_one_verdict() {
+    let mut causes = BTreeSet::new();
+    for Generated {
+        text, is_healthy, ..
+    } in with_mutants(size(80), ANY_SIZE, 2)
+    {
+        let file = File::new(&text);
+        let judgement = file.agreed();
+        assert!(judgement.passed() || !is_healthy, "{text}{judgement}");
+        causes.extend(judgement.causes());
+
+        let seed = text
+            .lines()
+            .find_map(|line| line.strip_prefix("seed "))
+            .unwrap();
+        let seeds = &file.ask(&format!("run --seeds {seed}..={seed}")).1["scenarios"][0]["seeds"];
+        assert_eq!(seeds["failed"][0].is_null(), judgement.passed(), "{text}");
+        assert_same(&printed(seeds), &results(&judgement.checks()), &text);
+
+        // The journal is independent of the judge.
+        let journal = kraftsim::play(&text).unwrap().journal;
+        let has_exit = journal
+            .iter()
+            .any(|entry| matches!(entry.data, EventData::Exit(Some(_))));
+        if has_exit
+            && ["fail 1", "wipe 1", "exited 1"]
+                .iter()
+                .all(|line| !text.contains(line))
+        {
+            let has_warning = judgement.with_status(Status::Warning).next().is_some();
+            assert!(
+                !judgement.passed() || has_warning && !text.contains("version 3"),
+                "{text}"
+            );
+        }
+    }
+    assert!(causes.len() >= 2, "{causes:?}");
+}
+
+#[test]
+fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
+    let (mut recovered, mut stayed_down) = (0, 0);
+    for (
+        number,
+        Generated {
+            text, is_healthy, ..
+        },
+    ) in with_mutants(size(40), ANY_SIZE, 0).into_iter().enumerate()
+    {
+        let (scenario, given) = (parse(&text).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &given).unwrap();
+        assert_eq!(
+            sweep.judgement.checks(),
+            kraftsim::judge(&text).unwrap().checks(),
+            "{text}"
+        );
+        let step = sweep.points.len() / if is_healthy { 12 } else { 2 } + 1;
+        for point in sweep.points.iter().skip(number % step).step_by(step) {
+            let trial = sweep.judge(point);
+            let Some(swept) = trial.outcome.map(|outcome| outcome.judgement) else {
+                continue;
+            };
+            let text = trial.scenario.to_string();
+            let mut judgement = kraftsim::judge(&text).unwrap();
+            judgement.policy = sweep.judgement.policy_with(AddedFaults::SpareRequests);
+            assert_eq!(trial.run.ending.is_failure(), !judgement.passed(), "{text}");
+            assert_eq!(swept.causes(), judgement.causes(), "{text}");
+            if is_healthy {
+                assert_eq!(swept.checks(), judgement.checks(), "{text}");
+                let later = format!(
+                    "{}run 20s\nexpect running all and working\n",
+                    sweep.with(point).without_demands()
+                );
+                let is_up = kraftsim::verify(&later).is_ok();
+                assert_eq!(swept.passed(), is_up, "{text}{swept}");
+                *(if is_up {
+                    &mut recovered
+                } else {
+                    &mut stayed_down
+                }) += 1;
+            }
+        }
+    }
+    assert!(
+        recovered > 50 && stayed_down > 0,
+        "{recovered} {stayed_down}"
+    );
+}
+
+#[test]
+fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
+    let mut statuses = BTreeSet::new();
+    for (number, Generated { text, .. }) in
+        with_mutants(size(10), &["1"], 0).into_iter().enumerate()
+    {
+        let start = format!(
+            "{}never epoch at-least 2\n",
+            text.split("start all").next().unwrap()
+        );
+        let crashes = u32::from(number < size(10));
+        let file = File::new(&start);
+        let (status, searched) = file.ask(&format!("exhaust --drops 0 --crashes {crashes}"));
+        statuses.insert(status);
+        if status == 2 {
+            assert!(!kraftsim::judge(&start).unwrap().passed(), "{start}");
+            continue;
+        }
+        for outcome in searched["outcomes"].as_array().unwrap() {
+            let (status, run) = command(outcome["again"].as_str().unwrap());
+            assert_eq!(
+                status,
+                u8::from(!outcome["failures"][0].is_null()),
+                "{start}{outcome}"
+            );
+            if searched["paths"] == 1 {
+                assert_same(&printed(&searched), &printed(&run["scenarios"][0]), &start);
+            }
+        }
+    }
+    assert!(statuses.is_superset(&[0, 1].into()));
+}
+
+#[test]
+fn the_spelling_does_not_change_the_verdict() {
+    let mut exits = 0;
+    for Generated {
+        text, respelled, ..
+    } in with_mutants(size(120), ANY_SIZE, 2)
+    {
+        let [first, second] = [&text, &respelled].map(|text| {
+            let judgement = kraftsim::judge(text).unwrap();
+            exits += judgement.exits().len();
+            (
+                judgement.passed(),
+                judgement.causes(),
+                judgement.failed_lines().count(),
+                judgement.checks(),
+            )
+        });
+        assert_eq!(first, second, "{text}\n{respelled}");
+    }
+    assert!(exits > 20, "{exits}");
+}
