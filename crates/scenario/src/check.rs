@@ -23,7 +23,7 @@ use crate::action::{
 use crate::duration;
 use crate::invariant_ids::LIVENESS;
 use crate::nearest;
-use crate::{Problem, Span, Spanned, feature_level};
+use crate::{Problem, Span, Spanned, VersionDefault, feature_level};
 
 /// How much a wall clock gains or loses in a second at most.
 const MAX_CLOCK_GAIN: Time = Time::from_millis(500);
@@ -86,6 +86,7 @@ pub struct Checker {
     members: Vec<NodeId>,
     controllers: Option<Span>,
     begun: bool,
+    needs_quantifiers: bool,
     copies: Vec<String>,
     backups: Vec<String>,
     /// The kinds of declarations so far.
@@ -97,6 +98,7 @@ type Checked = Result<(), Problem>;
 impl Checker {
     /// Checks the next commands of a scenario.
     pub fn part(&mut self, scenario: &Scenario) -> Checked {
+        self.needs_quantifiers |= scenario.has_default(VersionDefault::Quantifiers);
         for statement in scenario.all_statements() {
             self.command(&statement.command.value, &statement.command.span)?;
             demand(statement)?;
@@ -105,6 +107,7 @@ impl Checker {
     }
 
     fn command(&mut self, command: &Command, span: &Span) -> Checked {
+        self.quantifiers(command, span)?;
         match command {
             Command::Declaration(declaration) => self.declaration(declaration, span),
             Command::Action(action) => {
@@ -358,7 +361,10 @@ impl Checker {
                 self.condition(condition)?;
                 judged(broken)
             }
-            Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } => Ok(()),
+            Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } | Timing::MarkLeader => {
+                Ok(())
+            }
+            Timing::RollUntil(nodes, _, until) => self.nodes(nodes).and(self.condition(until)),
             Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) | Timing::Roll(nodes, _) => {
                 self.nodes(nodes)
             }
@@ -374,12 +380,15 @@ impl Checker {
         if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
             let problem = |what: &str| Problem::new(span.clone(), what);
             return Err(match command {
-                Command::Timing(Timing::Restart(..) | Timing::Upgrade(..) | Timing::Roll(..)) => {
-                    problem(
-                        "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
-                    )
-                    .suggesting("write `stop`, and later `start`")
-                }
+                Command::Timing(
+                    Timing::Restart(..)
+                    | Timing::Upgrade(..)
+                    | Timing::Roll(..)
+                    | Timing::RollUntil(..),
+                ) => problem(
+                    "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
+                )
+                .suggesting("write `stop`, and later `start`"),
                 _ => problem("this command cannot follow `at`, `after`, `when` or `never`"),
             });
         }

@@ -9,14 +9,14 @@ use super::grammar::{Input, Parsed, keyword, refuse};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
 use super::verbs::disk::disk;
-use super::verbs::judging::judging;
+use super::verbs::judging::{Judging, judging};
 use super::verbs::looking::looking;
 use super::verbs::machine::machine;
 use super::verbs::network::network;
 use super::verbs::process::process;
 use super::verbs::time::{Timing, timing};
 use crate::action::{ClientAction, Declaration, DiskAction, ProcessAction};
-use crate::{Action, Problem};
+use crate::{Action, Condition, Problem};
 
 pub use crate::verbs::syntax::Command;
 use crate::verbs::syntax::Demand;
@@ -28,6 +28,20 @@ impl Command {
             Command::Timing(
                 Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
             ) => Some(inner),
+            _ => None,
+        }
+    }
+
+    /// Its own condition, but not that of a deferred command.
+    pub fn condition(&self) -> Option<&Condition> {
+        match self {
+            Command::Judging(Judging::Expect(condition, _) | Judging::Never(condition))
+            | Command::Timing(
+                Timing::RunUntil(condition, ..)
+                | Timing::RunWhile(condition, ..)
+                | Timing::RollUntil(.., condition)
+                | Timing::When(condition, _),
+            ) => Some(condition),
             _ => None,
         }
     }

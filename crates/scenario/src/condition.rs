@@ -1,5 +1,6 @@
 //! [`Condition`]: a state of the world that a run can wait for or check.
 
+use protocol::controller::{AclBinding, ConfigResource};
 use records::NodeId;
 
 use super::Spanned;
@@ -167,6 +168,54 @@ pub enum Fact {
     OpenTransaction(On),
     /// The processes of these nodes, or any process, have fetched a snapshot from a leader.
     FetchedSnapshot(Option<Nodes>),
+    /// The active controller can commit a write now, because it replicates to a majority of the voters.
+    Writable,
+    /// The leader and the epoch are those of the last `mark-leader`, or else of the first activation.
+    LeaderUnchanged,
+    /// These brokers are in the ISR of each of their partitions that has a leader.
+    InIsr(Nodes),
+    /// The committed metadata, by default those of the active controller, contain this entity.
+    Exists(Box<Entity>, On),
+    /// A fact about a group of nodes, with `any of` or `all of` before them.
+    Quantified(Quantifier, Box<Fact>),
+}
+
+/// For how many nodes of a group a fact must hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Quantifier {
+    Any,
+    All,
+}
+
+/// An entity of the metadata. A field that is `None` matches every value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Entity {
+    Topic {
+        name: String,
+        partitions: Option<Count>,
+    },
+    Partition {
+        topic: String,
+        index: i32,
+        /// As in Kafka's records, -1 means that it has no leader.
+        leader: Option<NodeId>,
+        /// The whole ISR, in any order.
+        isr: Option<Vec<NodeId>>,
+    },
+    /// A dynamic config of the resource itself, not an inherited one.
+    Config {
+        resource: ConfigResource,
+        key: String,
+        value: Option<String>,
+    },
+    Acl(AclBinding),
+    ScramUser {
+        name: String,
+        mechanism: Option<i8>,
+        iterations: Option<i32>,
+    },
 }
 
 /// `on NODE`. The default depends on the fact.

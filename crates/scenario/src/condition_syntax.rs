@@ -1,8 +1,8 @@
-//! Parses and prints the conditions of `run until`, `when`, `never` and `expect`.
+//! Parses the conditions of `run until`, `when`, `never` and `expect`.
 
-use std::fmt;
+use std::cell::Cell;
 
-use winnow::combinator::{alt, cut_err, opt, peek, preceded, separated};
+use winnow::combinator::{alt, cut_err, empty, opt, peek, preceded, separated};
 use winnow::prelude::*;
 
 use super::file_ref::file_ref;
@@ -12,8 +12,10 @@ use super::grammar::{
 };
 use super::known as words;
 use super::nodes::{node, nodes};
-use super::token::{quoted, word_or_quoted};
-use crate::condition::{Clause, Condition, Count, Fact, On, PartitionState, Sense};
+use crate::Spanned;
+use crate::action::{NodeSelector, Nodes};
+use crate::condition::{Clause, Condition, Fact, On, PartitionState, Quantifier, Sense};
+use crate::entity::{count, entity};
 use raft_log::SourceKind;
 
 /// Parses a condition: clauses with `and` between them.
@@ -38,20 +40,87 @@ fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
 }
 
 fn fact(input: &mut Input<'_>) -> Parsed<Fact> {
-    alt((parts, processes, offsets, metadata, files)).parse_next(input)
+    let group = Group::default();
+    let fact = alt((
+        |input: &mut Input<'_>| parts(input, &group),
+        |input: &mut Input<'_>| processes(input, &group),
+        |input: &mut Input<'_>| offsets(input, &group),
+        |input: &mut Input<'_>| metadata(input, &group),
+        |input: &mut Input<'_>| files(input, &group),
+        of_cluster,
+    ))
+    .parse_next(input)?;
+    Ok(match group.quantifier.get() {
+        Some(quantifier) => Fact::Quantified(quantifier, Box::new(fact)),
+        None => fact,
+    })
 }
 
-fn parts(input: &mut Input<'_>) -> Parsed<Fact> {
+/// Parses the nodes of one fact, and keeps the quantifier before them.
+#[derive(Default)]
+struct Group {
+    quantifier: Cell<Option<Quantifier>>,
+}
+
+impl Group {
+    /// Parses a quantifier, if there is one. The result is the selector that goes with it, unless ordinary ones follow.
+    fn quantifier(&self, input: &mut Input<'_>) -> Parsed<On> {
+        let any = (keyword("any"), opt(keyword("of"))).map(|(_, of)| (Quantifier::Any, of));
+        let all = (keyword("all"), keyword("of")).map(|(_, of)| (Quantifier::All, Some(of)));
+        let Some((quantifier, of)) = opt(alt((any, all))).parse_next(input)? else {
+            return Ok(None);
+        };
+        self.quantifier.set(Some(quantifier));
+        cut_err(alt((
+            keyword("running").map(|span| Some(Spanned::new(NodeSelector::Running, span))),
+            peek(nodes).value(None),
+            empty
+                .verify(|(): &()| of.is_none())
+                .value(Some(Spanned::made(NodeSelector::All))),
+        )))
+        .parse_next(input)
+    }
+
+    fn nodes(&self) -> impl Fn(&mut Input<'_>) -> Parsed<Nodes> {
+        |input| match self.quantifier(input)? {
+            Some(selector) => Ok(Nodes(vec![selector])),
+            None => nodes(input),
+        }
+    }
+
+    fn node(&self) -> impl Fn(&mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
+        |input| self.quantifier(input)?.map_or_else(|| node(input), Ok)
+    }
+
+    fn on(&self) -> impl Fn(&mut Input<'_>) -> Parsed<On> {
+        |input| opt(preceded(keyword("on"), self.node())).parse_next(input)
+    }
+}
+
+fn of_cluster(input: &mut Input<'_>) -> Parsed<Fact> {
     alt((
-        after("active", opt(node)).map(Fact::Active),
-        after("claimed", opt(node)).map(Fact::Claimed),
-        after("leader", opt(node)).map(Fact::Leader),
+        after_either(["ready", "working"], empty).value(Fact::Working),
+        after_either(["converged", "in-step"], empty).value(Fact::InStep),
+        after_either(["quiescent", "quiet"], empty).value(Fact::Quiet),
+        after_either(["requests-completed", "answered"], empty).value(Fact::Answered),
+        keyword("writable").value(Fact::Writable),
+        keyword("leader-unchanged").value(Fact::LeaderUnchanged),
+    ))
+    .parse_next(input)
+}
+
+fn parts(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+    alt((
+        after("active", opt(group.node())).map(Fact::Active),
+        after("claimed", opt(group.node())).map(Fact::Claimed),
+        after("leader", opt(group.node())).map(Fact::Leader),
         after("leads", (node_number, after("epoch", number("an epoch"))))
             .map(|(node, epoch)| Fact::Leads(node, epoch)),
-        keyword("working").value(Fact::Working),
-        after("moved-on", (nodes, after("beyond", number("an offset"))))
-            .map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
-        keyword("in-step").value(Fact::InStep),
+        after_either(
+            ["advanced", "moved-on"],
+            (nodes, after("beyond", number("an offset"))),
+        )
+        .map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
         after("voter", (node_number, opt(after("port", number("a port"))))).map(|(id, port)| {
             match port {
                 Some(port) => Fact::VoterAt(id, port),
@@ -63,14 +132,16 @@ fn parts(input: &mut Input<'_>) -> Parsed<Fact> {
     .parse_next(input)
 }
 
-fn processes(input: &mut Input<'_>) -> Parsed<Fact> {
+fn processes(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     alt((
-        after("running", nodes).map(Fact::Running),
-        after("down", nodes).map(Fact::Down),
-        after("exited", (nodes, opt(quoted_text))).map(|(nodes, words)| Fact::Exited(nodes, words)),
-        after("registered", nodes).map(Fact::Registered),
-        after("unfenced", nodes).map(Fact::Unfenced),
-        after("fenced", nodes).map(Fact::Fenced),
+        after("running", group.nodes()).map(Fact::Running),
+        after("down", group.nodes()).map(Fact::Down),
+        after("exited", (group.nodes(), opt(quoted_text)))
+            .map(|(nodes, words)| Fact::Exited(nodes, words)),
+        after("registered", group.nodes()).map(Fact::Registered),
+        after("unfenced", group.nodes()).map(Fact::Unfenced),
+        after("in-isr", group.nodes()).map(Fact::InIsr),
+        after("fenced", group.nodes()).map(Fact::Fenced),
         after(
             "partitions",
             (
@@ -79,47 +150,47 @@ fn processes(input: &mut Input<'_>) -> Parsed<Fact> {
             ),
         )
         .map(|(state, count)| Fact::Partitions(state, count)),
-        keyword("quiet").value(Fact::Quiet),
-        keyword("answered").value(Fact::Answered),
     ))
     .parse_next(input)
 }
 
-fn offsets(input: &mut Input<'_>) -> Parsed<Fact> {
+fn offsets(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     alt((
         after("epoch", count).map(Fact::Epoch),
-        after("log-end", (count, on)).map(|(count, on)| Fact::LogEnd(count, on)),
-        after_either(["committed", "high-watermark"], (count, on))
+        after("log-end", (count, group.on())).map(|(count, on)| Fact::LogEnd(count, on)),
+        after_either(["committed", "high-watermark"], (count, group.on()))
             .map(|(count, on)| Fact::Committed(count, on)),
         after("bootstrap-records", (count, on)).map(|(n, on)| Fact::BootstrapRecords(n, on)),
         after(
             "records",
-            (known("a record type", words::records), count, on),
+            (known("a record type", words::records), count, group.on()),
         )
         .map(|(name, count, on)| Fact::Records(name, count, on)),
     ))
     .parse_next(input)
 }
 
-fn metadata(input: &mut Input<'_>) -> Parsed<Fact> {
+fn metadata(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     let level = super::grammar::feature_level;
     alt((
-        after("metadata-version", (opt(known_version), on))
+        after("metadata-version", (opt(known_version), group.on()))
             .map(|(version, on)| Fact::MetadataVersion(version, on)),
-        after("feature", (level, on)).map(|((name, level), on)| Fact::Feature(name, level, on)),
+        after("feature", (level, group.on()))
+            .map(|((name, level), on)| Fact::Feature(name, level, on)),
         after(
             "source",
             (one_of("a bootstrap source", &SourceKind::NAMES), on),
         )
         .map(|(source, on)| Fact::Source(source, on)),
+        (entity, group.on()).map(|(entity, on)| Fact::Exists(Box::new(entity), on)),
     ))
     .parse_next(input)
 }
 
-fn files(input: &mut Input<'_>) -> Parsed<Fact> {
+fn files(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     alt((
         after("file", file_ref).map(Fact::File),
-        after("caught-up", nodes).map(Fact::CaughtUp),
+        after("caught-up", group.nodes()).map(Fact::CaughtUp),
         after("same-log", nodes).map(Fact::SameLog),
         after("same-image", nodes).map(Fact::SameImage),
         after(
@@ -127,8 +198,8 @@ fn files(input: &mut Input<'_>) -> Parsed<Fact> {
             known("an error code such as NONE", words::error_codes),
         )
         .map(Fact::Response),
-        after("open-transaction", on).map(Fact::OpenTransaction),
-        after("fetched-snapshot", opt(nodes)).map(Fact::FetchedSnapshot),
+        after("open-transaction", group.on()).map(Fact::OpenTransaction),
+        after("fetched-snapshot", opt(group.nodes())).map(Fact::FetchedSnapshot),
     ))
     .parse_next(input)
 }
@@ -152,98 +223,6 @@ pub(crate) fn metadata_version(input: &mut Input<'_>) -> Parsed<String> {
     .map(|found| found.value)
 }
 
-fn count(input: &mut Input<'_>) -> Parsed<Count> {
-    alt((
-        after("at-least", number("a number")).map(Count::AtLeast),
-        after("at-most", number("a number")).map(Count::AtMost),
-        number("a number").map(Count::Exactly),
-    ))
-    .parse_next(input)
-}
-
 fn on(input: &mut Input<'_>) -> Parsed<On> {
     opt(preceded(keyword("on"), node)).parse_next(input)
-}
-
-impl fmt::Display for Condition {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (i, clause) in self.clauses.iter().enumerate() {
-            let and = if i == 0 { "" } else { " and " };
-            let no = match clause.sense {
-                Sense::Holds => "",
-                Sense::HoldsNot => "no ",
-            };
-            write!(f, "{and}{no}{}", clause.fact)?;
-        }
-        Ok(())
-    }
-}
-
-impl fmt::Display for Count {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Count::Exactly(n) => write!(f, "{n}"),
-            Count::AtLeast(n) => write!(f, "at-least {n}"),
-            Count::AtMost(n) => write!(f, "at-most {n}"),
-        }
-    }
-}
-
-/// Prints ` NODE` if a node is given.
-struct Suffix<'a>(&'static str, &'a On);
-
-impl fmt::Display for Suffix<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.1 {
-            Some(node) => write!(f, "{}{node}", self.0),
-            None => Ok(()),
-        }
-    }
-}
-
-impl fmt::Display for Fact {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let on = |on| Suffix(" on ", on);
-        match self {
-            Fact::Active(node) => write!(f, "active{}", Suffix(" ", node)),
-            Fact::Claimed(node) => write!(f, "claimed{}", Suffix(" ", node)),
-            Fact::Leader(node) => write!(f, "leader{}", Suffix(" ", node)),
-            Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
-            Fact::Working => f.write_str("working"),
-            Fact::MovedOn(nodes, offset) => write!(f, "moved-on {nodes} beyond {offset}"),
-            Fact::CaughtUp(nodes) => write!(f, "caught-up {nodes}"),
-            Fact::InStep => f.write_str("in-step"),
-            Fact::Voter(id) => write!(f, "voter {id}"),
-            Fact::VoterAt(id, port) => write!(f, "voter {id} port {port}"),
-            Fact::NonVoter(id) => write!(f, "non-voter {id}"),
-            Fact::Down(nodes) => write!(f, "down {nodes}"),
-            Fact::Running(nodes) => write!(f, "running {nodes}"),
-            Fact::Exited(nodes, None) => write!(f, "exited {nodes}"),
-            Fact::Exited(nodes, Some(words)) => write!(f, "exited {nodes} {}", quoted(words)),
-            Fact::Registered(nodes) => write!(f, "registered {nodes}"),
-            Fact::Unfenced(nodes) => write!(f, "unfenced {nodes}"),
-            Fact::Fenced(nodes) => write!(f, "fenced {nodes}"),
-            Fact::Partitions(state, count) => write!(f, "partitions {} {count}", state.name()),
-            Fact::Quiet => f.write_str("quiet"),
-            Fact::Answered => f.write_str("answered"),
-            Fact::Epoch(count) => write!(f, "epoch {count}"),
-            Fact::LogEnd(count, node) => write!(f, "log-end {count}{}", on(node)),
-            Fact::Committed(count, node) => write!(f, "committed {count}{}", on(node)),
-            Fact::MetadataVersion(None, node) => write!(f, "metadata-version{}", on(node)),
-            Fact::MetadataVersion(Some(v), node) => write!(f, "metadata-version {v}{}", on(node)),
-            Fact::Feature(name, level, node) => write!(f, "feature {name}={level}{}", on(node)),
-            Fact::Source(source, node) => write!(f, "source {source}{}", on(node)),
-            Fact::BootstrapRecords(n, node) => write!(f, "bootstrap-records {n}{}", on(node)),
-            Fact::Records(name, count, node) => {
-                write!(f, "records {} {count}{}", word_or_quoted(name), on(node))
-            }
-            Fact::File(file) => write!(f, "file {file}"),
-            Fact::SameLog(nodes) => write!(f, "same-log {nodes}"),
-            Fact::SameImage(nodes) => write!(f, "same-image {nodes}"),
-            Fact::Response(code) => write!(f, "response {code}"),
-            Fact::OpenTransaction(node) => write!(f, "open-transaction{}", on(node)),
-            Fact::FetchedSnapshot(None) => f.write_str("fetched-snapshot"),
-            Fact::FetchedSnapshot(Some(nodes)) => write!(f, "fetched-snapshot {nodes}"),
-        }
-    }
 }

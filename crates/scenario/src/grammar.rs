@@ -68,6 +68,13 @@ impl Furthest {
         }
     }
 
+    pub(crate) fn words(&self) -> impl Iterator<Item = &'static str> {
+        self.hopes.iter().filter_map(|hope| match hope {
+            Hope::Word(word) | Hope::Candidate(word) => Some(*word),
+            Hope::Kind(_) | Hope::AtMost(_) => None,
+        })
+    }
+
     /// Makes the error message: the word at the furthest position, and the accepted words there.
     pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
         if let Some(refusal) = self.refusal {
@@ -99,11 +106,7 @@ impl Furthest {
             return problem.suggesting(format!("the largest number here is {most}"));
         }
         let problem = Problem::new(found.span.clone(), format!("`{word}` is not {hopes}"));
-        let words = self.hopes.iter().filter_map(|hope| match hope {
-            Hope::Word(word) | Hope::Candidate(word) => Some(*word),
-            Hope::Kind(_) | Hope::AtMost(_) => None,
-        });
-        match nearest(word, words) {
+        match nearest(word, self.words()) {
             Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
             None => problem,
         }

@@ -19,6 +19,7 @@ impl fmt::Display for NodeSelector {
             NodeSelector::Active => f.write_str("active"),
             NodeSelector::Brokers => f.write_str("brokers"),
             NodeSelector::Controllers => f.write_str("controllers"),
+            NodeSelector::Running => f.write_str("running"),
             NodeSelector::All => f.write_str("all"),
         }
     }

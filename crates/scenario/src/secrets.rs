@@ -5,6 +5,7 @@
 use releases::{is_known_key, may_be_secret};
 
 use crate::action::{ClientAction, Declaration, MetadataRequest};
+use crate::condition::{Condition, Entity, Fact};
 use crate::token::tokenize;
 use crate::verbs::time::Timing;
 use crate::{Action, Command, Problem, Span, mask_urls, parse_command};
@@ -58,6 +59,43 @@ impl Problem {
     }
 }
 
+impl Condition {
+    /// The condition for a message, in which each config value that may be a secret is masked.
+    #[must_use]
+    pub fn without_secrets(&self) -> Self {
+        let mut shown = self.clone();
+        for clause in &mut shown.clauses {
+            mask_fact(&mut clause.fact);
+        }
+        shown
+    }
+}
+
+fn mask_fact(fact: &mut Fact) {
+    if let Fact::Quantified(_, fact) = fact {
+        mask_fact(fact);
+    } else if let Fact::Exists(entity, _) = fact
+        && let Entity::Config {
+            key,
+            value: Some(value),
+            ..
+        } = &mut **entity
+    {
+        *value = if may_be_secret(key) {
+            stars(value)
+        } else {
+            mask_urls(value)
+        };
+    }
+}
+
+/// Whether a condition of the command asks for a value that may be a secret.
+fn asks_for_secret(command: &Command) -> bool {
+    let own = command.condition();
+    own.is_some_and(|own| own.without_secrets() != *own)
+        || command.deferred().is_some_and(asks_for_secret)
+}
+
 fn masked_line(line: &str) -> String {
     let (indent, rest) = line.split_at(line.len() - line.trim_start().len());
     if let Some(output) = rest.strip_prefix('|') {
@@ -95,13 +133,20 @@ fn masked_command(line: &str) -> Option<String> {
     let tokens = tokenize(line, 0).ok()?.tokens;
     let mut shown = mask_urls(line);
     let mut mask = |span: Span| shown.replace_range(span.clone(), &"*".repeat(span.len()));
-    let mut has_secret = false;
+    let is_asked = asks_for_secret(&command);
+    let secret_start = |word: &str| match word.split_once('=') {
+        Some((key, _)) if is_asked && crate::known::features().all(|name| name != key) => {
+            Some(key.len() + 1)
+        }
+        _ => value_start(word, Kind::Word),
+    };
+    let mut has_secret = is_asked;
     for (key, value) in tokens.iter().zip(&tokens[1..]) {
         let pair = (key.kind.as_written(), value.kind.as_written());
         if properties.contains(&pair) && may_be_secret(pair.0) {
             mask(value.span.clone());
             has_secret = true;
-        } else if let Some(start) = value_start(&line[value.span.clone()], Kind::Word) {
+        } else if let Some(start) = secret_start(&line[value.span.clone()]) {
             let closing = usize::from(line[value.span.clone()].ends_with('"'));
             mask(value.span.start + start..value.span.end - closing);
         }

@@ -174,5 +174,5 @@ pub mod run {
         setting, version_name,
     };
     #[allow(deprecated, reason = "it is released")]
-    pub use engine::run::{Truth, until_stopped};
+    pub use engine::run::{RollingRestart, Truth, until_stopped};
 }

@@ -138,7 +138,9 @@ fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
 fn start_on(command: &mut Command, release: Release) {
     match command {
         Command::Action(Action::Process(ProcessAction::Start(_, on)))
-        | Command::Timing(Timing::Restart(_, on) | Timing::Roll(_, on)) => *on = Some(release),
+        | Command::Timing(
+            Timing::Restart(_, on) | Timing::Roll(_, on) | Timing::RollUntil(_, on, _),
+        ) => *on = Some(release),
         Command::Timing(Timing::Upgrade(_, to)) => *to = release,
         Command::Timing(
             Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),

@@ -47,6 +47,16 @@ impl InFlight {
             .any(|waiting| waiting.direction == direction)
     }
 
+    /// The connections on which requests of raft wait in this direction.
+    pub(super) fn of_raft(&self, direction: Direction) -> impl Iterator<Item = Connection> {
+        self.waiting
+            .iter()
+            .filter_map(move |(connection, waiting)| {
+                let is_raft = matches!(waiting.request, RequestId::Raft(_));
+                (is_raft && waiting.direction == direction).then_some(*connection)
+            })
+    }
+
     /// Closes the connections of all requests in this direction. Returns the requests.
     pub(super) fn close_all(&mut self, direction: Direction) -> Vec<RequestId> {
         let mut requests = Vec::new();

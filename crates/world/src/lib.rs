@@ -24,6 +24,7 @@ mod network;
 mod network_client;
 mod pending_message;
 mod process;
+mod replication;
 mod schedule;
 mod scheduler;
 mod sending;

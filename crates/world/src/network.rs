@@ -41,11 +41,15 @@ pub struct MessageRule {
 }
 
 impl MessageRule {
+    fn concerns(&self, direction: Direction, kinds: &[&str]) -> bool {
+        self.count > 0
+            && self.direction.is_none_or(|of| of == direction)
+            && self.kind.is_none_or(|of| kinds.contains(&of))
+    }
+
     /// Counts this message, and returns whether the rule takes it.
     fn takes(&mut self, direction: Direction, kinds: &[&str]) -> bool {
-        let concerns = self.direction.is_none_or(|of| of == direction)
-            && self.kind.is_none_or(|of| kinds.contains(&of));
-        if !concerns || self.count == 0 {
+        if !self.concerns(direction, kinds) {
             return false;
         }
         if self.after > 0 {
@@ -332,6 +336,27 @@ impl Network {
         let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
         link.last_arrival = arrival.min(now + MAX_HOLD);
         Fate::Arrives(arrival)
+    }
+
+    /// How long the next such message would take; `None` if it would be lost, or its connection would break.
+    pub(crate) fn latency(
+        &self,
+        now: Time,
+        direction: Direction,
+        kinds: &[&str],
+        size: u64,
+    ) -> Option<Time> {
+        let link = self.links.get(&direction).cloned();
+        let sent_at = link.map_or(now, |mut link| link.sent_at(now, size));
+        let mut latency = sent_at.since(now) + self.delay(direction);
+        let rules = self.rules.iter().map(|(rule, _)| rule);
+        for rule in rules.filter(|rule| rule.after == 0 && rule.concerns(direction, kinds)) {
+            match rule.fate {
+                MessageFate::Delayed(by) => latency += by,
+                MessageFate::Dropped | MessageFate::Stranded(_) => return None,
+            }
+        }
+        (self.state(direction) == LinkState::Open).then_some(latency)
     }
 
     /// The kinds of the messages that were lost so far.

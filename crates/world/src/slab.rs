@@ -26,6 +26,10 @@ impl<T> Slab<T> {
         self.slots.len() - self.free.len()
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &T> {
+        self.slots.iter().flatten()
+    }
+
     pub(super) fn remove(&mut self, key: u32) -> T {
         self.free.push(key);
         self.slots[key as usize]

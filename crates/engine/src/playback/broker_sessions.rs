@@ -1,6 +1,6 @@
 //! Warns of conditions that can hold only because the sessions of brokers do not expire.
 
-use scenario::condition::Fact;
+use scenario::condition::{Entity, Fact};
 use scenario::{Command, Problem, Scenario};
 use world::Machine;
 
@@ -29,5 +29,8 @@ pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem
 
 fn is_about_partitions(command: &Command) -> bool {
     let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
-    clauses.any(|clause| matches!(clause.fact, Fact::Partitions(..)))
+    clauses.any(|clause| match clause.fact.unquantified() {
+        Fact::Exists(entity, _) => matches!(**entity, Entity::Partition { .. }),
+        other => matches!(other, Fact::Partitions(..)),
+    })
 }

@@ -103,7 +103,10 @@ impl Demands {
     /// Returns a failure if the command had to be refused, and was not.
     pub(super) fn take(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
         match (self.by_position.get(&problem.span.start), effect) {
-            (Some(Demand::Refusal), Effect::Granted | Effect::None | Effect::Undecided(_)) => {
+            (
+                Some(Demand::Refusal),
+                Effect::Granted | Effect::None | Effect::Unanswered | Effect::Undecided(_),
+            ) => {
                 let what = format!("expected a refusal, but {}", problem.message);
                 let problem = Problem::new(problem.span, what);
                 self.not_refused.push(Ineffective {
@@ -112,7 +115,10 @@ impl Demands {
                 });
                 return Some(problem);
             }
-            (None, Effect::None | Effect::Refused(_) | Effect::Undecided(_)) => {
+            (
+                None,
+                Effect::None | Effect::Unanswered | Effect::Refused(_) | Effect::Undecided(_),
+            ) => {
                 self.unmet.push(Ineffective { problem, effect });
             }
             _ => {}

@@ -162,9 +162,9 @@ impl<'l, 's> Executor<'l, 's> {
         self.agent.take_effects(&mut self.run);
         let occasion = match &statement.command.value {
             Command::Declaration(_)
-            | Command::Timing(Timing::At(..) | Timing::After(..) | Timing::When(..)) => {
-                Occasion::PartOfAction
-            }
+            | Command::Timing(
+                Timing::At(..) | Timing::After(..) | Timing::When(..) | Timing::MarkLeader,
+            ) => Occasion::PartOfAction,
             Command::Timing(_) => Occasion::Wait,
             Command::Looking(_) | Command::Judging(_) => Occasion::Inspection,
             Command::Action(_) => Occasion::Action,
@@ -257,6 +257,7 @@ fn setting(scenario: &Scenario, options: &Options) -> Setting {
         };
         setting.take(declaration, &statement.command.span);
     }
+    setting.version = scenario.version().unwrap_or(1);
     if scenario.has_default(VersionDefault::Strict) {
         setting.take(&Declaration::Strict, &(0..0));
     }
@@ -303,15 +304,23 @@ pub(super) fn unreached_format(scenario: &Scenario, options: &Options) -> Option
         matches!(command, Command::Action(Action::Disk(DiskAction::Format(format))) if format.release.is_none())
     })?;
     let what = format!(
-        "{default} formats here, although the processes run {release}; add `with {release}`, or use version 2"
+        "{default} formats here, although the processes run {release}; add `with {release}`, or use version 2 or later"
     );
     Some(Problem::new(first.span.clone(), what))
 }
 
 /// Warnings about what a run has not checked.
 pub(super) fn unchecked(scenario: &Scenario, run: &Run) -> impl Iterator<Item = Problem> + use<> {
+    // Most scenarios with brokers have such requests, so only a file that asks for `strict` gets a warning.
+    let strict = Command::Declaration(Declaration::Strict);
     run.unchecked_requests()
+        .filter(|_| {
+            scenario
+                .statements()
+                .any(|statement| statement.command.value == strict)
+        })
         .into_iter()
         .chain(without_sessions(scenario, run))
         .chain(super::pitfalls::constant(scenario, run))
+        .chain(super::pitfalls::ignored_settings(scenario, run))
 }

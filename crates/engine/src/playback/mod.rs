@@ -28,6 +28,7 @@ mod outcome;
 mod pitfalls;
 mod real_output;
 mod recorder;
+mod roll;
 mod scenario_agent;
 mod session;
 mod show;
@@ -37,6 +38,8 @@ mod tests;
 mod timing;
 pub mod trial;
 pub(crate) mod trial_end;
+#[cfg(test)]
+mod version_tests;
 mod write;
 
 pub use convert::{Refusals, converted};

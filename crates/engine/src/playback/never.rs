@@ -4,19 +4,21 @@ use determinism::Time;
 use scenario::condition::Sense;
 use scenario::{Condition, Problem, Span, duration};
 
-use super::pitfalls::true_for_some;
+use super::pitfalls::misleading;
 use crate::run::{Run, Truth};
 
 #[derive(Clone, Debug)]
 pub(super) struct Never {
     condition: Condition,
+    /// The condition as messages repeat it; empty before the first evaluation.
+    text: String,
     pub(super) span: Span,
     /// The time and the result of the last evaluation.
     last: (Time, Truth),
     was_known: bool,
     /// How long it was unknown, and the last reason.
     unknown: (Time, &'static str),
-    /// The warning that it was true for some of its nodes.
+    /// The warning that it says less than it seems to.
     pub(super) in_part: Option<Problem>,
 }
 
@@ -24,6 +26,7 @@ impl Never {
     pub(super) fn new(condition: Condition, span: Span) -> Self {
         Never {
             condition,
+            text: String::new(),
             span,
             last: (Time::ZERO, Truth::False),
             was_known: false,
@@ -35,6 +38,9 @@ impl Never {
     /// Evaluates the condition, and describes the failure if it is true.
     pub(super) fn check(&mut self, run: &Run) -> Option<String> {
         let (condition, now) = (&self.condition, run.now());
+        if self.text.is_empty() {
+            self.text = run.worded(condition);
+        }
         let truth = run.evaluate(condition);
         if let (since, Truth::Unknown(why)) = std::mem::replace(&mut self.last, (now, truth))
             && now > since
@@ -42,12 +48,13 @@ impl Never {
             self.unknown = (self.unknown.0 + now.since(since), why);
         }
         if self.in_part.is_none() {
-            self.in_part = true_for_some(run, condition, Sense::Holds, &self.span);
+            self.in_part = misleading(run, condition, Sense::Holds, &self.span);
         }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
             format!(
-                "`{condition}` must never hold, but it held: {}",
+                "`{}` must never hold, but it held: {}",
+                self.text,
                 run.found(condition)
             )
         })
@@ -56,10 +63,9 @@ impl Never {
     /// The failure to report at the end of the run, if the condition could never be evaluated.
     pub(super) fn failure(&self) -> Option<String> {
         match self.last.1 {
-            Truth::Unknown(why) if !self.was_known => Some(format!(
-                "`{}` could never be evaluated: {why}",
-                self.condition
-            )),
+            Truth::Unknown(why) if !self.was_known => {
+                Some(format!("`{}` could never be evaluated: {why}", self.text))
+            }
             _ => None,
         }
     }
@@ -69,7 +75,7 @@ impl Never {
         let (length, why) = self.unknown;
         let what = format!(
             "`{}` could not be evaluated for {}: {why}",
-            self.condition,
+            self.text,
             duration::print(length)
         );
         (self.was_known && length > Time::ZERO).then(|| Problem::new(self.span.clone(), what))

@@ -2,25 +2,27 @@
 
 use config::ProcessRole;
 use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
-use scenario::condition::{Fact, Sense};
-use scenario::verbs::judging::Judging;
+use scenario::condition::{Fact, Quantifier, Sense};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Problem, Scenario, Span};
+use scenario::{Command, Condition, Demand, Problem, Scenario, Span, group};
 
 use crate::run::Run;
 
 /// The conditions of a command, also those of a deferred one.
 pub(super) fn conditions(command: &Command) -> impl Iterator<Item = &Condition> {
     let commands = [Some(command), command.deferred()].into_iter().flatten();
-    commands.filter_map(|command| match command {
-        Command::Judging(Judging::Expect(condition, _) | Judging::Never(condition))
-        | Command::Timing(
-            Timing::RunUntil(condition, ..)
-            | Timing::RunWhile(condition, ..)
-            | Timing::When(condition, _),
-        ) => Some(condition),
-        _ => None,
-    })
+    commands.filter_map(Command::condition)
+}
+
+/// The settings without `try` that made no difference.
+pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+    let statements = scenario.all_statements();
+    let is_demanded = |problem: &Problem| {
+        statements.iter().any(|statement| {
+            statement.command.span == problem.span && statement.demand.value == Demand::Effect
+        })
+    };
+    run.tolerated_settings().filter(is_demanded).collect()
 }
 
 /// The lines whose result is the same in every run.
@@ -44,7 +46,7 @@ pub(super) fn constant(scenario: &Scenario, run: &Run) -> Vec<Problem> {
 }
 
 fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
-    match fact {
+    match fact.unquantified() {
         Fact::SameLog(nodes) | Fact::SameImage(nodes) => {
             let first = nodes.0.first()?.value;
             let is_one = matches!(first, NodeSelector::Number(_))
@@ -52,11 +54,10 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
             is_one.then(|| format!("this compares node {first} only with itself"))
         }
         Fact::Down(nodes) | Fact::Exited(nodes, _) => {
-            use NodeSelector::{Active, Follower, Followers, Leader};
-            let role = nodes
-                .0
-                .iter()
-                .find(|one| matches!(one.value, Active | Follower | Followers | Leader))?;
+            use NodeSelector::{Active, Follower, Followers, Leader, Running};
+            let role = nodes.0.iter().find(|one| {
+                matches!(one.value, Active | Follower | Followers | Leader | Running)
+            })?;
             Some(format!(
                 "`{}` means only running nodes, so this is never true; name the nodes by id",
                 role.value
@@ -73,10 +74,13 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
                         .into_iter()
                         .any(|node| node.image().cluster().broker(id).is_some())
             };
-            let id = run
-                .select_all(nodes)
-                .into_iter()
-                .find(|id| !is_broker(*id))?;
+            let ids = run.select_all(nodes);
+            if matches!(fact, Fact::Quantified(Quantifier::Any, _))
+                && ids.iter().any(|id| is_broker(*id))
+            {
+                return None;
+            }
+            let id = ids.into_iter().find(|id| !is_broker(*id))?;
             Some(format!(
                 "node {id} is not a broker, so it is neither fenced nor unfenced"
             ))
@@ -85,45 +89,71 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
     }
 }
 
-/// A warning if a fact with this sense is false for its group of nodes, but true for one of them. `never exited all` reads like
-/// "no node exits", and means "not all nodes have exited".
-pub(super) fn true_for_some(
+/// A warning if a condition passes now, although it says less than it seems to. The facts of the clauses with the sense `excluded`
+/// must be false for that, and the others true.
+pub(super) fn misleading(
     run: &Run,
     condition: &Condition,
-    sense: Sense,
+    excluded: Sense,
     span: &Span,
 ) -> Option<Problem> {
-    let mut clauses = condition.clauses.iter().filter(|one| one.sense == sense);
-    clauses.find_map(|clause| {
-        let (nodes, of_one) = for_each_node(&clause.fact)?;
-        let holds = |fact: Fact| run.holds(&fact.into());
-        let ids = run.select_all(nodes);
-        let id = ids.iter().find(|id| ids.len() > 1 && holds(of_one(Nodes::one(**id))))?;
-        let what = format!(
-            "`{}` is true for node {id}, and this line passes because it is not true for all of these nodes; to exclude it for each, name one node at a time",
-            Condition::from(clause.fact.clone())
-        );
-        (!holds(clause.fact.clone())).then(|| Problem::new(span.clone(), what))
-    })
+    let asks_for_quorum = condition
+        .clauses
+        .iter()
+        .any(|clause| clause.fact == Fact::Writable);
+    let what = condition.clauses.iter().find_map(|clause| {
+        trimmed_log(run, &clause.fact).or_else(|| {
+            if clause.sense == excluded {
+                true_for_some(run, &clause.fact)
+            } else {
+                without_quorum(run, &clause.fact).filter(|_| !asks_for_quorum)
+            }
+        })
+    })?;
+    Some(Problem::new(span.clone(), what))
 }
 
-type OfNodes<'a> = Box<dyn Fn(Nodes) -> Fact + 'a>;
+/// `never exited all` reads like "no node exits", and means "not all nodes have exited".
+fn true_for_some(run: &Run, fact: &Fact) -> Option<String> {
+    let ids = run.select_all(&group::nodes_of(fact)?);
+    let holds = |fact: Fact| run.holds(&fact.into());
+    let id = ids
+        .iter()
+        .find(|id| ids.len() > 1 && holds(group::about(fact, Nodes::one(**id))))?;
+    (!holds(fact.clone())).then(|| format!(
+        "`{}` is true for node {id}, and this line passes because it is not true for all of these nodes; to exclude it for each, write `{}`",
+        run.worded(&fact.clone().into()),
+        run.worded(&group::quantified(Quantifier::Any, fact).into())
+    ))
+}
 
-/// The nodes of a fact that is the `and` of each of them, and the same fact for other nodes.
-fn for_each_node(fact: &Fact) -> Option<(&Nodes, OfNodes<'_>)> {
-    Some(match fact {
-        Fact::Exited(nodes, text) => (nodes, Box::new(|one| Fact::Exited(one, text.clone()))),
-        Fact::FetchedSnapshot(Some(nodes)) => {
-            (nodes, Box::new(|one| Fact::FetchedSnapshot(Some(one))))
+fn without_quorum(run: &Run, fact: &Fact) -> Option<String> {
+    let controller = match fact.unquantified() {
+        Fact::Working | Fact::Active(None) => run.active_process()?,
+        Fact::Active(Some(node)) => {
+            let named = run.select(node.value).into_iter();
+            let processes = named.filter_map(|id| run.world().machine(id)?.process());
+            processes.max_by_key(|node| node.claim_epoch())?
         }
-        Fact::Running(nodes) => (nodes, Box::new(Fact::Running)),
-        Fact::Down(nodes) => (nodes, Box::new(Fact::Down)),
-        Fact::Registered(nodes) => (nodes, Box::new(Fact::Registered)),
-        Fact::CaughtUp(nodes) => (nodes, Box::new(Fact::CaughtUp)),
-        Fact::Fenced(nodes) => (nodes, Box::new(Fact::Fenced)),
-        Fact::Unfenced(nodes) => (nodes, Box::new(Fact::Unfenced)),
         _ => return None,
-    })
+    };
+    let why = run.commit_obstacle(controller)?;
+    let condition = fact.clone().into();
+    run.holds(&condition).then(|| format!(
+        "`{}` is true, but node {} cannot commit a write, because {why}; ask for `writable`, or add `and no writable`",
+        run.worded(&condition),
+        controller.id()
+    ))
+}
+
+fn trimmed_log(run: &Run, fact: &Fact) -> Option<String> {
+    let Fact::Records(name, count, on) = fact.unquantified() else {
+        return None;
+    };
+    let id = run.trimmed_log(name, *count, on)?;
+    Some(format!(
+        "the log of node {id} no longer starts at offset 0, and `records` does not count its snapshot; `topic`, `config`, `acl`, `scram-user` and `feature` ask what exists"
+    ))
 }
 
 /// Warns if the committed records differ from the formatted ones. A rule set can lose them by design, which violates no

@@ -6,7 +6,7 @@ use records::NodeId;
 use super::demands::Demands;
 use super::keeper::{Keeper, Occasion};
 use super::never::Never;
-use super::pitfalls::true_for_some;
+use super::pitfalls::misleading;
 use super::recorder::Recorder;
 use super::trial_end::TrialEnd;
 use crate::describe::visible;
@@ -331,7 +331,7 @@ impl ScenarioAgent {
     }
 
     pub(super) fn met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
-        let in_part = true_for_some(run, condition, Sense::HoldsNot, span);
+        let in_part = misleading(run, condition, Sense::HoldsNot, span);
         self.warnings
             .extend(in_part.filter(|one| !self.warnings.contains(one)));
         self.take_effects(run);

@@ -1,6 +1,5 @@
 //! Executes the commands that take time (`run`, `stop`, `restart`, `upgrade`, `roll`), and `at`, `after`, `when` and `repeat`.
 
-use config::ProcessRole;
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
@@ -14,9 +13,6 @@ use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{Else, Timing};
 use scenario::{Condition, Problem, Span, duration};
 use world::STOP_LIMIT;
-
-/// How long `roll` waits for each node.
-const ROLL_LIMIT: Time = Time::from_secs(60);
 
 impl Executor<'_, '_> {
     pub(super) fn timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
@@ -79,59 +75,19 @@ impl Executor<'_, '_> {
                     .extend(of_others.filter(|one| one.problem.span != *span || chosen.is_empty()));
                 self.start(&Nodes::some(chosen), Some(*release), span)
             }
-            Timing::Roll(nodes, release) => self.roll(nodes, *release, span),
+            Timing::Roll(nodes, release) => self.roll(nodes, *release, None, span),
+            Timing::RollUntil(nodes, release, until) => {
+                self.roll(nodes, *release, Some(until), span)
+            }
+            Timing::MarkLeader => {
+                if !self.run.mark_leader() {
+                    self.agent
+                        .warn(&mut self.run, span, "nobody leads".to_owned());
+                }
+                Ok(())
+            }
             Timing::Write { path, until } => self.write(path, *until, span),
         }
-    }
-
-    /// Restarts the followers, then the leader, then the broker-only nodes. Stops at the first node that does not
-    /// recover.
-    fn roll(
-        &mut self,
-        nodes: &Nodes,
-        release: Option<Release>,
-        span: &Span,
-    ) -> Result<(), Problem> {
-        // A skipped node would keep its release, so each node is treated as explicitly named.
-        let chosen = self.run.select_all(nodes);
-        let named = if chosen.is_empty() {
-            nodes.clone()
-        } else {
-            Nodes::some(chosen)
-        };
-        let (mut ids, leader) = (self.run.running(&named, span), self.run.leader());
-        self.agent.print_output(&mut self.run);
-        ids.sort_by_key(|id| {
-            (
-                !self.run.has_role(*id, ProcessRole::Controller),
-                Some(*id) == leader,
-            )
-        });
-        for id in ids {
-            let node = Nodes::one(id);
-            self.stop(&node, None, span)?;
-            self.start(&node, release, span)?;
-            let serves = self
-                .run
-                .has_role(id, ProcessRole::Broker)
-                .then(|| Fact::Unfenced(node.clone()));
-            let is_back = Condition::all(
-                [Fact::CaughtUp(node), Fact::Working]
-                    .into_iter()
-                    .chain(serves),
-            );
-            self.check_time(&Timing::RunFor(ROLL_LIMIT), span)?;
-            if let Err(what) = self.run.wait(&is_back, ROLL_LIMIT, None, &mut self.agent)? {
-                self.finish_wait(
-                    Err(format!("the roll stops at node {id}: {what}")),
-                    &is_back,
-                    &None,
-                    span,
-                );
-                break;
-            }
-        }
-        Ok(())
     }
 
     /// Checks that the command ends within the maximum simulated time.
@@ -152,7 +108,7 @@ impl Executor<'_, '_> {
     }
 
     /// Prints a condition that did not hold. The scenario fails, unless the command names an invariant.
-    fn finish_wait(
+    pub(super) fn finish_wait(
         &mut self,
         result: Result<(), String>,
         condition: &Condition,
@@ -165,6 +121,7 @@ impl Executor<'_, '_> {
         self.agent.print_journal(&self.run);
         if broken.is_none() {
             self.agent.print(&self.run, &what);
+            let what = what + self.run.hint(condition);
             self.agent.unmet(&self.run, condition, span, &what);
         }
     }
@@ -198,7 +155,7 @@ impl Executor<'_, '_> {
         Ok(running)
     }
 
-    fn start(
+    pub(super) fn start(
         &mut self,
         nodes: &Nodes,
         release: Option<Release>,

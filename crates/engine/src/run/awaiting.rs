@@ -2,7 +2,7 @@
 
 use records::NodeId;
 use scenario::action::{Declaration, NodeSelector, Nodes};
-use scenario::{Problem, Span};
+use scenario::{Problem, Span, VersionDefault};
 use world::{DiskFault, DiskState, Machine, SimDisk};
 
 use super::Run;
@@ -123,6 +123,7 @@ impl Run {
     /// Waits for a process that reads a declaration. `changes` says whether a property differs from before.
     pub(crate) fn expect_reader(&mut self, declaration: &Declaration, span: &Span, changes: bool) {
         self.effects.begin(span);
+        self.effects.settings.declare(declaration, span);
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } if !changes => {
                 self.effects.note(Effect::None, || {
@@ -146,9 +147,12 @@ impl Run {
         }
     }
 
-    /// Resolves pauses and clock drifts, which have an effect only if time passes. It is called before and after each
-    /// action.
+    /// Resolves pauses and clock drifts, which have an effect only if time passes, and the settings that were just read. It is
+    /// called before and after each action.
     pub(super) fn settle_lasting(&mut self) {
+        let mut settings = std::mem::take(&mut self.effects.settings);
+        settings.settle(self.setting(), &self.world);
+        self.effects.settings = settings;
         let (world, now) = (&self.world, self.world.now());
         self.effects.settle(|awaited| match *awaited {
             Awaited::Pause(_, since) | Awaited::Drift(_, since) if now > since => Some(true),
@@ -166,6 +170,28 @@ impl Run {
         self.settle_network(true);
         self.settle_lasting();
         self.effects.settle(|_| Some(false));
+        let ignored = self.effects.settings.ignored();
+        let failing = ignored.filter(|(declaration, _)| self.must_matter(declaration));
+        for problem in failing.map(|(_, problem)| problem).collect::<Vec<_>>() {
+            self.effects.begin(&problem.span);
+            self.effects.note(Effect::None, || problem.message);
+        }
+    }
+
+    /// A `with` or `without` is written for the releases of the file, so it is no mistake if `--kafka` makes it needless.
+    fn must_matter(&self, declaration: &Declaration) -> bool {
+        let is_about_bug = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
+        self.setting()
+            .has_default(VersionDefault::IgnoredSettingsFail)
+            && !(is_about_bug && self.setting().forced.is_some())
+    }
+
+    /// The settings that made no difference, and that do not fail the scenario.
+    pub(crate) fn tolerated_settings(&self) -> impl Iterator<Item = Problem> {
+        let ignored = self.effects.settings.ignored();
+        ignored.filter_map(|(declaration, problem)| {
+            (!self.must_matter(declaration)).then_some(problem)
+        })
     }
 
     /// Planned faults at disk operations that still wait, with their positions.

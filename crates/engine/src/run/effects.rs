@@ -9,6 +9,7 @@ use releases::{Release, of_listener};
 use scenario::{Problem, Span};
 use world::{Direction, DiskFault, FaultEffect, LinkState, Network, Resolved};
 
+use super::declared_settings::DeclaredSettings;
 use crate::observer::ResponseCode;
 
 /// Kafka also returns these codes after it has appended the records of a request.
@@ -27,6 +28,8 @@ pub(crate) enum Effect {
     Refused(Refusal),
     /// The error code of a request leaves open whether its change is made.
     Undecided(Refusal),
+    /// A request was sent and got no response, so its change may be committed.
+    Unanswered,
     None,
 }
 
@@ -110,6 +113,9 @@ pub(crate) struct Effects {
     /// The groups with pending members that have had an effect.
     effective: BTreeSet<u32>,
     known: Vec<(Effect, Problem)>,
+    pub(super) settings: DeclaredSettings,
+    /// The leader and the epoch of the last `mark-leader`.
+    pub(super) marked_leader: Option<(NodeId, i32)>,
 }
 
 impl Effects {
@@ -155,16 +161,17 @@ impl Effects {
         failed.retain(|one| {
             self.is_tracked && !open.contains(&one.group) && !self.effective.contains(&one.group)
         });
-        self.known.extend(
-            failed
-                .iter()
-                .map(|one| (Effect::None, one.without_effect())),
-        );
+        self.known
+            .extend(failed.iter().map(|pending| match pending.awaited {
+                Awaited::Response(_) => (Effect::Unanswered, pending.without_effect()),
+                _ => (Effect::None, pending.without_effect()),
+            }));
         self.effective.retain(|group| open.contains(group));
     }
 
     /// A process of this release, or its storage tool, reads the configuration of a node.
     pub(super) fn read_settings(&mut self, id: NodeId, release: Release) {
+        self.settings.note_reader(id, release);
         let has = |release, key: &str| Definitions::of(release).get(of_listener(key).1).is_some();
         // The keys of plug-ins have no definition in any release.
         let is_read =
@@ -205,7 +212,7 @@ impl Effects {
             ),
             ResponseCode::NONE => (Effect::Granted, "the request was granted".to_owned()),
             ResponseCode::DISCONNECTED => (
-                Effect::None,
+                Effect::Unanswered,
                 "the connection was closed before a response".to_owned(),
             ),
             _ if UNDECIDED.contains(&code.name) => (
@@ -253,7 +260,8 @@ impl Pending {
                 "no time has passed while this was in force".to_owned()
             }
             Awaited::Response(_) | Awaited::Error(_) => {
-                "the run ended before the response; `run until answered` waits for it".to_owned()
+                "the run ended before the response; `run until requests-completed` waits for it"
+                    .to_owned()
             }
         };
         Problem::new(self.span.clone(), why)

@@ -6,7 +6,7 @@ use node::ExitReason;
 use super::{Agent, Run};
 use crate::observer::EventData;
 use invariants::Breach;
-use scenario::condition::{Clause, Condition, Fact};
+use scenario::condition::{Clause, Condition, Fact, Sense};
 use scenario::{Problem, duration};
 use world::Machine;
 
@@ -32,12 +32,12 @@ impl Run {
         if self.advance(deadline, agent, |run| run.holds(condition))? {
             return Ok(Ok(()));
         }
-        let found = self.found(condition);
+        let (named, found) = (self.named(condition, broken), self.found(condition));
         Ok(Err(self.broken(
             broken,
             condition,
             format!(
-                "`{condition}` did not hold within {}: {found}",
+                "`{named}` did not hold within {}: {found}",
                 duration::print(within)
             ),
         )))
@@ -62,10 +62,12 @@ impl Run {
             return Ok(Ok(()));
         }
         let unmet = format!(
-            "`{condition}` did not go on holding: {}",
+            "`{}` did not go on holding: {}",
+            self.named(condition, broken),
             self.found(condition)
         );
-        let is_leads = |clause: &Clause| matches!(clause.fact, Fact::Leads(..));
+        let is_leads =
+            |clause: &Clause| matches!(clause.fact, Fact::Leads(..) | Fact::LeaderUnchanged);
         match broken {
             Some(id) if was_true && condition.clauses.iter().any(is_leads) => {
                 let (now, breach) = (
@@ -88,8 +90,42 @@ impl Run {
         if self.holds(condition) {
             return Ok(());
         }
-        let found = self.found(condition);
-        Err(self.broken(broken, condition, format!("expected {condition}; {found}")))
+        let (named, found) = (self.named(condition, broken), self.found(condition));
+        let hint = broken.map_or_else(|| self.hint(condition), |_| "");
+        Err(self.broken(
+            broken,
+            condition,
+            format!("expected {named}; {found}{hint}"),
+        ))
+    }
+
+    /// The hash of a run covers its violations, so their text is the same in every version of a scenario.
+    fn named(&self, condition: &Condition, broken: Option<&str>) -> String {
+        match broken {
+            Some(_) => condition.without_secrets().to_string(),
+            None => self.worded(condition),
+        }
+    }
+
+    /// What to append to the failure of a condition that was probably meant differently; otherwise empty.
+    pub(crate) fn hint(&self, condition: &Condition) -> &'static str {
+        let was_stopped = |id| {
+            let down = self.world().machine(id).and_then(Machine::down);
+            down.is_some_and(|down| !down.by_itself())
+        };
+        let means_down = condition.clauses.iter().any(|clause| {
+            match (clause.sense, clause.fact.unquantified()) {
+                (Sense::Holds, Fact::Exited(nodes, _)) => {
+                    self.select_all(nodes).into_iter().any(was_stopped)
+                }
+                _ => false,
+            }
+        });
+        if means_down {
+            "; `exited` excludes injected crashes and clean stops, and `down` includes them"
+        } else {
+            ""
+        }
     }
 
     /// Reports the violation of an invariant that is checked by waiting.
@@ -102,17 +138,21 @@ impl Run {
     }
 
     fn stall(&self, condition: &Condition, unmet: String) -> Breach {
-        let awaits =
-            |is: fn(&Fact) -> bool| condition.clauses.iter().any(|clause| is(&clause.fact));
+        let awaits = |is: fn(&Fact) -> bool| {
+            condition
+                .clauses
+                .iter()
+                .any(|clause| is(clause.fact.unquantified()))
+        };
         // A stall looks like one of these two if `shrink` removes a start or a write, so they must count as different
         // failures.
-        let needs_stopped_node = |clause: &Clause| match &clause.fact {
+        let needs_stopped_node = |clause: &Clause| match clause.fact.unquantified() {
             Fact::CaughtUp(nodes) | Fact::Unfenced(nodes) => {
                 !self.holds(&Fact::Running(nodes.clone()).into())
             }
             _ => false,
         };
-        let needs_new_records = |clause: &Clause| match &clause.fact {
+        let needs_new_records = |clause: &Clause| match clause.fact.unquantified() {
             Fact::Committed(count, _) => !self.holds(&Fact::Committed(*count, None).into()),
             _ => false,
         };

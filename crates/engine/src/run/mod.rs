@@ -12,9 +12,11 @@ mod agent;
 mod awaiting;
 mod broker_processes;
 mod busy_loop;
+mod declared_settings;
 mod effects;
 mod facts;
 mod liveness;
+mod modelled_keys;
 mod outage;
 mod pace;
 mod partitions;
@@ -25,6 +27,7 @@ mod registered_brokers;
 mod requests;
 mod responses;
 mod roles;
+mod rolling_restart;
 #[expect(
     clippy::module_inception,
     reason = "the main type's file bears its name"
@@ -43,6 +46,7 @@ pub use quirks::Quirks;
 pub(crate) use real_nodes::only_modelled;
 pub use registered_brokers::RegisteredBroker;
 pub use roles::Roles;
+pub use rolling_restart::RollingRestart;
 pub use run::{Files, Run};
 pub use said::Said;
 pub(crate) use setting::Echo;

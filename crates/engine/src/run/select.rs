@@ -24,6 +24,7 @@ impl Run {
         match selector {
             NodeSelector::Number(number) => number == id,
             NodeSelector::All => true,
+            NodeSelector::Running => self.is_up(id),
             NodeSelector::Leader => self.leader() == Some(id),
             NodeSelector::OldLeader => self.old_leader() == Some(id),
             NodeSelector::Active => self.active() == Some(id),

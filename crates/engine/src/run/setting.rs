@@ -10,8 +10,8 @@ use records::NodeId;
 use releases::{Release, Rules, Variation};
 
 use super::quirks::Quirks;
-use scenario::Problem;
 use scenario::action::{Declaration, QuorumKind};
+use scenario::{Problem, VersionDefault};
 use scenario::{Span, Spanned};
 use world::{EPOCH_MS, Wire};
 
@@ -44,13 +44,15 @@ pub struct Setting {
     /// Rules that are varied to test whether they affect the run.
     pub variation: Variation,
     pub(crate) echo: Echo,
+    /// The version of the scenario; 1 if the run has none.
+    pub(crate) version: u32,
     pub(super) connection_errors: bool,
     pub(super) is_strict: bool,
     pub(super) format_seed: Option<u64>,
     /// The default release for running and formatting.
     release: Release,
     /// A release for all processes, which overrides the scenario.
-    forced: Option<Release>,
+    pub(super) forced: Option<Release>,
     /// The releases of jars that were declared. Each stands for every later mention of its name.
     jars: Vec<Release>,
     /// The known bugs that declarations add or remove, in order.
@@ -111,6 +113,7 @@ impl Default for Setting {
             wire: Wire::Off,
             variation: Variation::default(),
             echo: Echo::Masked,
+            version: 1,
             connection_errors: false,
             is_strict: false,
             format_seed: None,
@@ -135,6 +138,10 @@ impl Setting {
     /// The release of tools and processes until a declaration names one.
     pub(crate) fn default_to(&mut self, release: Release) {
         self.release = release;
+    }
+
+    pub(crate) fn has_default(&self, default: VersionDefault) -> bool {
+        self.version >= default.since()
     }
 
     /// A command as the journal, the transcript and errors repeat it.
@@ -335,7 +342,7 @@ impl Setting {
     }
 
     /// Parses a configuration. The result is cached, because all seeds of a profile share a few configurations.
-    fn parsed(
+    pub(super) fn parsed(
         &self,
         release: Release,
         lines: BTreeMap<String, String>,

@@ -23,6 +23,8 @@ pub enum NodeSelector {
     All,
     /// `follower`: the voter with the lowest id that follows the leader.
     Follower,
+    /// `running`, after `any of` or `all of`: all nodes that have a process.
+    Running,
 }
 
 /// One or more selectors, in the written order.

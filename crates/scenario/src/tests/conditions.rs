@@ -7,8 +7,10 @@ use proptest::sample::select;
 use raft_log::SourceKind;
 
 use super::words::{Made, among, any_text, feature, file, id, node, nodes, version};
-use crate::condition::{Clause, Condition, Count, Fact, On, PartitionState, Sense};
-use crate::known;
+use crate::condition::{
+    Clause, Condition, Count, Entity, Fact, On, PartitionState, Quantifier, Sense,
+};
+use crate::{group, known};
 
 fn count() -> Made<Count> {
     prop_oneof![
@@ -21,6 +23,32 @@ fn count() -> Made<Count> {
 
 fn on() -> Made<On> {
     option::of(node()).boxed()
+}
+
+fn entity() -> Made<Entity> {
+    let brokers = |ids: std::ops::Range<i32>| ids.prop_map(records::NodeId);
+    let topic = (any_text(), option::of(count()))
+        .prop_map(|(name, partitions)| Entity::Topic { name, partitions });
+    let partition = (
+        any_text(),
+        0..9,
+        option::of(brokers(-1..3)),
+        option::of(vec(brokers(0..9), 0..3)),
+    )
+        .prop_map(|(topic, index, leader, isr)| Entity::Partition {
+            topic,
+            index,
+            leader,
+            isr,
+        });
+    let user = (any_text(), option::of(1..3_i8), option::of(0..9999)).prop_map(
+        |(name, mechanism, iterations)| Entity::ScramUser {
+            name,
+            mechanism,
+            iterations,
+        },
+    );
+    prop_oneof![topic, partition, user].boxed()
 }
 
 pub(super) fn condition() -> Made<Condition> {
@@ -54,6 +82,10 @@ pub(super) fn condition() -> Made<Condition> {
         Just(Fact::Working),
         (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
         Just(Fact::InStep),
+        Just(Fact::Writable),
+        Just(Fact::LeaderUnchanged),
+        nodes().prop_map(Fact::InIsr),
+        (entity(), on()).prop_map(|(entity, on)| Fact::Exists(Box::new(entity), on)),
         nodes().prop_map(Fact::CaughtUp),
         id().prop_map(Fact::Voter),
         id().prop_map(Fact::NonVoter),
@@ -66,7 +98,13 @@ pub(super) fn condition() -> Made<Condition> {
             .prop_map(|((_, state), count)| Fact::Partitions(state, count)),
     ];
     let sense = select(vec![Sense::Holds, Sense::HoldsNot]);
-    let clause = (sense, prop_oneof![fact, more]);
+    let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
+    let fact =
+        (quantifier, prop_oneof![fact, more]).prop_map(|(quantifier, fact)| match quantifier {
+            Some(quantifier) => group::quantified(quantifier, &fact),
+            None => fact,
+        });
+    let clause = (sense, fact);
     let clause = clause.prop_map(|(sense, fact)| Clause { sense, fact });
     vec(clause, 1..3)
         .prop_map(|clauses| Condition { clauses })

@@ -1,5 +1,6 @@
 //! Tests parsing, printing and errors.
 
+mod condition_table;
 mod conditions;
 mod problems;
 mod round_trip;

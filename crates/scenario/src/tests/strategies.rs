@@ -305,6 +305,9 @@ fn timing() -> Made<Timing> {
         (nodes(), option::of(release())).prop_map(|(nodes, on)| Timing::Restart(nodes, on)),
         (nodes(), release()).prop_map(|(nodes, release)| Timing::Upgrade(nodes, release)),
         (nodes(), option::of(release())).prop_map(|(nodes, to)| Timing::Roll(nodes, to)),
+        (nodes(), option::of(release()), condition())
+            .prop_map(|(nodes, to, until)| Timing::RollUntil(nodes, to, until)),
+        Just(Timing::MarkLeader),
         (
             any_text(),
             select(vec![WriteUntil::Committed, WriteUntil::Logged])

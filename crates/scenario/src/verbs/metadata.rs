@@ -74,7 +74,7 @@ pub(super) fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
     })
 }
 
-fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<String> {
+pub(crate) fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<String> {
     move |input| Ok(text(kind).parse_next(input)?.value)
 }
 
@@ -82,7 +82,7 @@ fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<bool> {
     move |input| Ok(opt(keyword(name)).parse_next(input)?.is_some())
 }
 
-fn broker(input: &mut Input<'_>) -> Parsed<NodeId> {
+pub(crate) fn broker(input: &mut Input<'_>) -> Parsed<NodeId> {
     Ok(node_number(input)?.value)
 }
 
@@ -94,7 +94,7 @@ fn assignments(input: &mut Input<'_>) -> Parsed<Vec<Vec<NodeId>>> {
     repeat(0.., after("on", brokers)).parse_next(input)
 }
 
-fn partition(input: &mut Input<'_>) -> Parsed<(String, i32)> {
+pub(crate) fn partition(input: &mut Input<'_>) -> Parsed<(String, i32)> {
     (word("a topic"), number("the number of a partition")).parse_next(input)
 }
 
@@ -159,9 +159,9 @@ fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
     }))
 }
 
-fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+pub(crate) fn config_resource(input: &mut Input<'_>) -> Parsed<ConfigResource> {
     let resource = |kind| move |name| ConfigResource { kind, name };
-    let resource = alt((
+    alt((
         after("topic", word("a topic")).map(resource(ResourceKind::Topic)),
         after("broker", broker)
             .map(|id| id.to_string())
@@ -169,7 +169,11 @@ fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
         keyword("cluster")
             .value(String::new())
             .map(resource(ResourceKind::Broker)),
-    ));
+    ))
+    .parse_next(input)
+}
+
+fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     let factor = flag("same-factor").map(|same| {
         if same {
             FactorChange::Refused
@@ -208,7 +212,7 @@ fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
         ),
         after(
             "alter-config",
-            (resource, repeat(1.., config_change), execution),
+            (config_resource, repeat(1.., config_change), execution),
         )
         .map(
             |(resource, changes, execution)| MetadataRequest::AlterConfig {
@@ -250,42 +254,47 @@ fn config_change(input: &mut Input<'_>) -> Parsed<ConfigChange> {
     .parse_next(input)
 }
 
+fn permission(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("`allow` or `deny`", PERMISSIONS).parse_next(input)
+}
+
+fn operation(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("an operation such as read", OPERATIONS).parse_next(input)
+}
+
+fn resource_type(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("a resource type such as topic", RESOURCES).parse_next(input)
+}
+
+pub(crate) fn mechanism(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS).parse_next(input)
+}
+
+pub(crate) fn acl(input: &mut Input<'_>) -> Parsed<Acl<String>> {
+    let (permission, principal, operation) =
+        (permission, word("a principal"), operation).parse_next(input)?;
+    let (resource, name, is_prefixed) =
+        (resource_type, word("a name"), flag("prefixed")).parse_next(input)?;
+    let host = opt(after("host", word("a host"))).parse_next(input)?;
+    let host = host.unwrap_or_else(|| "*".to_owned());
+    Ok(Acl::new(
+        (resource, name, if is_prefixed { PREFIXED } else { LITERAL }),
+        (principal, host, operation, permission),
+    ))
+}
+
 fn of_acls(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
-    let permission = || one_of("`allow` or `deny`", PERMISSIONS);
-    let operation = || one_of("an operation such as read", OPERATIONS);
-    let resource = || one_of("a resource type such as topic", RESOURCES);
-    let host = || opt(after("host", word("a host")));
-    let binding = (
-        permission(),
-        word("a principal"),
-        operation(),
-        resource(),
-        word("a name"),
-        flag("prefixed"),
-        host(),
-    );
     let filter = (
-        opt(permission()),
+        opt(permission),
         opt(after("principal", word("a principal"))),
-        opt(after("operation", operation())),
-        opt(after("resource", resource())),
+        opt(after("operation", operation)),
+        opt(after("resource", resource_type)),
         opt(after("name", word("a name"))),
         opt(one_of("`literal`, `prefixed` or `match`", PATTERNS)),
-        host(),
+        opt(after("host", word("a host"))),
     );
     alt((
-        after("create-acl", binding).map(
-            |(permission, principal, operation, resource, name, is_prefixed, host)| {
-                let (pattern, host) = (
-                    if is_prefixed { PREFIXED } else { LITERAL },
-                    host.unwrap_or_else(|| "*".to_owned()),
-                );
-                MetadataRequest::CreateAcl(Acl::new(
-                    (resource, name, pattern),
-                    (principal, host, operation, permission),
-                ))
-            },
-        ),
+        after("create-acl", acl).map(MetadataRequest::CreateAcl),
         after("delete-acls", filter).map(
             |(permission, principal, operation, resource, name, pattern, host)| {
                 let [permission, operation, resource, pattern] =
@@ -307,12 +316,7 @@ fn of_users(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
         })?;
         Ok(Some(Float64::from(value.value)))
     };
-    let user = || {
-        (
-            word("a user"),
-            one_of("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS),
-        )
-    };
+    let user = || (word("a user"), mechanism);
     let iterations = opt(after("iterations", number("a number of iterations")))
         .map(|count| count.or(Some(4096)));
     alt((

@@ -12,6 +12,7 @@ use super::metadata::{
     ANY, LITERAL, MECHANISMS, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCES, WRONG_EPOCHS,
 };
 use crate::action::{Incarnation, MetadataRequest};
+use crate::condition::Entity;
 use crate::token::word_or_quoted;
 
 /// The words of a command.
@@ -57,12 +58,16 @@ impl Line {
         self.flag("dry-run", execution == Execution::ValidateOnly)
     }
 
-    fn configs(&mut self, resource: &ConfigResource, changes: &[ConfigChange]) -> &mut Self {
+    fn resource(&mut self, resource: &ConfigResource) -> &mut Self {
         match resource.kind {
             ResourceKind::Topic => self.word("topic").text(&resource.name),
             _ if resource.name.is_empty() => self.word("cluster"),
             _ => self.word("broker").text(&resource.name),
-        };
+        }
+    }
+
+    fn configs(&mut self, resource: &ConfigResource, changes: &[ConfigChange]) -> &mut Self {
+        self.resource(resource);
         for change in changes {
             let verb = match change.operation {
                 ConfigOperation::Set => "set",
@@ -298,5 +303,54 @@ impl Line {
 impl Display for MetadataRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&Line::default().request(self).0.join(" "))
+    }
+}
+
+impl Display for Entity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut line = Line::default();
+        match self {
+            Entity::Topic { name, partitions } => line
+                .word("topic")
+                .text(name)
+                .option("partitions", *partitions),
+            Entity::Partition {
+                topic,
+                index,
+                leader,
+                isr,
+            } => {
+                line.word("partition").text(topic).word(index);
+                match leader {
+                    Some(NodeId(..0)) => line.word("leader none"),
+                    _ => line.option("leader", *leader),
+                };
+                isr.iter().fold(&mut line, |line, isr| {
+                    line.list("isr", isr).flag("none", isr.is_empty())
+                })
+            }
+            Entity::Config {
+                resource,
+                key,
+                value,
+            } => {
+                line.word("config").resource(resource);
+                match value {
+                    Some(value) => line.text(&format!("{key}={value}")),
+                    None => line.text(key),
+                }
+            }
+            Entity::Acl(acl) => line.word("acl").acl(acl),
+            Entity::ScramUser {
+                name,
+                mechanism,
+                iterations,
+            } => mechanism
+                .iter()
+                .map(|code| name_of(MECHANISMS, code))
+                .fold(line.word("scram-user").text(name), Line::word)
+                .option("iterations", *iterations),
+        };
+        f.write_str(&line.0.join(" "))
     }
 }

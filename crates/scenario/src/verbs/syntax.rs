@@ -52,6 +52,10 @@ pub enum Timing {
     },
     /// `roll [NODES] [to RELEASE]`: restarts one node after the other, and waits until each has caught up.
     Roll(Nodes, Option<Release>),
+    /// `roll [NODES] [to RELEASE] until CONDITION`: after each node, it waits for the condition instead of the ISRs.
+    RollUntil(Nodes, Option<Release>, Condition),
+    /// `mark-leader`: the moment from which `leader-unchanged` counts.
+    MarkLeader,
 }
 
 /// The state for which `write` waits.

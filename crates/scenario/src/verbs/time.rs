@@ -5,7 +5,7 @@
 use std::fmt;
 
 use determinism::Time;
-use winnow::combinator::{alt, opt};
+use winnow::combinator::{alt, opt, peek};
 use winnow::prelude::*;
 
 use super::judging::{Otherwise, otherwise};
@@ -44,7 +44,10 @@ pub(crate) fn timing(
         after("restart", (nodes, on)).map(|(nodes, on)| Timing::Restart(nodes, on)),
         after("upgrade", (nodes, after("to", release)))
             .map(|(nodes, release)| Timing::Upgrade(nodes, release)),
-        after("roll", roll),
+        alt((
+            after("roll", roll),
+            keyword("mark-leader").value(Timing::MarkLeader),
+        )),
         after("write", (text("a path"), opt(keyword("uncommitted")))).map(|(path, how)| {
             Timing::Write {
                 path,
@@ -83,12 +86,16 @@ fn within(input: &mut Input<'_>) -> Parsed<Time> {
 
 fn roll(input: &mut Input<'_>) -> Parsed<Timing> {
     let chosen = opt(nodes).parse_next(input)?.unwrap_or_else(Nodes::all);
-    let to = if input.is_empty() {
+    let has_condition = opt(peek(keyword("until"))).parse_next(input)?.is_some();
+    let to = if input.is_empty() || has_condition {
         None
     } else {
         Some(alt((after_either(["to", "on"], release), release)).parse_next(input)?)
     };
-    Ok(Timing::Roll(chosen, to))
+    Ok(match opt(after("until", condition)).parse_next(input)? {
+        Some(until) => Timing::RollUntil(chosen, to, until),
+        None => Timing::Roll(chosen, to),
+    })
 }
 
 /// Parses the `end` of a `repeat`.
@@ -123,6 +130,10 @@ impl fmt::Display for Timing {
             Timing::Upgrade(nodes, release) => write!(f, "upgrade {nodes} to {release}"),
             Timing::Roll(nodes, None) => write!(f, "roll {nodes}"),
             Timing::Roll(nodes, Some(release)) => write!(f, "roll {nodes} to {release}"),
+            Timing::RollUntil(nodes, release, until) => {
+                write!(f, "{} until {until}", Timing::Roll(nodes.clone(), *release))
+            }
+            Timing::MarkLeader => f.write_str("mark-leader"),
             Timing::Write { path, until } => {
                 write!(f, "write {}", word_or_quoted(&path.value))?;
                 match until {

@@ -40,6 +40,10 @@ const TWO_VALUED: &[&str] = &[
     "open-transaction on G",
     "file N:meta.properties",
     "same-log G G",
+    "down any of G G",
+    "running all of G G",
+    "leader any of G",
+    "exited any",
 ];
 
 const THREE_VALUED: &[&str] = &[
@@ -73,6 +77,32 @@ const THREE_VALUED: &[&str] = &[
     "file leader:bootstrap.checkpoint",
     "fetched-snapshot G",
     "same-image G G",
+    "leader-unchanged",
+    "fenced any of G G",
+    "metadata-version on any of running",
+    "committed C on any of G",
+    "in-isr G",
+    "topic a",
+    "topic a partitions C on G",
+    "partition a 0",
+    "partition a 0 leader N",
+    "partition a 0 leader none",
+    "partition a 0 isr 11 3",
+    "partition a 0 isr 11 on G",
+    "config topic a min.insync.replicas",
+    "config cluster log.retention.ms=7",
+    "acl allow User:a read topic a",
+    "acl allow User:a read topic a prefixed",
+    "scram-user a on G",
+    "scram-user a SCRAM-SHA-512 iterations 5000",
+];
+
+/// Entities that differ from each other in one field.
+const SECURITY: &[&str] = &[
+    "create-acl allow User:a read topic a;set-credential a SCRAM-SHA-512 iterations 5000;run 200ms",
+    "create-acl allow User:a read topic a prefixed;set-credential a SCRAM-SHA-256 iterations 5000;run 200ms",
+    "create-acl deny User:a read topic a;set-credential a SCRAM-SHA-512;alter-config cluster set log.retention.ms 7;run 200ms",
+    "create-acl allow User:a write topic a;set-credential b SCRAM-SHA-512;alter-config cluster set log.retention.ms 8;run 200ms",
 ];
 
 const COUNTS: &[&str] = &[
@@ -304,7 +334,12 @@ impl Agent for Watcher<'_> {
 
 /// Returns the highest value of each `never`.
 fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
-    let (header, lines) = scenario(&mut Rng::from_seed(seed), 12);
+    let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
+    lines.extend(
+        SECURITY[seed as usize % SECURITY.len()]
+            .split(';')
+            .map(str::to_owned),
+    );
     let mut load = nothing_to_load;
     let Executor { mut run, agent, .. } =
         Executor::new(&parse(&header).unwrap(), &Options::default(), &mut load).unwrap();

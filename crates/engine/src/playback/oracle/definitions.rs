@@ -3,16 +3,19 @@
 
 use config::ProcessRole::{Broker, Controller};
 use image::MetadataImage;
-use listener::RaftClient as _;
 use node::{BrokerState, Ended, Node, RegistrationState, Thread};
 use raft::Role;
-use raft_log::batch::{Batch, read_batches};
+use raft_log::batch::Batch;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 use scenario::action::{NodeSelector, Nodes};
-use scenario::condition::{Condition, Count, Fact, On, PartitionState, Sense};
+use scenario::condition::{Condition, Count, Fact, On, Quantifier, Sense};
 use world::{Down, Machine};
 
+use super::contents::{
+    admits, batches, feature_level, has_entity, is_in_isrs, is_in_transaction, loaded, log_end,
+    partitions, records,
+};
 use crate::observer::{ActivationRow, EventData, JournalEvent};
 use crate::run::Run;
 
@@ -29,14 +32,6 @@ fn and(values: impl IntoIterator<Item = Value>) -> Value {
 
 fn not(value: Value) -> Value {
     value.map(|value| !value)
-}
-
-fn admits(count: Count, found: i64) -> bool {
-    match count {
-        Count::Exactly(wanted) => (wanted..=wanted).contains(&found),
-        Count::AtLeast(min) => (min..).contains(&found),
-        Count::AtMost(max) => (..=max).contains(&found),
-    }
 }
 
 fn leads(node: &Node) -> bool {
@@ -72,67 +67,12 @@ fn is_registered(node: &Node) -> bool {
     as_broker && (node.controller().is_none() || is_registered_controller(node))
 }
 
-fn batches(machine: &Machine) -> Vec<Batch> {
-    let files = machine.disk().files_in(machine.partition_dir());
-    let segments = files.filter(|file| file.name.rsplit('.').next() == Some("log"));
-    let read = segments.flat_map(|file| read_batches(file.name, &file.content(), 0));
-    read.map_while(Result::ok).collect()
-}
-
-/// The metadata records on the disk below an offset.
-fn records(machine: &Machine, end: i64) -> Vec<MetadataRecord> {
-    let batches = batches(machine).into_iter();
-    let data = batches.filter(|batch| !batch.is_control() && batch.last_offset() < end);
-    let all = data.flat_map(|batch| batch.data_records().unwrap());
-    all.map(|one| one.record).collect()
-}
-
-fn log_end(machine: &Machine) -> i64 {
-    if let Some(node) = machine.node() {
-        return node.replica().log_end_offset();
-    }
-    // After a fetched snapshot, the only segment is empty, and its name says where the log ends.
-    let files = machine.disk().files_in(machine.partition_dir());
-    let bases = files.filter_map(|file| file.name.strip_suffix(".log")?.parse().ok());
-    bases
-        .chain(batches(machine).last().map(Batch::next_offset))
-        .max()
-        .unwrap_or(0)
-}
-
-fn is_in_transaction(machine: &Machine) -> bool {
-    let marker = |record: &MetadataRecord| match record {
-        MetadataRecord::BeginTransaction(_) => Some(true),
-        MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
-        _ => None,
-    };
-    records(machine, i64::MAX).iter().rev().find_map(marker) == Some(true)
-}
-
 fn has_exited(machine: &Machine, text: Option<&str>) -> bool {
     let Some(by_itself @ (Down::Refused(_) | Down::Ended(Ended::Fault { .. }))) = machine.down()
     else {
         return false;
     };
     by_itself.to_string().contains(text.unwrap_or_default())
-}
-
-fn partitions(image: &MetadataImage, state: PartitionState) -> i64 {
-    let mut count = 0;
-    for topic in image.topics().iter() {
-        let min = image.configs().get(2, topic.name(), "min.insync.replicas");
-        let min = min.map_or(1, |text| text.parse().unwrap());
-        for one in topic.partitions() {
-            count += i64::from(match state {
-                PartitionState::Offline => one.leader < 0,
-                PartitionState::UnderMinIsr => {
-                    one.leader >= 0 && one.isr.len() < one.replicas.len().min(min)
-                }
-                _ => one.leader < 0 || one.replicas.iter().any(|id| !one.isr.contains(id)),
-            });
-        }
-    }
-    count
 }
 
 /// A run, and what its driver knows about the requests.
@@ -201,6 +141,26 @@ impl<'a> Manual<'a> {
                 *count,
                 self.running().map(Node::epoch).max()?.into(),
             )),
+            Fact::Quantified(Quantifier::Any, fact) => not(self
+                .each(&scenario::group::nodes_of(fact)?, |machine| {
+                    not(self.fact(&scenario::group::about(fact, Nodes::one(machine.id()))))
+                })),
+            Fact::Quantified(_, fact) => self.fact(fact),
+            Fact::LeaderUnchanged => self.is_leader_unchanged(),
+            other => self.content(other),
+        }
+    }
+
+    /// The facts about logs, files and images.
+    fn content(&self, fact: &Fact) -> Value {
+        match fact {
+            Fact::InIsr(nodes) => self.each(nodes, |machine| {
+                Some(is_in_isrs(self.loaded()?, machine.id()))
+            }),
+            Fact::Exists(entity, None) => has_entity(self.loaded()?, entity),
+            Fact::Exists(entity, on) => {
+                self.on_running(on, |node| has_entity(loaded(node)?, entity))
+            }
             Fact::LogEnd(count, on) => self.on(on, |one| Some(admits(*count, log_end(one)))),
             Fact::Committed(count, on) => self.on(on, |one| {
                 match (one.node()?.replica().high_watermark(), count) {
@@ -228,7 +188,20 @@ impl<'a> Manual<'a> {
             }),
             Fact::SameLog(nodes) => self.same(nodes, |one| Some(batches(one))),
             Fact::SameImage(nodes) => self.same(nodes, |one| one.node().map(Node::image)),
+            // `writable` is defined by a trial, in `writes.rs`.
+            other => panic!("{other} has no definition"),
         }
+    }
+
+    fn is_leader_unchanged(&self) -> Value {
+        let first = self.run.observer().activations().first()?;
+        let is_superseded = self
+            .running()
+            .any(|node| leads(node) && node.epoch() > first.epoch);
+        let mut states = self
+            .running()
+            .map(|node| (node.id(), node.epoch(), node.replica().role()));
+        Some(!is_superseded && states.any(|state| state == (first.node, first.epoch, Role::Leader)))
     }
 
     fn running(&self) -> impl Iterator<Item = &'a Node> + use<'a> {
@@ -249,8 +222,7 @@ impl<'a> Manual<'a> {
 
     /// The metadata of the active controller, once it has loaded them.
     fn loaded(&self) -> Option<&'a MetadataImage> {
-        let loader = self.active()?.loader()?;
-        (!loader.is_catching_up()).then(|| loader.image())
+        loaded(self.active()?)
     }
 
     fn follows(&self, node: &Node) -> bool {
@@ -281,12 +253,14 @@ impl<'a> Manual<'a> {
                     .min()
             }
             NodeSelector::Followers
+            | NodeSelector::Running
             | NodeSelector::Brokers
             | NodeSelector::Controllers
             | NodeSelector::All => None,
         };
         let is_meant = |one: &&Machine| match selector {
             NodeSelector::All => true,
+            NodeSelector::Running => one.node().is_some(),
             NodeSelector::Brokers => one.has_role(Broker),
             NodeSelector::Controllers => one.has_role(Controller),
             NodeSelector::Followers => {
@@ -371,10 +345,21 @@ impl<'a> Manual<'a> {
 
     fn records(&self, name: &str, count: Count, on: &On) -> Value {
         self.on(on, |one| {
-            let all = records(one, one.node()?.replica().high_watermark()?);
+            let end = one
+                .node()
+                .map_or(Some(i64::MAX), |node| node.replica().high_watermark());
+            let all = records(one, end?);
             let kinds = all.iter().map(MetadataRecord::kind);
-            let named = kinds.filter(|kind| kind.name() == name || kind.type_name() == name);
-            Some(admits(count, named.count() as i64))
+            let named = kinds
+                .filter(|kind| kind.name() == name || kind.type_name() == name)
+                .count() as i64;
+            // Any prefix of a dead node's log can be the committed one.
+            let least = if one.node().is_some() { named } else { 0 };
+            let values = (least..=named).map(|number| admits(count, number));
+            values
+                .clone()
+                .min()
+                .filter(|min| Some(*min) == values.max())
         })
     }
 
@@ -479,18 +464,4 @@ impl<'a> Manual<'a> {
             _ => None,
         })
     }
-}
-
-fn feature_level(node: &Node, name: &str) -> Option<i16> {
-    let features = node.image().features();
-    let own = [
-        ("metadata.version", features.metadata_version()?.0),
-        ("kraft.version", node.replica().kraft_version()),
-    ];
-    let mut levels = own.into_iter().chain(features.levels());
-    Some(
-        levels
-            .find(|(known, _)| *known == name)
-            .map_or(0, |(_, level)| level),
-    )
 }

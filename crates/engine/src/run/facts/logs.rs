@@ -2,6 +2,7 @@
 
 use invariants::records;
 use raft_log::batch::Batch;
+use records::NodeId;
 use records::metadata::MetadataRecord;
 use scenario::Spanned;
 use scenario::action::{FileRef, NodeSelector, Nodes};
@@ -30,6 +31,20 @@ fn begins_transaction(batch: &Batch) -> Option<bool> {
         _ => None,
     });
     markers.last()
+}
+
+/// The number of records of a type in the log on a disk, below an offset.
+fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
+    let batches = log_reader::log(machine);
+    let data = batches
+        .scan()
+        .filter(|batch| batch.last_offset() < end && !batch.is_control());
+    let kinds = data
+        .flat_map(|batch| records(&batch))
+        .map(|record| record.record.kind());
+    kinds
+        .filter(|kind| kind.name() == name || kind.type_name() == name)
+        .count() as i64
 }
 
 impl Run {
@@ -82,17 +97,30 @@ impl Run {
         found: &mut Found<'_>,
     ) -> Truth {
         self.number_on((name, count), on, found, |machine| {
-            let (end, batches) = (high_watermark(machine)?, log_reader::log(machine));
-            let committed = batches
-                .scan()
-                .filter(|batch| batch.last_offset() < end && !batch.is_control());
-            let kinds = committed
-                .flat_map(|batch| records(&batch))
-                .map(|record| record.record.kind());
-            Ok(kinds
-                .filter(|kind| kind.name() == name || kind.type_name() == name)
-                .count() as i64)
+            if machine.down().is_none() {
+                return Ok(count_records(machine, name, high_watermark(machine)?));
+            }
+            // The high watermark went with the process, so any number of the records on the disk can be committed.
+            let most = count_records(machine, name, i64::MAX);
+            let is_decided = (0..most).all(|fewer| count.admits(fewer) == count.admits(most));
+            if is_decided { Ok(most) } else { Err(IS_DOWN) }
         })
+    }
+
+    /// A node whose log has lost its start, if the deleted records could change the value of `records`.
+    pub(crate) fn trimmed_log(&self, name: &str, count: Count, on: &On) -> Option<NodeId> {
+        let decisive = match count {
+            Count::AtLeast(min) => min,
+            Count::Exactly(max) | Count::AtMost(max) => max.saturating_add(1),
+        };
+        let is_open = |machine: &&Machine| {
+            let first = log_reader::log(machine).first().map(Batch::base_offset);
+            first.unwrap_or_else(|| log_reader::end_offset(machine)) > 0
+                && count_records(machine, name, high_watermark(machine).unwrap_or(0)) < decisive
+        };
+        let mut machines =
+            self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value))?;
+        machines.find(is_open).map(Machine::id)
     }
 
     /// No snapshot ends inside a transaction, so the batches of the log decide.

@@ -13,7 +13,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 
 impl Run {
     /// Checks the given nodes, or else all running nodes. A dead process has no image.
-    fn on_each(
+    pub(super) fn on_each(
         &self,
         on: &On,
         found: &mut Found<'_>,

@@ -2,10 +2,12 @@
 
 mod brokers;
 mod caught_up;
+mod entities;
 mod logs;
 mod metadata;
 mod quorum;
 mod truth;
+mod writable;
 
 use node::{NodeView, RegistrationState};
 use records::NodeId;
@@ -14,9 +16,9 @@ pub use self::truth::Truth;
 use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
 use super::Run;
 use super::select::is_active;
-use scenario::Spanned;
 use scenario::action::{NodeSelector, Nodes};
-use scenario::condition::{Clause, Condition, Count, Fact, Sense};
+use scenario::condition::{Clause, Condition, Count, Fact, Quantifier, Sense};
+use scenario::{Spanned, group};
 use world::Machine;
 
 /// Collects a description of the actual state if the caller requested one. After most events it does not, so no text is
@@ -80,6 +82,14 @@ impl Run {
                 let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
                 self.part(node.as_ref(), leads, "leading", found)
             }
+            Fact::Quantified(Quantifier::Any, fact) => self.any(fact, found),
+            Fact::Quantified(_, fact) => self.fact(fact, found),
+            Fact::Writable => self.is_writable(found).into(),
+            Fact::LeaderUnchanged => self.is_leader_unchanged(found),
+            Fact::Exists(entity, on) => self.exists(entity, on, found),
+            Fact::InIsr(nodes) => self.each(nodes, found, |machine, found| {
+                self.is_in_isr(machine.id(), found)
+            }),
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found).into(),
             Fact::Working => self.works(found).into(),
             Fact::MovedOn(nodes, offset) => self.moved_on(nodes, *offset, found),
@@ -132,6 +142,34 @@ impl Run {
             Fact::SameImage(nodes) => self.same(nodes, "image", found, |machine| {
                 Some(machine.process()?.image().hash())
             }),
+        }
+    }
+
+    /// `or` over the nodes of a fact.
+    fn any(&self, fact: &Fact, found: &mut Found<'_>) -> Truth {
+        let Some(nodes) = group::nodes_of(fact) else {
+            return self.fact(fact, found);
+        };
+        let mut none = self.are_there(&nodes);
+        for id in self.select_all(&nodes) {
+            let truth = self.fact(&group::about(fact, Nodes::one(id)), &mut Found::Discard);
+            if truth == Truth::True {
+                found.describe(|| format!("it is true for node {id}"));
+                return truth;
+            }
+            none = none.and(!truth);
+        }
+        found.describe(|| "it is true for none of them".to_owned());
+        !none
+    }
+
+    /// A condition as a failure or a warning repeats it. Transcripts of versions 1 and 2 contain the older names.
+    pub(crate) fn worded(&self, condition: &Condition) -> String {
+        let shown = condition.without_secrets();
+        if self.setting().version >= 3 {
+            format!("{shown:#}")
+        } else {
+            shown.to_string()
         }
     }
 

@@ -19,6 +19,36 @@ impl Run {
         node.is_some_and(|node| (node.id(), node.epoch()) == (id, epoch))
     }
 
+    /// Makes the current leader the one of `leader-unchanged`. Returns whether there is one.
+    pub(crate) fn mark_leader(&mut self) -> bool {
+        let current = self.leading_process().map(|node| (node.id(), node.epoch()));
+        self.effects.marked_leader = current.or(self.effects.marked_leader);
+        current.is_some()
+    }
+
+    pub(super) fn is_leader_unchanged(&self, found: &mut Found<'_>) -> Truth {
+        let first = self.observer().activations().first();
+        let Some((id, epoch)) = self
+            .effects
+            .marked_leader
+            .or(first.map(|row| (row.node, row.epoch)))
+        else {
+            found.describe(|| "there is no leader to compare with".to_owned());
+            return Truth::Unknown("no controller has been active yet");
+        };
+        let leader = self
+            .leading_process()
+            .filter(|node| node.role() == raft::Role::Leader);
+        let current = leader.map(|node| (node.id(), node.epoch()));
+        found.describe(|| match current {
+            Some((new, now)) => {
+                format!("node {id} led epoch {epoch}, and now node {new} leads epoch {now}")
+            }
+            None => format!("node {id} led epoch {epoch}, and now nobody leads"),
+        });
+        (current == Some((id, epoch))).into()
+    }
+
     /// Whether a controller is active and has committed a metadata.version.
     pub(super) fn works(&self, found: &mut Found<'_>) -> bool {
         let mut nodes = self.world().machines().filter_map(Machine::process);

@@ -1,0 +1,119 @@
+//! `writable` agrees with a write that is really tried, in a clone of the run.
+
+use determinism::{Rng, Time};
+use quorum_controller::ControllerRequest;
+use records::metadata::{NoOpRecord, VersionedRecord};
+use scenario::condition::Fact;
+use scenario::parse;
+use world::{AdminRequest, AdminResponse};
+
+use super::generator::scenario;
+use crate::playback::executor::Executor;
+use crate::playback::tests::nothing_to_load;
+use crate::playback::{Options, attempt};
+use crate::run::Run;
+
+/// How long the active controller takes to commit a write; `None` if it does not within a second.
+fn commit_time(run: &Run) -> Option<Time> {
+    let mut trial = run.clone();
+    // A planned fault belongs to the future.
+    for id in run.setting().nodes() {
+        trial.world_mut().disk_mut(id)?.disarm();
+    }
+    let record = VersionedRecord::new(0, NoOpRecord::default());
+    trial.ask_quietly(
+        run.active()?,
+        AdminRequest::Controller(ControllerRequest::WriteRecords(vec![record])),
+    );
+    let response = (0..100).find_map(|_| {
+        trial.run_for(Time::from_millis(10));
+        trial.take_quiet_answers().pop()
+    });
+    matches!(response?, AdminResponse::Controller(Ok(_))).then(|| trial.now().since(run.now()))
+}
+
+#[test]
+fn each_obstacle_prevents_a_commit() {
+    // Node 1 leads, and needs node 2.
+    let start = "controllers 1 2 3;set 1 controller.quorum.election.timeout.ms 200;format all initial-controllers;start all;\
+        run until quiescent and leader 1 within 10s;kill 3";
+    let harmless = [
+        "run 1s",
+        "delay 1 to 2 by 100ms",
+        "drop vote-request",
+        "resolve 2 to nothing;run 1s",
+        "disk 2 slow 5ms",
+    ];
+    let obstacles = [
+        "pause 1",
+        "pause 2",
+        "kill 2",
+        "cut 1 to 2",
+        "cut 2 to 1",
+        "drop fetch-request",
+        "drop data-fetch-response",
+        "strand fetch-response for 1ms",
+        "delay 2 to 1 by 3s",
+        "limit 1 to 2 to 10 bytes per second",
+        "resolve 1 to nothing",
+        "resolve 1 to 3",
+        "disk 1 full",
+        "disk 2 read-only",
+        "cut 1 2;run 600ms;heal",
+        "kill 2;format 2 no-initial-controllers again;start 2;run 1s",
+        "start 3;run 1s;pause 1;run until active 2 within 20s;kill leader;resume 1",
+    ];
+    for fault in harmless.iter().chain(&obstacles) {
+        let scenario = parse(&format!("{start};{fault}").replace(';', "\n")).unwrap();
+        let (run, is_complete) =
+            attempt(&scenario, &Options::default(), &mut nothing_to_load).unwrap();
+        assert!(is_complete && run.holds(&Fact::Working.into()), "{fault}");
+        let results = [
+            run.holds(&Fact::Writable.into()),
+            commit_time(&run).is_some(),
+        ];
+        assert_eq!(results, [harmless.contains(fault); 2], "{fault}");
+    }
+}
+
+#[test]
+fn writable_predicts_a_commit_in_generated_runs() {
+    let (writable, mut wrong, mut counts) = (Fact::Writable.into(), Vec::new(), [0; 2]);
+    for seed in 0..40 {
+        let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
+        // The condition does not see timers, and a jump of the clock ends them all at once.
+        lines.retain(|line| !line.contains("forward"));
+        let (scenario, mut load) = (
+            parse(&(header + &lines.join("\n"))).unwrap(),
+            nothing_to_load,
+        );
+        let mut executor = Executor::new(&scenario, &Options::default(), &mut load).unwrap();
+        for statement in scenario.statements() {
+            // An impossible command is left out.
+            executor.statement(statement).ok();
+            let run = &executor.run;
+            // A pending request can change the voters before the write arrives.
+            if run.world().unanswered() > 0 {
+                continue;
+            }
+            let (is_writable, time) = (run.holds(&writable), commit_time(run));
+            counts[usize::from(is_writable)] += usize::from(run.active().is_some());
+            // An obstacle can end while the write waits. Then the condition has to come true before the commit.
+            let agrees = time.map_or(!is_writable, |time| {
+                run.clone().run_until(time, |later| later.holds(&writable))
+            });
+            if !agrees {
+                wrong.push(format!(
+                    "seed {seed}, after `{}`: {time:?}, {}\n{scenario}",
+                    statement.command,
+                    run.found(&writable)
+                ));
+            }
+        }
+    }
+    assert!(
+        wrong.is_empty() && counts.iter().all(|count| *count > 20),
+        "{counts:?} {}",
+        wrong.join("\n")
+    );
+}

@@ -1,0 +1,114 @@
+//! `roll`: what a scenario waits for in a rolling restart.
+
+use determinism::Time;
+use records::NodeId;
+use releases::Release;
+use scenario::action::Nodes;
+use scenario::condition::Fact;
+use scenario::verbs::time::Timing;
+use scenario::{Condition, Problem, Span, VersionDefault};
+
+use super::executor::Executor;
+use crate::run::{RollingRestart, Run, Truth};
+
+/// How long `roll` waits for each node.
+const ROLL_LIMIT: Time = Time::from_secs(60);
+
+/// The condition that the unfenced brokers other than `next` are in their ISRs; `None` unless it is false now.
+fn lagging_brokers(run: &Run, next: NodeId) -> Option<Condition> {
+    let brokers = &run.setting().brokers;
+    let serves = |id: &NodeId| *id != next && run.holds(&Fact::Unfenced(Nodes::one(*id)).into());
+    let in_sync = Fact::InIsr(Nodes::some(brokers.iter().copied().filter(serves))).into();
+    (brokers.contains(&next) && run.evaluate(&in_sync) == Truth::False).then_some(in_sync)
+}
+
+impl Executor<'_, '_> {
+    /// Restarts the followers, then the leader, then the broker-only nodes. Stops at the first node that does not
+    /// recover.
+    pub(super) fn roll(
+        &mut self,
+        nodes: &Nodes,
+        release: Option<Release>,
+        until: Option<&Condition>,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        // A skipped node would keep its release, so each node is treated as explicitly named.
+        let chosen = self.run.select_all(nodes);
+        let named = if chosen.is_empty() {
+            nodes.clone()
+        } else {
+            Nodes::some(chosen)
+        };
+        let ids = self.run.running(&named, span);
+        self.agent.print_output(&mut self.run);
+        let restart = |executor: &mut Self, id| {
+            if until.is_none() && !executor.may_stop(id, span)? {
+                return Ok(false);
+            }
+            executor.stop(&Nodes::one(id), None, span)?;
+            executor
+                .start(&Nodes::one(id), release, span)
+                .map(|()| true)
+        };
+        let wait = |executor: &mut Self, id| {
+            executor.wait_in_roll(id, &executor.has_recovered(id, until), span)
+        };
+        let roll = RollingRestart::leader_last(&self.run, ids).controllers_first(&self.run);
+        roll.run(self, restart, wait).map(drop)
+    }
+
+    fn waits_for_isrs(&self) -> bool {
+        self.run
+            .setting()
+            .has_default(VersionDefault::RollWaitsForIsrs)
+    }
+
+    /// Another broker can lag before the first restart too, or after an election. Versions 1 and 2 only warn of it.
+    fn may_stop(&mut self, id: NodeId, span: &Span) -> Result<bool, Problem> {
+        let Some(in_sync) = lagging_brokers(&self.run, id) else {
+            return Ok(true);
+        };
+        if self.waits_for_isrs() {
+            return self.wait_in_roll(id, &in_sync, span);
+        }
+        if self.agent.warnings.iter().all(|known| known.span != *span) {
+            let what = format!(
+                "this roll stops broker {id} while another one is out of sync ({}); from version 3 on, it waits for the ISRs",
+                self.run.found(&in_sync)
+            );
+            self.agent.warnings.push(Problem::new(span.clone(), what));
+        }
+        Ok(true)
+    }
+
+    fn has_recovered(&self, id: NodeId, until: Option<&Condition>) -> Condition {
+        let mut facts = vec![Fact::CaughtUp(Nodes::one(id)), Fact::Working];
+        facts.extend(RollingRestart::broker_is_back(&self.run, id));
+        if until.is_some() || !self.waits_for_isrs() {
+            facts.retain(|fact| !matches!(fact, Fact::InIsr(_)));
+        }
+        let mut condition = Condition::all(facts);
+        condition
+            .clauses
+            .extend(until.into_iter().flat_map(|until| until.clauses.clone()));
+        condition
+    }
+
+    fn wait_in_roll(
+        &mut self,
+        id: NodeId,
+        condition: &Condition,
+        span: &Span,
+    ) -> Result<bool, Problem> {
+        self.check_time(&Timing::RunFor(ROLL_LIMIT), span)?;
+        let Err(what) = self
+            .run
+            .wait(condition, ROLL_LIMIT, None, &mut self.agent)?
+        else {
+            return Ok(true);
+        };
+        let what = format!("the roll stops at node {id}: {what}");
+        self.finish_wait(Err(what), condition, &None, span);
+        Ok(false)
+    }
+}

@@ -1,0 +1,206 @@
+//! The defaults of version 3, and the warnings that version 2 gives instead.
+
+use scenario::Problem;
+
+use super::tests::outcome;
+
+const VOTERS: &str = "controllers 1 2 3;format all;start all;run until quiescent within 10s";
+const NOTHING: [[&str; 0]; 2] = [[], []];
+
+fn text(version: u32, commands: &str) -> String {
+    format!("version {version};{commands};").replace(';', "\n")
+}
+
+/// The commands that fail, and those that get a warning. `;` ends a line.
+fn reported(version: u32, commands: &str) -> [Vec<String>; 2] {
+    let text = text(version, commands);
+    let outcome = outcome(&text);
+    assert_eq!(outcome.unexpected_violations().count(), 0, "{text}");
+    let command = |problem: &Problem| text[problem.span.clone()].to_owned();
+    [outcome.failures, outcome.warnings].map(|problems| problems.iter().map(command).collect())
+}
+
+fn failure(command: &str) -> [Vec<&str>; 2] {
+    [vec![command], Vec::new()]
+}
+
+fn warning(command: &str) -> [Vec<&str>; 2] {
+    [Vec::new(), vec![command]]
+}
+
+fn with_topic(nodes: &str, replicas: u32) -> String {
+    format!(
+        "{nodes};format all;start all;run until unfenced brokers within 30s;\
+         create-topic t partitions 6 replication-factor {replicas} config min.insync.replicas 2;run 2s"
+    )
+}
+
+#[test]
+fn a_setting_must_make_a_difference() {
+    let with = |line: &str| {
+        format!(
+            "controllers 1;brokers 2;{line};format all metadata-version 4.0-IV3;start all on 4.0.2"
+        )
+    };
+    for ignored in [
+        "set broker.rack a",
+        "set replica.lag.time.max.ms 1000",
+        "set num.io.threads 1",
+        "set log.retention.ms 5",
+        "set super.users User:a",
+        "unset num.io.threads",
+        "set 2 broker.session.timeout.ms 8000",
+        "set 1 broker.heartbeat.interval.ms 500",
+        "with KAFKA-20839",
+        "without KAFKA-15489",
+    ] {
+        assert_eq!(reported(3, &with(ignored)), failure(ignored));
+        assert_eq!(reported(2, &with(ignored)), warning(ignored));
+        for version in [2, 3] {
+            assert_eq!(reported(version, &with(&format!("try {ignored}"))), NOTHING);
+        }
+    }
+    for read in [
+        "set controller.quorum.fetch.timeout.ms 2000",
+        "set auto.leader.rebalance.enable true",
+        "set metadata.log.dir /data",
+        "set 1 process.roles controller",
+        "set broker.session.timeout.ms 8000",
+        "set controlled.shutdown.enable false",
+        "set unclean.leader.election.enable true",
+        "without KAFKA-20839",
+        "with KAFKA-15489",
+    ] {
+        assert_eq!(reported(3, &with(read)), NOTHING);
+    }
+    assert_eq!(
+        reported(
+            3,
+            &(with("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0")
+        ),
+        NOTHING
+    );
+}
+
+#[test]
+fn any_of_a_group_is_one_node() {
+    let crash = |version, line| reported(version, &format!("{VOTERS};{line};crash 2"));
+    let (any, bare) = ("never down any of controllers", "never down controllers");
+    assert_eq!(crash(2, any), failure(any));
+    assert_eq!(crash(2, bare), warning(bare));
+    assert_eq!(crash(3, "never down all of controllers"), NOTHING);
+}
+
+#[test]
+fn a_roll_waits_for_the_isrs() {
+    let never = "never partitions under-min-isr at-least 1";
+    let separate = with_topic("controllers 1;brokers 11 12 13", 3);
+    let combined = with_topic("controllers 1 2 3;brokers 1 2 3", 3);
+    let just_restarted = format!("{separate};restart 13;run until unfenced 13 within 30s");
+    for start in [&separate, &combined, &just_restarted] {
+        let commands = format!("{start};{never};roll brokers;expect partitions under-replicated 0");
+        assert_eq!(reported(3, &commands)[0], NOTHING[0]);
+    }
+    let roll = format!("{separate};{never};roll brokers");
+    assert_eq!(reported(2, &roll), [[never], ["roll brokers"]]);
+    assert_eq!(reported(3, &format!("{roll} until ready")), failure(never));
+    assert_eq!(
+        reported(2, &format!("{roll} until partitions under-replicated 0")),
+        NOTHING
+    );
+}
+
+#[test]
+fn a_broker_that_stays_down_does_not_block_a_roll() {
+    let start = with_topic("controllers 1;brokers 11 12 13", 3);
+    assert_eq!(
+        reported(
+            3,
+            &format!("{start};stop 13;never partitions offline at-least 1;roll 11 12")
+        ),
+        NOTHING
+    );
+}
+
+#[test]
+fn a_leader_that_cannot_commit_gives_a_warning() {
+    for fault in [
+        "pause leader;kill followers;run 60s",
+        "kill follower;isolate leader;run 1s",
+    ] {
+        let after = |line| reported(2, &format!("{VOTERS};{fault};{line}"));
+        for line in [
+            "expect working",
+            "expect active leader",
+            "run until ready within 1s",
+            "never no active",
+        ] {
+            assert_eq!(after(line), warning(line));
+        }
+        assert_eq!(after("expect writable"), failure("expect writable"));
+        assert_eq!(after("expect active and no writable"), NOTHING);
+    }
+}
+
+#[test]
+fn a_healthy_cluster_is_writable_after_every_event() {
+    for fault in [
+        "run 1ms",
+        "kill follower",
+        "kill follower;disk all slow 5ms",
+    ] {
+        let commands = format!(
+            "random delays;{VOTERS};never no writable;{fault};set-credential a SCRAM-SHA-256;run 10s"
+        );
+        assert_eq!(reported(3, &commands), NOTHING, "{fault}");
+    }
+}
+
+#[test]
+fn the_leader_is_compared_with_the_marked_one() {
+    let commands = format!(
+        "{VOTERS};restart follower;expect leader-unchanged;restart leader;run until writable within 20s;\
+         expect no leader-unchanged;mark-leader;run while leader-unchanged for 5s;kill all;mark-leader"
+    );
+    assert_eq!(reported(3, &commands), failure("mark-leader"));
+}
+
+#[test]
+fn records_warns_if_retention_can_have_changed_its_value() {
+    let line = "expect records UserScramCredentialRecord 0";
+    let commands = format!(
+        "controllers 1;set metadata.log.max.record.bytes.between.snapshots 2000;set metadata.log.segment.ms 10000;\
+         set metadata.max.retention.ms 20000;format all scram alice;start all;run 3min;{line};\
+         expect scram-user alice and records NoOpRecord at-least 1"
+    );
+    assert_eq!(reported(2, &commands), warning(line));
+}
+
+#[test]
+fn the_disk_of_a_dead_node_bounds_its_committed_records() {
+    let open = "expect records FeatureLevelRecord at-least 1 on 3";
+    assert_eq!(
+        reported(
+            2,
+            &format!("{VOTERS};kill 3;expect records TopicRecord 0 on 3;{open}")
+        ),
+        failure(open)
+    );
+}
+
+#[test]
+fn exited_suggests_down_after_an_injected_crash() {
+    let failures = outcome(&text(2, &format!("{VOTERS};kill 1;expect exited 1"))).failures;
+    assert!(failures[0].message.contains("`down`"), "{failures:?}");
+}
+
+#[test]
+fn neither_a_name_nor_the_version_changes_the_hash_of_a_violation() {
+    let [old, new] = [(2, "working"), (3, "ready")].map(|(version, name)| {
+        outcome(&text(
+            version,
+            &format!("{VOTERS};kill all;expect {name} else LIVE-1"),
+        ))
+    });
+    assert_eq!((old.hash, old.violations.len()), (new.hash, 1));
+}

@@ -1,0 +1,155 @@
+//! Finds the `set`, `unset`, `with` and `without` lines that nodes have read, and that made no difference to any of them.
+
+use records::NodeId;
+use releases::{Release, Rules};
+use scenario::action::Declaration;
+use scenario::{Problem, Span};
+use world::{Down, World};
+
+use super::modelled_keys::is_modelled;
+use super::setting::{Setting, properties};
+
+/// The settings of a scenario, in order.
+#[derive(Clone, Debug, Default)]
+pub(super) struct DeclaredSettings {
+    lines: Vec<Line>,
+    /// The nodes that the current action has started or formatted.
+    readers: Vec<(NodeId, Release)>,
+}
+
+#[derive(Clone, Debug)]
+struct Line {
+    declaration: Declaration,
+    span: Span,
+    /// The last release that read it; `None` until one does.
+    reader: Option<Release>,
+    has_mattered: bool,
+}
+
+impl Line {
+    /// The key and the value, if the line configures this node.
+    fn property(&self, id: NodeId) -> Option<(&str, Option<&str>)> {
+        let (node, key, value) = match &self.declaration {
+            Declaration::Set { node, key, value } => (node, key, Some(value.as_str())),
+            Declaration::Unset { node, key } => (node, key, None),
+            _ => return None,
+        };
+        node.as_ref()
+            .is_none_or(|node| node.value == id)
+            .then_some((&key.value, value))
+    }
+
+    fn is_about_bug(&self) -> bool {
+        matches!(
+            self.declaration,
+            Declaration::With(_) | Declaration::Without(_)
+        )
+    }
+}
+
+impl DeclaredSettings {
+    pub(super) fn declare(&mut self, declaration: &Declaration, span: &Span) {
+        use Declaration::{Set, Unset, With, Without};
+        if matches!(
+            declaration,
+            Set { .. } | Unset { .. } | With(_) | Without(_)
+        ) {
+            // A line in a `repeat` has one entry.
+            let repeated = self
+                .lines
+                .iter()
+                .position(|line| line.span == *span && line.declaration == *declaration);
+            let line = repeated.map(|at| self.lines.remove(at));
+            self.lines.push(line.unwrap_or_else(|| Line {
+                declaration: declaration.clone(),
+                span: span.clone(),
+                reader: None,
+                has_mattered: false,
+            }));
+        }
+    }
+
+    pub(super) fn note_reader(&mut self, id: NodeId, release: Release) {
+        if self.lines.iter().any(|line| !line.has_mattered) {
+            self.readers.push((id, release));
+        }
+    }
+
+    /// Examines what the last action has read.
+    pub(super) fn settle(&mut self, setting: &Setting, world: &World) {
+        for (id, release) in std::mem::take(&mut self.readers) {
+            self.read_properties(setting, id, release);
+            let down = world.machine(id).and_then(world::Machine::down);
+            let is_process = matches!(down, None | Some(Down::Refused(_)));
+            self.read_bugs(
+                release,
+                if is_process {
+                    differs_for_process
+                } else {
+                    differs_for_tool
+                },
+            );
+        }
+    }
+
+    fn read_properties(&mut self, setting: &Setting, id: NodeId, release: Release) {
+        let mut values = properties(id, &setting.controllers, setting.quorum);
+        for line in &mut self.lines {
+            let Some((key, value)) = line.property(id) else {
+                continue;
+            };
+            let earlier = match value {
+                Some(value) => values.insert(key.to_owned(), value.to_owned()),
+                None => values.remove(key),
+            };
+            line.has_mattered =
+                line.has_mattered || is_modelled(setting, (id, release), key, earlier.as_deref());
+            line.reader = Some(release);
+        }
+    }
+
+    /// Options such as `--without` are left out: they overrule a line on purpose.
+    fn read_bugs(&mut self, release: Release, differs: fn(&Rules, &Rules) -> bool) {
+        let mut rules = None;
+        for line in self.lines.iter_mut().filter(|line| line.is_about_bug()) {
+            let before = rules.get_or_insert_with(|| release.rules());
+            let changed = match &line.declaration {
+                Declaration::With(bug) => before.with(&bug.value).ok(),
+                Declaration::Without(bug) => before.without(&bug.value).ok(),
+                _ => None,
+            };
+            if let Some(after) = changed {
+                line.has_mattered = line.has_mattered || differs(before, &after);
+                line.reader = Some(release);
+                *before = after;
+            }
+        }
+    }
+
+    /// The lines that were read and made no difference, each with its reason.
+    pub(super) fn ignored(&self) -> impl Iterator<Item = (&Declaration, Problem)> {
+        let ignored = self.lines.iter().filter(|line| !line.has_mattered);
+        ignored.filter_map(|line| {
+            let release = line.reader?;
+            let why = match &line.declaration {
+                Declaration::With(bug) => format!("{release} has {bug} already"),
+                Declaration::Without(bug) => format!("{release} does not have {bug}"),
+                Declaration::Set { key, .. } | Declaration::Unset { key, .. } => {
+                    format!("{key} is not modelled on these nodes, so the run is the same without this line")
+                }
+                _ => return None,
+            };
+            Some((&line.declaration, Problem::new(line.span.clone(), why)))
+        })
+    }
+}
+
+fn differs_for_process(before: &Rules, after: &Rules) -> bool {
+    before.mutants != after.mutants || before.rows() != after.rows()
+}
+
+fn differs_for_tool(before: &Rules, after: &Rules) -> bool {
+    let mut rows = before.rows().into_iter().zip(after.rows());
+    before.mutants != after.mutants
+        || rows.any(|(old, new)| old != new && ["config", "storage"].contains(&old.room))
+}

@@ -1,0 +1,153 @@
+//! Facts about single topics, partitions, configs, ACLs and SCRAM users.
+
+use std::collections::BTreeSet;
+
+use image::MetadataImage;
+use node::NodeView;
+use records::NodeId;
+use records::metadata::PartitionRecord;
+use scenario::condition::{Entity, On};
+
+use super::truth::NO_ACTIVE;
+use super::{Found, Truth};
+use crate::run::Run;
+
+/// Checks the image of a node. What an incomplete image lacks may still exist, so it decides nothing.
+fn in_image(
+    node: Option<NodeView<'_>>,
+    found: &mut Found<'_>,
+    check: impl FnOnce(&MetadataImage, &mut Found<'_>) -> Truth,
+) -> Truth {
+    found.describe(|| "there are no metadata to look at".to_owned());
+    match node.map(NodeView::loader) {
+        None => NO_ACTIVE,
+        Some(Some(loader)) if !loader.is_catching_up && loader.is_complete => {
+            check(loader.image, found)
+        }
+        Some(_) => Truth::Unknown("the node has not loaded all of the metadata"),
+    }
+}
+
+impl Run {
+    pub(super) fn exists(&self, entity: &Entity, on: &On, found: &mut Found<'_>) -> Truth {
+        let check = |image: &MetadataImage, found: &mut Found<'_>| contains(image, entity, found);
+        match on {
+            Some(_) => self.on_each(on, found, |node, found| in_image(Some(node), found, check)),
+            None => in_image(self.active_process(), found, check),
+        }
+    }
+
+    /// No broker can join the ISR of a partition without a leader, so such partitions do not count.
+    pub(super) fn is_in_isr(&self, id: NodeId, found: &mut Found<'_>) -> Truth {
+        let lacks_broker = |partition: &&PartitionRecord| {
+            partition.leader >= 0
+                && partition.replicas.contains(&id.0)
+                && !partition.isr.contains(&id.0)
+        };
+        in_image(self.active_process(), found, |image, found| {
+            let mut topics = image.topics().iter();
+            let lacking = topics
+                .find_map(|topic| Some((topic.name(), topic.partitions().find(lacks_broker)?)));
+            found.describe(|| match lacking {
+                Some((topic, partition)) => {
+                    format!("it is not in the ISR of {topic}-{}", partition.partition_id)
+                }
+                None => "it is in all its ISRs".to_owned(),
+            });
+            lacking.is_none().into()
+        })
+    }
+}
+
+fn contains(image: &MetadataImage, entity: &Entity, found: &mut Found<'_>) -> Truth {
+    found.describe(|| "it does not exist".to_owned());
+    Truth::from(match entity {
+        Entity::Topic { name, partitions } => image.topics().named(name).is_some_and(|topic| {
+            let actual = || topic.partitions().count() as i64;
+            found.describe(|| format!("it exists; partitions: {}", actual()));
+            partitions.is_none_or(|count| count.admits(actual()))
+        }),
+        Entity::Partition {
+            topic,
+            index,
+            leader,
+            isr,
+        } => {
+            match image
+                .topics()
+                .named(topic)
+                .and_then(|topic| topic.partition(*index))
+            {
+                Some(partition) => has_state(partition, *leader, isr.as_deref(), found),
+                None if leader.is_none() && isr.is_none() => false,
+                // Otherwise a `never` with a misspelt topic would pass.
+                None => return Truth::Unknown("there is no such partition"),
+            }
+        }
+        Entity::Config {
+            resource,
+            key,
+            value,
+        } => {
+            let actual = image
+                .configs()
+                .get(resource.kind as i8, &resource.name, key);
+            actual.is_some_and(|actual| {
+                found.describe(|| describe_config(key, actual));
+                value.as_ref().is_none_or(|wanted| wanted == actual)
+            })
+        }
+        Entity::Acl(wanted) => {
+            let equal = image.acls().iter().find(|acl| {
+                acl.resource_type == wanted.resource_type
+                    && acl.resource_name == wanted.resource_name
+                    && acl.pattern_type == wanted.pattern_type
+                    && acl.principal == wanted.principal
+                    && acl.host == wanted.host
+                    && acl.operation == wanted.operation
+                    && acl.permission_type == wanted.permission_type
+            });
+            equal
+                .inspect(|_| found.describe(|| "it exists".to_owned()))
+                .is_some()
+        }
+        Entity::ScramUser {
+            name,
+            mechanism,
+            iterations,
+        } => {
+            let mut credentials = image.scram().iter().filter(|credential| {
+                credential.name == *name
+                    && mechanism.is_none_or(|code| code == credential.mechanism)
+            });
+            credentials.any(|credential| {
+                found.describe(|| format!("it exists, with {} iterations", credential.iterations));
+                iterations.is_none_or(|count| count == credential.iterations)
+            })
+        }
+        _ => return Truth::Unknown("this kind of entity cannot be looked up"),
+    })
+}
+
+fn has_state(
+    partition: &PartitionRecord,
+    leader: Option<NodeId>,
+    isr: Option<&[NodeId]>,
+    found: &mut Found<'_>,
+) -> bool {
+    found.describe(|| match partition.leader {
+        ..0 => format!("it has no leader, and the ISR {:?}", partition.isr),
+        id => format!("it has the leader {id}, and the ISR {:?}", partition.isr),
+    });
+    let members: BTreeSet<NodeId> = partition.isr.iter().copied().map(NodeId).collect();
+    leader.is_none_or(|id| id.0 == partition.leader)
+        && isr.is_none_or(|ids| members == ids.iter().copied().collect())
+}
+
+fn describe_config(key: &str, value: &str) -> String {
+    if releases::may_be_secret(key) {
+        "it exists, and its value is not shown".to_owned()
+    } else {
+        format!("its value is {}", scenario::mask_urls(value))
+    }
+}

@@ -1,0 +1,79 @@
+//! `writable`: whether the active controller can commit a write. Real nodes cannot be cloned for a trial, so it is read from the state.
+
+use node::{Lifecycle, NodeView};
+use raft::Role;
+use records::ReplicaKey;
+use world::{DiskState, Machine};
+
+use super::Found;
+use crate::run::Run;
+
+/// Why a process cannot append to its log; `None` if it can.
+fn cannot_append(machine: &Machine) -> Option<&'static str> {
+    if machine.is_paused() {
+        Some("it is paused")
+    } else if machine.is_halting()
+        || machine.process().map(NodeView::lifecycle) != Some(Lifecycle::Running)
+    {
+        Some("it is shutting down")
+    } else if matches!(
+        machine.disk().disk_state(),
+        DiskState::Full | DiskState::ReadOnly
+    ) {
+        Some("its disk refuses writes")
+    } else {
+        None
+    }
+}
+
+impl Run {
+    pub(super) fn is_writable(&self, found: &mut Found<'_>) -> bool {
+        let works = self.works(found);
+        let Some(leader) = self.active_process().filter(|_| works) else {
+            return false;
+        };
+        let obstacle = self.commit_obstacle(leader).or_else(|| {
+            let fetches = |voter: NodeView<'_>| {
+                voter.log_end_offset() >= leader.log_start_offset()
+                    && self.world().is_fetching(voter, leader)
+            };
+            (!self.has_majority(leader, fetches))
+                .then_some("no majority of the voters is fetching its log yet")
+        });
+        found.describe(|| match obstacle {
+            Some(why) => format!("node {} is active, but {why}", leader.id()),
+            None => format!("node {} replicates to a majority", leader.id()),
+        });
+        obstacle.is_none()
+    }
+
+    /// Why an active controller cannot commit, apart from a fetch that has to be repeated; `None` if nothing else prevents it.
+    pub(crate) fn commit_obstacle(&self, leader: NodeView<'_>) -> Option<&'static str> {
+        if leader.role() != Role::Leader || leader.claim_epoch() != Some(leader.epoch()) {
+            return Some("it no longer leads");
+        }
+        cannot_append(self.world().machine(leader.id())?).or_else(|| {
+            (!self.has_majority(leader, |_| true))
+                .then_some("no majority of the voters can replicate its log")
+        })
+    }
+
+    /// Counts the leader if it is a voter, and the voters that can follow it and pass the test.
+    fn has_majority(&self, leader: NodeView<'_>, test: impl Fn(NodeView<'_>) -> bool) -> bool {
+        let follows = |voter: NodeView<'_>| {
+            voter.role() == Role::Follower
+                && voter.leader_and_epoch() == leader.leader_and_epoch()
+                && self.world().can_fetch(voter, leader)
+                && test(voter)
+        };
+        let voters = leader.voters();
+        let replicas = self
+            .world()
+            .machines()
+            .filter(|machine| cannot_append(machine).is_none())
+            .filter_map(Machine::process)
+            .filter(|node| voters.is_voter(ReplicaKey::new(node.id(), node.directory_id())))
+            .filter(|voter| voter.id() == leader.id() || follows(*voter));
+        replicas.count() > voters.len() / 2
+    }
+}

@@ -1,0 +1,129 @@
+//! Which properties of `server.properties` can change a run.
+//!
+//! The model reads its configuration from the typed fields of [`ServerConfig`], so a key counts if another value changes one of them.
+//! The lists name the exceptions. Any other key is ignored, even if its value is validated.
+
+use config::preflight::{exit_causes, may_reject};
+use config::{ProcessRole, ServerConfig};
+use records::NodeId;
+use releases::{Release, of_listener};
+
+use super::setting::Setting;
+
+/// Keys that the model looks up by name.
+const BY_NAME: &[&str] = &[
+    "controlled.shutdown.enable",
+    "cordoned.log.dirs",
+    "initial.broker.registration.timeout.ms",
+    "listener.security.protocol.map",
+    "log.cleaner.max.compaction.lag.ms",
+    "log.cleaner.min.compaction.lag.ms",
+    "socket.connection.setup.timeout.max.ms",
+    "socket.connection.setup.timeout.ms",
+    "unclean.leader.election.enable",
+];
+
+/// Keys that decide whether a node with an authorizer or a secured listener admits a request.
+const OF_ADMISSION: &[&str] = &[
+    "allow.everyone.if.no.acl.found",
+    "early.start.listeners",
+    "sasl.enabled.mechanisms",
+    "sasl.jaas.config",
+    "sasl.mechanism.controller.protocol",
+    "ssl.client.auth",
+    "super.users",
+];
+
+/// Keys that every node parses, but only a controller uses.
+const OF_CONTROLLERS: &[&str] = &[
+    "auto.leader.rebalance.enable",
+    "broker.session.timeout.ms",
+    "default.replication.factor",
+    "leader.imbalance.check.interval.seconds",
+    "metadata.max.idle.interval.ms",
+    "num.partitions",
+    "unclean.leader.election.enable",
+];
+
+/// Keys that every node parses, but only a broker uses.
+const OF_BROKERS: &[&str] = &[
+    "broker.heartbeat.interval.ms",
+    "controlled.shutdown.enable",
+    "cordoned.log.dirs",
+    "initial.broker.registration.timeout.ms",
+];
+
+/// The beginnings of further keys that reach Kafka's classes in a real node. It has no network layer and no broker.
+const OF_REAL_NODES: &[&str] = &[
+    "controller.quorum.",
+    "delegation.token.expiry.check.",
+    "eligible.leader.",
+    "internal.metadata.",
+    "metadata.",
+    "remote.log.storage.system.enable",
+    "unclean.leader.",
+    "unstable.",
+];
+
+/// Whether this key can change what a node does. `earlier` is the value that it had before, if any.
+pub(super) fn is_modelled(
+    setting: &Setting,
+    (node, release): (NodeId, Release),
+    key: &str,
+    earlier: Option<&str>,
+) -> bool {
+    let lines = setting.properties_of(node);
+    let with = |value: Option<&str>| {
+        let mut lines = lines.clone();
+        match value {
+            Some(value) => lines.insert(key.to_owned(), value.to_owned()),
+            None => lines.remove(key),
+        };
+        setting.parsed(release, lines)
+    };
+    let value = lines.get(key).map(String::as_str);
+    let (Ok(config), Ok(before)) = (with(value), with(earlier)) else {
+        // The key decides whether the node starts, or the start is refused anyway.
+        return true;
+    };
+    let checks = |config: &ServerConfig| (exit_causes(config), may_reject(config));
+    if checks(&config) != checks(&before) {
+        return true;
+    }
+    let is_controller = config.has_role(ProcessRole::Controller);
+    // A broker without a node borrows the configuration of a controller.
+    let is_broker = config.has_role(ProcessRole::Broker) || setting.brokers.is_empty();
+    if OF_CONTROLLERS.contains(&key) && !is_controller || OF_BROKERS.contains(&key) && !is_broker {
+        return false;
+    }
+    let is_real = release.is_jars() && is_controller;
+    if BY_NAME.contains(&key)
+        || may_reject(&config) && OF_ADMISSION.contains(&of_listener(key).1)
+        || is_real && OF_REAL_NODES.iter().any(|start| key.starts_with(start))
+    {
+        return true;
+    }
+    let config = typed(config);
+    let others = other_values(value.unwrap_or("1")).filter_map(|other| with(Some(&other)).ok());
+    let is_required = || with(None).is_err();
+    std::iter::once(before)
+        .chain(others)
+        .any(|other| typed(other) != config)
+        || is_required()
+}
+
+fn typed(mut config: ServerConfig) -> ServerConfig {
+    config.lines.clear();
+    config
+}
+
+/// Values near this one. They are needed because a line can spell out the default.
+fn other_values(value: &str) -> impl Iterator<Item = String> {
+    let number = value.trim().parse::<i64>().ok().into_iter();
+    let neighbours = number.flat_map(|number| [number.saturating_add(1), number.saturating_sub(1)]);
+    neighbours.map(|number| number.to_string()).chain([
+        "true".to_owned(),
+        "false".to_owned(),
+        format!("{value}0"),
+    ])
+}

@@ -1,0 +1,65 @@
+//! [`RollingRestart`]: the one procedure behind the rolls of scenarios, of the library and of rehearsals.
+
+use config::ProcessRole;
+use records::NodeId;
+use scenario::action::Nodes;
+use scenario::condition::Fact;
+
+use super::Run;
+
+/// Restarts nodes one at a time, and goes on only when the last one has recovered.
+#[derive(Clone, Debug)]
+pub struct RollingRestart {
+    order: Vec<NodeId>,
+}
+
+impl RollingRestart {
+    pub fn in_order(order: Vec<NodeId>) -> Self {
+        RollingRestart { order }
+    }
+
+    /// In the given order, except that the leader comes last, so that one election is enough.
+    pub fn leader_last(run: &Run, mut order: Vec<NodeId>) -> Self {
+        let leader = run.leader();
+        order.sort_by_key(|id| Some(*id) == leader);
+        RollingRestart { order }
+    }
+
+    /// Moves the nodes that are only brokers to the end.
+    #[must_use]
+    pub fn controllers_first(mut self, run: &Run) -> Self {
+        self.order
+            .sort_by_key(|id| !run.has_role(*id, ProcessRole::Controller));
+        self
+    }
+
+    /// What must hold for a restarted broker before the next one may stop; nothing for another node. It ignores the replicas of other
+    /// brokers, because one that stays down would block the roll.
+    pub fn broker_is_back(run: &Run, id: NodeId) -> Vec<Fact> {
+        if run.has_role(id, ProcessRole::Broker) {
+            vec![Fact::Unfenced(Nodes::one(id)), Fact::InIsr(Nodes::one(id))]
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Runs the roll. `restart` returns whether it could stop the node, and `wait` whether the condition to go on came true. The result
+    /// is the node at which the roll stopped; `None` if it is complete.
+    ///
+    /// # Errors
+    ///
+    /// Returns the first error of either function.
+    pub fn run<C, E>(
+        self,
+        cluster: &mut C,
+        mut restart: impl FnMut(&mut C, NodeId) -> Result<bool, E>,
+        mut wait: impl FnMut(&mut C, NodeId) -> Result<bool, E>,
+    ) -> Result<Option<NodeId>, E> {
+        for id in self.order {
+            if !(restart(cluster, id)? && wait(cluster, id)?) {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
+    }
+}

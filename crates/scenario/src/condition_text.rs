@@ -1,0 +1,106 @@
+//! Prints conditions. `{:#}` uses the standard names. `{}` uses the older ones, because digests and run hashes cover that text.
+
+use std::fmt;
+
+use crate::action::Nodes;
+use crate::condition::{Condition, Count, Fact, On, Quantifier, Sense};
+use crate::condition_table::standard_name;
+use crate::token::{quoted, word_or_quoted};
+
+impl fmt::Display for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (i, clause) in self.clauses.iter().enumerate() {
+            let and = if i == 0 { "" } else { " and " };
+            let no = match clause.sense {
+                Sense::Holds => "",
+                Sense::HoldsNot => "no ",
+            };
+            write!(f, "{and}{no}")?;
+            clause.fact.fmt(f)?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Count {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Count::Exactly(n) => write!(f, "{n}"),
+            Count::AtLeast(n) => write!(f, "at-least {n}"),
+            Count::AtMost(n) => write!(f, "at-most {n}"),
+        }
+    }
+}
+
+/// The nodes of a fact, behind its quantifier.
+fn quantified(fact: &Fact, nodes: &Nodes) -> String {
+    match fact {
+        Fact::Quantified(Quantifier::Any, _) if *nodes == Nodes::all() => "any".to_owned(),
+        Fact::Quantified(Quantifier::Any, _) => format!("any of {nodes}"),
+        Fact::Quantified(Quantifier::All, _) => format!("all of {nodes}"),
+        _ => nodes.to_string(),
+    }
+}
+
+impl fmt::Display for Fact {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let group = |nodes: &Nodes| quantified(self, nodes);
+        let suffix = |word: &str, on: &On| match on {
+            Some(node) => format!("{word}{}", group(&Nodes(vec![node.clone()]))),
+            None => String::new(),
+        };
+        let on = |on| suffix(" on ", on);
+        let is_standard = f.alternate();
+        let name = |old| standard_name(old).filter(|_| is_standard).unwrap_or(old);
+        match self.unquantified() {
+            Fact::Quantified(_, fact) => fact.fmt(f),
+            Fact::Writable => f.write_str("writable"),
+            Fact::LeaderUnchanged => f.write_str("leader-unchanged"),
+            Fact::InIsr(nodes) => write!(f, "in-isr {}", group(nodes)),
+            Fact::Exists(entity, node) => write!(f, "{entity}{}", on(node)),
+            Fact::Active(node) => write!(f, "active{}", suffix(" ", node)),
+            Fact::Claimed(node) => write!(f, "claimed{}", suffix(" ", node)),
+            Fact::Leader(node) => write!(f, "leader{}", suffix(" ", node)),
+            Fact::Leads(id, epoch) => write!(f, "leads {id} epoch {epoch}"),
+            Fact::Working => f.write_str(name("working")),
+            Fact::MovedOn(nodes, offset) => {
+                write!(f, "{} {nodes} beyond {offset}", name("moved-on"))
+            }
+            Fact::CaughtUp(nodes) => write!(f, "caught-up {}", group(nodes)),
+            Fact::InStep => f.write_str(name("in-step")),
+            Fact::Voter(id) => write!(f, "voter {id}"),
+            Fact::VoterAt(id, port) => write!(f, "voter {id} port {port}"),
+            Fact::NonVoter(id) => write!(f, "non-voter {id}"),
+            Fact::Down(nodes) => write!(f, "down {}", group(nodes)),
+            Fact::Running(nodes) => write!(f, "running {}", group(nodes)),
+            Fact::Exited(nodes, None) => write!(f, "exited {}", group(nodes)),
+            Fact::Exited(nodes, Some(words)) => {
+                write!(f, "exited {} {}", group(nodes), quoted(words))
+            }
+            Fact::Registered(nodes) => write!(f, "registered {}", group(nodes)),
+            Fact::Unfenced(nodes) => write!(f, "unfenced {}", group(nodes)),
+            Fact::Fenced(nodes) => write!(f, "fenced {}", group(nodes)),
+            Fact::Partitions(state, count) => write!(f, "partitions {} {count}", state.name()),
+            Fact::Quiet => f.write_str(name("quiet")),
+            Fact::Answered => f.write_str(name("answered")),
+            Fact::Epoch(count) => write!(f, "epoch {count}"),
+            Fact::LogEnd(count, node) => write!(f, "log-end {count}{}", on(node)),
+            Fact::Committed(count, node) => write!(f, "committed {count}{}", on(node)),
+            Fact::MetadataVersion(None, node) => write!(f, "metadata-version{}", on(node)),
+            Fact::MetadataVersion(Some(v), node) => write!(f, "metadata-version {v}{}", on(node)),
+            Fact::Feature(name, level, node) => write!(f, "feature {name}={level}{}", on(node)),
+            Fact::Source(source, node) => write!(f, "source {source}{}", on(node)),
+            Fact::BootstrapRecords(n, node) => write!(f, "bootstrap-records {n}{}", on(node)),
+            Fact::Records(name, count, node) => {
+                write!(f, "records {} {count}{}", word_or_quoted(name), on(node))
+            }
+            Fact::File(file) => write!(f, "file {file}"),
+            Fact::SameLog(nodes) => write!(f, "same-log {nodes}"),
+            Fact::SameImage(nodes) => write!(f, "same-image {nodes}"),
+            Fact::Response(code) => write!(f, "response {code}"),
+            Fact::OpenTransaction(node) => write!(f, "open-transaction{}", on(node)),
+            Fact::FetchedSnapshot(None) => f.write_str("fetched-snapshot"),
+            Fact::FetchedSnapshot(Some(nodes)) => write!(f, "fetched-snapshot {}", group(nodes)),
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Parses an [`Entity`], in the words of the request that creates it.
+
+use records::NodeId;
+use winnow::combinator::{alt, opt};
+use winnow::prelude::*;
+
+use crate::condition::{Count, Entity};
+use crate::grammar::{Input, Parsed, after, keyword, number};
+use crate::nodes::node_numbers;
+use crate::verbs::metadata::{acl, broker, config_resource, mechanism, partition, word};
+
+pub(crate) fn entity(input: &mut Input<'_>) -> Parsed<Entity> {
+    let partitions = opt(after("partitions", count));
+    let iterations = opt(after("iterations", number("a number of iterations")));
+    alt((
+        after("topic", (word("a topic"), partitions))
+            .map(|(name, partitions)| Entity::Topic { name, partitions }),
+        after("partition", partition_state),
+        after("config", config),
+        after("acl", acl).map(Entity::Acl),
+        after("scram-user", (word("a user"), opt(mechanism), iterations)).map(
+            |(name, mechanism, iterations)| Entity::ScramUser {
+                name,
+                mechanism,
+                iterations,
+            },
+        ),
+    ))
+    .parse_next(input)
+}
+
+fn partition_state(input: &mut Input<'_>) -> Parsed<Entity> {
+    let (topic, index) = partition(input)?;
+    let leader = alt((broker, keyword("none").value(NodeId(-1))));
+    let members = node_numbers.map(|ids| ids.into_iter().map(|id| id.value).collect());
+    let isr = alt((members, keyword("none").value(Vec::new())));
+    Ok(Entity::Partition {
+        topic,
+        index,
+        leader: opt(after("leader", leader)).parse_next(input)?,
+        isr: opt(after("isr", isr)).parse_next(input)?,
+    })
+}
+
+/// The key and the value are one word, because an optional word could not be told from the command after `when`.
+fn config(input: &mut Input<'_>) -> Parsed<Entity> {
+    let (resource, entry) = (config_resource, word("KEY or KEY=VALUE")).parse_next(input)?;
+    let (key, value) = match entry.split_once('=') {
+        Some((key, value)) => (key.to_owned(), Some(value.to_owned())),
+        None => (entry, None),
+    };
+    Ok(Entity::Config {
+        resource,
+        key,
+        value,
+    })
+}
+
+pub(crate) fn count(input: &mut Input<'_>) -> Parsed<Count> {
+    alt((
+        after("at-least", number("a number")).map(Count::AtLeast),
+        after("at-most", number("a number")).map(Count::AtMost),
+        number("a number").map(Count::Exactly),
+    ))
+    .parse_next(input)
+}

@@ -1,0 +1,88 @@
+//! Facts about a group of nodes, and their quantifiers.
+
+use crate::Spanned;
+use crate::action::{NodeSelector, Nodes};
+use crate::condition::{Clause, Fact, On, Quantifier, Sense};
+
+/// Where a fact names the nodes for each of which it is evaluated.
+enum Subject<'a> {
+    Nodes(&'a mut Nodes),
+    On(&'a mut On),
+}
+
+fn subject(fact: &mut Fact) -> Option<Subject<'_>> {
+    match fact {
+        Fact::Running(nodes)
+        | Fact::Down(nodes)
+        | Fact::Exited(nodes, _)
+        | Fact::Registered(nodes)
+        | Fact::CaughtUp(nodes)
+        | Fact::Unfenced(nodes)
+        | Fact::Fenced(nodes)
+        | Fact::InIsr(nodes)
+        | Fact::FetchedSnapshot(Some(nodes)) => Some(Subject::Nodes(nodes)),
+        Fact::Active(on)
+        | Fact::Claimed(on)
+        | Fact::Leader(on)
+        | Fact::LogEnd(_, on)
+        | Fact::Committed(_, on)
+        | Fact::MetadataVersion(_, on)
+        | Fact::Feature(_, _, on)
+        | Fact::Records(_, _, on)
+        | Fact::OpenTransaction(on)
+        | Fact::Exists(_, on) => Some(Subject::On(on)),
+        _ => None,
+    }
+}
+
+/// The nodes of a fact that is the `and` of each of them; `None` for other facts, also for those with a quantifier.
+pub fn nodes_of(fact: &Fact) -> Option<Nodes> {
+    if let Fact::MetadataVersion(_, None) | Fact::Feature(_, _, None) = fact {
+        return Some(Nodes(vec![Spanned::made(NodeSelector::Running)]));
+    }
+    Some(match subject(&mut fact.clone())? {
+        Subject::Nodes(nodes) => nodes.clone(),
+        Subject::On(on) => Nodes(vec![on.take()?]),
+    })
+}
+
+/// The same fact about other nodes. One that has room for a single selector takes the first.
+pub fn about(fact: &Fact, nodes: Nodes) -> Fact {
+    let mut fact = fact.clone();
+    match subject(&mut fact) {
+        Some(Subject::Nodes(own)) => *own = nodes,
+        Some(Subject::On(own)) => *own = nodes.0.into_iter().next(),
+        None => {}
+    }
+    fact
+}
+
+/// The fact with a quantifier before its nodes; unchanged if it cannot have one.
+pub fn quantified(quantifier: Quantifier, fact: &Fact) -> Fact {
+    match nodes_of(fact) {
+        Some(nodes) => Fact::Quantified(quantifier, Box::new(about(fact, nodes))),
+        None => fact.clone(),
+    }
+}
+
+/// Whether a clause can be read in two ways. `is_forbidden` says that it follows `never`.
+pub(crate) fn is_ambiguous(clause: &Clause, is_forbidden: bool) -> bool {
+    use NodeSelector::{All, Brokers, Controllers, Followers, Running};
+    let is_negated = is_forbidden || clause.sense == Sense::HoldsNot;
+    nodes_of(&clause.fact).is_some_and(|nodes| match nodes.0.as_slice() {
+        [] => false,
+        [only] => is_negated && matches!(only.value, Brokers | Controllers | Followers | Running),
+        // `all brokers` reads like a quantifier, but is the union of two selectors.
+        [first, ..] => is_negated || first.value == All,
+    })
+}
+
+impl Fact {
+    /// The fact without its `any of` or `all of`.
+    pub fn unquantified(&self) -> &Fact {
+        match self {
+            Fact::Quantified(_, fact) => fact,
+            other => other,
+        }
+    }
+}
