@@ -8,7 +8,8 @@ use releases::{Release, Rules};
 use simulator::Down;
 use simulator::invariants::{OwnInvariant, Violation};
 use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
-use simulator::run::action::QuorumKind;
+use simulator::run::RollingRestart;
+use simulator::run::action::{Nodes, QuorumKind};
 use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
 use simulator::scenario::verbs::judging::Judging;
@@ -80,8 +81,9 @@ impl Cluster {
             );
             return Err(located(problem.suggesting("give it to `Cluster::execute`")));
         }
-        // What `execute` returns is the wording of version 1.
-        let version = simulator::run::action::Declaration::Version(1);
+        // What `execute` returns is the wording of version 1. Released programs get that for a declared version 2 as well.
+        let version = scenario.version().filter(|version| *version >= 3);
+        let version = simulator::run::action::Declaration::Version(version.unwrap_or(1));
         let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
         // A closure that captures nothing is zero-sized, so nothing is leaked.
         let no_files = |path: &str| -> Result<Files, String> {
@@ -159,18 +161,26 @@ impl Cluster {
     }
 
     /// Restarts one node after the other on a release, the leader last. After each, it waits until that node has registered and all
-    /// have caught up. The result is always `true`.
+    /// have caught up, and a broker is back in its ISRs. The result is always `true`.
     ///
     /// # Errors
     /// If a node does not come back within 30 seconds.
     pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
-        let (leader, mut ids) = (self.leader(), self.nodes());
-        ids.sort_by_key(|id| (Some(*id) == leader, *id));
-        for id in ids {
-            self.execute(&format!("upgrade {id} to {release}"))?;
-            self.run_until(&format!("running {id} and working and quiet"), STEP_LIMIT)?;
-        }
-        Ok(true)
+        let mut ids = self.nodes();
+        ids.sort_unstable();
+        let restart = |cluster: &mut Self, id| {
+            cluster
+                .execute(&format!("upgrade {id} to {release}"))
+                .map(|_| true)
+        };
+        let wait = |cluster: &mut Self, id| {
+            let mut facts = vec![Fact::Running(Nodes::one(id)), Fact::Working, Fact::Quiet];
+            facts.extend(RollingRestart::broker_is_back(cluster.session.run(), id));
+            cluster.run_until(&Condition::all(facts).to_string(), STEP_LIMIT)
+        };
+        let stopped_at =
+            RollingRestart::leader_last(self.session.run(), ids).run(self, restart, wait)?;
+        Ok(stopped_at.is_none())
     }
 
     /// Sends an admin request to the leader: `upgrade-feature metadata.version 4.4-IV2`, `add-voter 4`,

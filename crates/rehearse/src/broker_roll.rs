@@ -30,38 +30,24 @@ impl PlanRunner<'_> {
 
     /// Restarts the brokers one by one, and stops at the first that stays fenced.
     pub(super) fn roll_brokers(&mut self, ids: &[NodeId], release: Release) {
-        for &id in ids {
-            if self.run().world().machine(id).is_some() {
-                let exchange = Exchange {
-                    releases: [(id, release)].into(),
-                    ..Exchange::default()
-                };
-                self.roll(&exchange, &RollOrder::Given(vec![id]));
-            } else if !self.restart_registered(id, release) {
-                self.stopped_after = Some(id);
-            }
-            if self.stopped_after.is_some() {
-                return;
-            }
-        }
+        let exchange = Exchange {
+            releases: ids.iter().map(|id| (*id, release)).collect(),
+            ..Exchange::default()
+        };
+        self.roll(&exchange, &RollOrder::Given(ids.to_vec()));
     }
 
-    fn restart_registered(&mut self, id: NodeId, release: Release) -> bool {
+    /// Restarts a broker that has no node. Returns whether it could be stopped.
+    pub(super) fn restart_registered(&mut self, id: NodeId, release: Option<Release>) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));
         if !self.cluster.run_until(STOP_LIMIT, is_down) {
             return false;
         }
         self.brokers.note_outage(&self.cluster.run, &[id]);
-        self.cluster
-            .act(ClientAction::StartBroker(id, Some(release)));
+        self.cluster.act(ClientAction::StartBroker(id, release));
         self.cluster.run_for(Time::ZERO);
-        self.settle();
-        let run = self.run();
-        !is_down(run)
-            && run
-                .why_fenced(&run.registered_brokers()[&id].broker)
-                .is_none()
+        true
     }
 
     /// Before a feature is raised, rolls the brokers that do not support the level to the release of the active controller. Returns

@@ -1,6 +1,7 @@
 //! Executes a plan phase by phase.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 
 use config::ProcessRole;
 use determinism::Time;
@@ -20,7 +21,7 @@ use super::preamble;
 use super::quiet::{Quiet, brokers_to_start, time_to_register};
 use super::step_audit::StepAudit;
 use engine::observer::log_reader;
-use engine::run::{Run, Setting};
+use engine::run::{RollingRestart, Run, Setting};
 use scenario::Command;
 use scenario::Spanned;
 use scenario::action::{
@@ -308,31 +309,45 @@ impl<'a> PlanRunner<'a> {
     }
 
     pub(super) fn roll(&mut self, exchange: &Exchange, order: &RollOrder) {
-        let order = match order {
-            RollOrder::Given(ids) => ids.clone(),
+        let roll = match order {
+            RollOrder::Given(ids) => RollingRestart::in_order(ids.clone()),
             RollOrder::LeaderLast => {
-                let leader = self.run().leader();
                 let mut ids = self.cluster.ids();
                 ids.retain(|id| {
                     self.is_controller(*id)
                         || exchange.releases.contains_key(id)
                         || exchange.configs.contains_key(id)
                 });
-                ids.sort_by_key(|id| (Some(*id) == leader, *id));
-                ids
+                ids.sort_unstable();
+                RollingRestart::leader_last(self.run(), ids)
             }
         };
-        for id in order {
-            self.stop(&[id]);
-            self.exchange(id, exchange);
-            self.start(&[id], &StartOrder::default());
-            self.settle();
-            let broker = self.cluster.machine(id).node().and_then(node::Node::broker);
-            let is_fenced = broker.is_some_and(|broker| self.run().why_fenced(broker).is_some());
-            if self.run().active().is_none() || !self.run().is_up(id) || is_fenced {
-                self.stopped_after = Some(id);
-                return;
-            }
+        let Ok(stopped_at) = roll.run::<_, Infallible>(
+            self,
+            |runner, id| Ok(runner.restart(id, exchange)),
+            |runner, id| Ok(runner.recovers(id)),
+        );
+        self.stopped_after = stopped_at.or(self.stopped_after);
+    }
+
+    /// Returns whether the node could be stopped.
+    fn restart(&mut self, id: NodeId, exchange: &Exchange) -> bool {
+        if self.run().world().machine(id).is_none() {
+            return self.restart_registered(id, exchange.releases.get(&id).copied());
+        }
+        self.stop(&[id]);
+        self.exchange(id, exchange);
+        self.start(&[id], &StartOrder::default());
+        true
+    }
+
+    /// Waits until the cluster is quiet, which includes the changes of ISRs. Returns whether the node serves then.
+    fn recovers(&mut self, id: NodeId) -> bool {
+        self.settle();
+        let run = self.run();
+        match run.brokers().find(|broker| broker.id() == id) {
+            Some(broker) => run.why_fenced(broker).is_none(),
+            None => run.active().is_some() && run.is_up(id),
         }
     }
 
