@@ -1,6 +1,7 @@
 //! Explains releases, rules, known bugs, invariants and Kafka's errors.
 
 mod compare;
+mod conditions;
 mod errors;
 mod page;
 
@@ -21,7 +22,7 @@ pub struct ExplainArgs {
     /// A release (4.0.2) or a rule-set file, `activation`, `KIP-1170`, a rule (`controller.empty_log_test`, or `empty_log_test`), a
     /// known bug (KAFKA-20839), a finding, an invariant (LOG-1), or `invariants` for all of them; an error code, an exception or a
     /// line of Kafka's log, a cause of diagnose, or
-    /// `errors` for all of them; by default, everything is listed
+    /// `errors` for all of them; a condition of scenarios, or `conditions`; by default, everything is listed
     #[arg(value_name = "RELEASE|RULE|BUG|INVARIANT|ERROR")]
     pub subject: Option<String>,
     /// A second release or rule-set file: only the rules in which both differ are listed
@@ -50,6 +51,7 @@ enum Subject {
     Skip(Skip),
     Invariants(Vec<ExplainedInvariant>),
     Errors(errors::Explained),
+    Conditions(conditions::Explained),
 }
 
 /// Id, description and source.
@@ -137,6 +139,9 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     if !rules.is_empty() {
         return Ok(Subject::Rule(rules));
     }
+    if let Some(conditions) = conditions::find(name) {
+        return Ok(Subject::Conditions(conditions));
+    }
     if let Some(errors) = errors::find(name) {
         return Ok(Subject::Errors(errors));
     }
@@ -153,7 +158,7 @@ fn unknown_name(name: &str) -> Diagnosis {
             .iter()
             .map(|(id, ..)| (*id).to_owned()),
     );
-    names.extend(["invariants", "activation", "KIP-1170"].map(str::to_owned));
+    names.extend(["invariants", "conditions", "activation", "KIP-1170"].map(str::to_owned));
     names.extend(findings().map(|(name, _)| name.to_owned()));
     names.extend(errors::names().map(str::to_owned));
     let nearest = releases::nearest(name, names.iter().map(String::as_str));
@@ -205,6 +210,7 @@ fn print(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
             )?)
         }
         Subject::Invariants(invariants) => print_invariants(invariants, console),
+        Subject::Conditions(conditions) => Ok(conditions.print(console)?),
         Subject::Errors(errors) => Ok(errors.print(console)?),
     }
 }
@@ -381,6 +387,7 @@ fn document(subject: &Subject) -> Value {
             "invariants": Invariants::catalogue().iter().map(|(id, ..)| id).collect::<Vec<_>>(),
             "errors": errors::names().collect::<Vec<_>>(),
         }),
+        Subject::Conditions(conditions) => conditions.document(),
         Subject::Errors(errors) => errors.document(),
         Subject::Invariants(invariants) => {
             let each = invariants.iter().map(|(id, description, source)| {
