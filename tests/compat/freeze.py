@@ -44,7 +44,8 @@ def interrupt(program: Path, work: Path, group: dict[str, Any]) -> None:
 
 def flags(program: Path, work: Path, parent: str = "") -> Iterator[str]:
     """One line for each fact of `-h`, in the form that the test derives from clap."""
-    commands = re.split(r"^(?:Arguments:|Options:|  -)", run(program, work, f"{parent}-h").stdout, flags=re.M)[0]
+    overview = run(program, work, f"{parent}-h" if parent else "--help-all").stdout
+    commands = re.split(r"^(?:Arguments:|Options:|  -)", overview, flags=re.M)[0]
     for word in re.findall(r"^  (?!help)([a-z][a-z-]+)  ", commands, re.M):
         command = parent + word
         yield command
@@ -83,8 +84,8 @@ def copy_inputs(checkout: Path, work: Path, plan: dict[str, Any]) -> None:
         with tarfile.open(checkout / archive) as tar, tempfile.TemporaryDirectory() as unpacked:
             tar.extractall(unpacked, filter="data")
             shutil.copytree(Path(unpacked, folder), work / name)
-        config = work / name / "server.properties"
-        config.write_text(config.read_text().replace(f"@WORK@/{Path(folder).name}", name))
+        for config in (work / name).glob("server.properties"):
+            config.write_text(config.read_text().replace(f"@WORK@/{Path(folder).name}", name))
     for name, text in plan["files"].items():
         (work / name).parent.mkdir(parents=True, exist_ok=True)
         (work / name).write_text(text)

@@ -25,7 +25,8 @@ use {std::mem::forget as is, tracing::level_filters::LevelFilter};
 const fn any<T>() -> T { loop {} }"""
 # Types in public signatures that a caller cannot name.
 UNNAMEABLE = re.compile(
-    r"(?<![:\w])(Assignment|CountingArgs|Director|PathArgs|RecordFault|ReleaseSet|ReportArgs|Requirement|Seeds|OrdMap<.*?>>)(?=[>,)])"
+    r"(?<![:\w])(Assignment|CountingArgs|Director|ExternalNode|PathArgs|RecordFault|ReleaseSet|ReportArgs|Requirement|Seeds"
+    r"|OrdMap<.*?>>)(?=[>,)])"
 )
 # A copied page expands this alias, and leaves out its lifetime.
 WANT_IN = re.compile(r"dyn std::ops::FnMut\(&str, &disk::tree::Candidate<'_>\) -> disk::tree::Want(?=\) ->)")
@@ -183,6 +184,12 @@ class Api:
         for variant in self.find(page, r'<section id="variant\..*?<h3 class="code-header">(.*?)</h3>', text):
             name = re.findall(r"\w+", variant)[0]
             named = [one.split(": ", 1) for one in self.find(page, rf'<span id="variant\.{name}\.field\.\D.*?<code>(.*?)</code>', text)]
+            if f"#[non_exhaustive]</div>{name}</h3>" in text:
+                # A caller can only match such a variant.
+                bindings = "".join(f"{field}, " for field, _ in named)
+                reads = " ".join(f"is::<&{kind}>({field});" for field, kind in named)
+                uses.append(f"if let {path}::{name} {{ {bindings}.. }} = &v {{ {reads} }}")
+                continue
             values = ", ".join(f"any::<{kind}>()" for kind in split(bracketed(variant[len(name) :], "(")[0]))
             braced = ", ".join(f"{field}: any::<{kind}>()" for field, kind in named)
             uses.append(f"v = {path}::{name}{values and f'({values})'}{braced and f' {{ {braced} }}'};")

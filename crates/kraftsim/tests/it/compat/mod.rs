@@ -95,6 +95,11 @@ fn profile_files_give_the_same_runs() {
 }
 
 #[test]
+fn rule_sets_give_the_same_runs() {
+    assert_compatible("rule-sets");
+}
+
+#[test]
 fn a_resume_file_skips_its_seeds() {
     assert_compatible("resume");
 }

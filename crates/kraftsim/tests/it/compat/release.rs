@@ -44,7 +44,7 @@ macro_rules! frozen_code {
 }
 
 /// The oldest is the first.
-pub(crate) static RELEASES: [Release; 2] = [
+pub(crate) static RELEASES: [Release; 3] = [
     Release {
         name: "0.1.0",
         sha256: [
@@ -55,10 +55,13 @@ pub(crate) static RELEASES: [Release; 2] = [
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_0,
         // The release passed this seed, although a replica in it loses leader epochs of its log, which DUR-3 now checks. Real servers
         // do so too: tests/reproduced/missing-epochs@4.4.0.json.
-        corrected_commands: &[(
-            "explore --kafka 4.4.0 --seeds 1..2 --no-failures --profile profiles/snapshot.toml --json",
-            &["DUR-3", "MISSING-EPOCHS"],
-        )],
+        corrected_commands: &[
+            (
+                "explore --kafka 4.4.0 --seeds 1..2 --no-failures --profile profiles/snapshot.toml --json",
+                &["DUR-3", "MISSING-EPOCHS"],
+            ),
+            EXPECTATION_OF_A_DEAD_PROCESS,
+        ],
         programs: frozen_code!("0.1.0"),
         superseded_programs: &SUPERSEDED_PROGRAMS_OF_0_1_0,
         tar: OnceLock::new(),
@@ -71,12 +74,32 @@ pub(crate) static RELEASES: [Release; 2] = [
             "feca206d092dec7bb9acb7eca2c8fbaa36ee4d9c39f7dbfcea44dade67df2481",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_1,
-        corrected_commands: &[],
+        corrected_commands: &[EXPECTATION_OF_A_DEAD_PROCESS],
         programs: frozen_code!("0.1.1"),
         superseded_programs: &[],
         tar: OnceLock::new(),
     },
+    Release {
+        name: "0.1.2",
+        sha256: [
+            "cacbca317d46f4f557e201d0e8d676164c855b1176315ee3dd3087045fd1b406",
+            "557e8061941c14bdccccf9125d1c424af47cae8ba9977bacc217d60d01f79bfd",
+            "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
+        ],
+        corrected_scenarios: &[],
+        corrected_commands: &[],
+        programs: frozen_code!("0.1.2"),
+        superseded_programs: &[],
+        tar: OnceLock::new(),
+    },
 ];
+
+/// The manuals of 0.1.0 and 0.1.1 show this command as passing. On 4.4.0, node 3 has exited before the scenario expects that it has
+/// loaded no metadata.version, which those releases took to be true of every dead process. The run is the same, as its hash shows.
+const EXPECTATION_OF_A_DEAD_PROCESS: (&str, &[&str]) = (
+    "run simulations/museum/KAFKA-20839.scenario --kafka 4.4.0 --with KAFKA-20839",
+    &["expected no metadata-version on 3", "effea1821ff8d0eb"],
+);
 
 const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
     // See the scenarios of 0.1.1.
