@@ -22,7 +22,7 @@ const MAX_SHARDS: u64 = 100_000;
 pub const MAX_SEEDS_OF_A_SHARD: u64 = 10_000_000;
 /// The versions of the program that give a seed the same run and the same verdict, so that their shards can be mixed. Release
 /// 0.1.1 marked its shards 0.1.0. A version is added only if the frozen shards in `tests/compat` agree with it.
-const SAME_RUNS: [&str; 2] = ["0.1.0", "0.1.2"];
+const SAME_RUNS: [&str; 3] = ["0.1.0", "0.1.2", "0.1.3"];
 
 /// Part `index` of `count`, counted from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
