@@ -22,6 +22,8 @@ pub(super) struct Trace {
     pub(super) log: Log,
     /// Whether its directory has `replication-offset-checkpoint`. Without it, nothing shows that the last segments are gone.
     pub(super) has_high_watermarks: bool,
+    /// Whether `log` ends where its own segments do. It does not if those are not given, or if it was assumed to catch up.
+    pub(super) is_end_read: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -42,6 +42,9 @@ pub(crate) struct Partitions {
     pub(crate) not_given: BTreeSet<NodeId>,
     /// Brokers of which only the metadata was copied.
     pub(crate) not_copied: BTreeSet<NodeId>,
+    /// Nodes with their old disks and a metadata log, but no trace of a partition. Beside whole directories of other brokers, their
+    /// replicas count as lost, although they may only be missing from the copy.
+    only_metadata: BTreeSet<NodeId>,
     /// The given node that has the disk of a broker, if its configuration has another `node.id`.
     misplaced: BTreeMap<NodeId, NodeId>,
     /// Brokers that are not given, and at whose registered address a node with new disks listens.
@@ -159,10 +162,14 @@ impl Partitions {
             }
         }
         // A copy of the metadata alone is indistinguishable from a cluster that has lost every trace of its partitions.
-        let has_traces = by_name.values().any(|one| !one.traces.is_empty());
-        let nodes = dirs.iter().map(|(node, _)| *node);
-        let not_copied =
-            nodes.filter(|node| !has_traces && !has_new_disks(node, &metadata.directories));
+        let traces = by_name.values().flat_map(|partition| &partition.traces);
+        let with_traces: BTreeSet<NodeId> = traces.map(|trace| trace.node).collect();
+        let without_traces = dirs
+            .iter()
+            .filter(|(node, _)| !has_new_disks(node, &metadata.directories))
+            .map(|(node, _)| node.config.node_id())
+            .filter(|id| !with_traces.contains(id));
+        let has_log = |id: &NodeId| metadata.log_ends.get(id).is_some_and(|end| *end > 0);
         let owners = dirs
             .iter()
             .filter_map(|(node, _)| Some((other_owner(node)?, node.config.node_id())));
@@ -183,7 +190,8 @@ impl Partitions {
         let restored = older.map(|(id, _)| id).chain(copies).collect();
         Partitions {
             displaced: displaced(&metadata.addresses, &metadata.directories, dirs),
-            not_copied: not_copied.map(|node| node.config.node_id()).collect(),
+            only_metadata: without_traces.clone().filter(has_log).collect(),
+            not_copied: without_traces.filter(|_| with_traces.is_empty()).collect(),
             restored,
             all: by_name.into_values().collect(),
             irregular,
@@ -199,7 +207,7 @@ impl Partitions {
         }
     }
 
-    /// Gives the replicas that are prefixes of the longest one what they would have fetched by the time of the last copy.
+    /// Gives the in-sync replicas that are prefixes of the longest one what they would have fetched by the time of the last copy.
     pub(crate) fn catch_up(&mut self) {
         self.is_live = true;
         self.restored.clear();
@@ -221,11 +229,12 @@ impl Partitions {
             for trace in partition
                 .traces
                 .iter_mut()
-                .filter(|trace| is_replica(trace))
+                .filter(|trace| is_replica(trace) && partition.record.isr.contains(&trace.node.0))
             {
                 let has_own_records = trace.log.holds(&(trace.log.high_watermark - 1..i64::MAX))
                     || trace.log.high_watermark == 0;
                 if has_own_records && trace.log.lacking_in(&longest).offsets.is_empty() {
+                    trace.is_end_read &= trace.log.position() == longest.position();
                     trace.log = longest.clone();
                 }
             }
@@ -286,6 +295,36 @@ impl Partitions {
             None if is_too_new || self.not_copied.contains(node) => Origin::Unknown,
             None => Origin::Empty,
         }
+    }
+
+    /// The given replicas whose log ends were not read from their files, in the partitions that `is_concerned` selects by their names
+    /// and by the given nodes that have or should have them.
+    pub(crate) fn unread_replicas(
+        &self,
+        placement: &Placement,
+        is_concerned: impl Fn(&str, NodeId) -> bool,
+    ) -> Vec<(NodeId, String)> {
+        let mut unread = Vec::new();
+        for partition in &self.all {
+            let traces = partition
+                .traces
+                .iter()
+                .map(|trace| (trace.node, trace.is_end_read));
+            let assigned = partition.replicas().filter_map(|broker| {
+                let (node, _) = placement.brokers.get(&broker)?;
+                let is_known = self.origin(partition, broker, placement) != Origin::Unknown;
+                Some((*node, is_known && !self.only_metadata.contains(node)))
+            });
+            let (replicas, name) = (traces.chain(assigned), partition.name());
+            if replicas.clone().any(|(node, _)| is_concerned(&name, node)) {
+                unread.extend(
+                    replicas
+                        .filter(|(_, is_read)| !is_read)
+                        .map(|(node, _)| (node, name.clone())),
+                );
+            }
+        }
+        unread
     }
 
     /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.

@@ -213,6 +213,7 @@ impl Directory<'_> {
                 .node
                 .disk
                 .has_entry(&path::join(self.dir, HIGH_WATERMARKS)),
+            is_end_read: held.is_some(),
             log: Log::new(epochs, held, start, high_watermark.unwrap_or(0)),
         });
     }

@@ -1,9 +1,11 @@
 //! Why a cluster does not work, and the procedures that repair it.
 //!
 //! Reading order: [`Diagnosis`], `causes`, [`ProcedureStep`], `schedule` (from a proposal to steps), `execution` (the steps in the
-//! simulator), `search` (which procedures are offered), `script` (the steps as commands), `report` (the JSON).
+//! simulator), `search` (which procedures work), `evidence` (which of them the given files support), `script` (the steps as commands),
+//! `report` (the JSON).
 
 mod causes;
+mod evidence;
 mod execution;
 mod known_ids;
 mod report;
@@ -11,6 +13,8 @@ mod schedule;
 mod script;
 mod search;
 mod step;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{counted, nodes};
 use records::NodeId;
@@ -37,6 +41,9 @@ pub struct Diagnosis<'a> {
     pub findings: Vec<Finding>,
     /// The recovery procedures, the least destructive first.
     pub procedures: Vec<Procedure>,
+    /// For each node, the partitions whose log ends a procedure needs, and that were not read from its files. No procedure that
+    /// concerns them is offered.
+    pub unread_replicas: BTreeMap<NodeId, BTreeSet<String>>,
     /// A stop and a backup of everything, for a cluster without a procedure.
     pub backup: Vec<Instruction>,
 }
@@ -91,7 +98,8 @@ impl<'a> Diagnosis<'a> {
         // No edit of Kafka's files helps a node that exits before Kafka starts.
         let can_start =
             inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
-        let verified = search.verified_procedures(if can_start { &found } else { &[] });
+        let mut verified = search.verified_procedures(if can_start { &found } else { &[] });
+        let unread_replicas = evidence::withhold(inputs, &now, &mut verified);
         let procedures = verified.iter().map(|candidate| {
             let VerifiedProcedure {
                 procedure,
@@ -130,6 +138,7 @@ impl<'a> Diagnosis<'a> {
             backup: commands(plan, &steps),
             findings: causes::shown(&found, &verdict, &now),
             procedures,
+            unread_replicas,
             verdict,
             now,
             facts,

@@ -1,6 +1,6 @@
 //! The document that `diagnose --json` prints.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Serialize, Serializer};
 
@@ -16,6 +16,7 @@ struct Report<'a> {
     /// The older name of `procedures`.
     ways_out: Vec<ProcedureReport<'a>>,
     procedures: Vec<ProcedureReport<'a>>,
+    unread_replicas: BTreeMap<i32, &'a BTreeSet<String>>,
     backup: &'a [Instruction],
     nodes: Vec<NodeReport<'a>>,
     majority_holds_up_to: i64,
@@ -103,6 +104,11 @@ impl Diagnosis<'_> {
             findings: findings.collect(),
             ways_out: self.procedures.iter().map(procedure).collect(),
             procedures: self.procedures.iter().map(procedure).collect(),
+            unread_replicas: self
+                .unread_replicas
+                .iter()
+                .map(|(id, partitions)| (id.0, partitions))
+                .collect(),
             backup: &self.backup,
             nodes: self.facts.iter().map(node).collect(),
             majority_holds_up_to: self.majority_end(),
@@ -212,6 +218,7 @@ mod tests {
                 trial: Trial::of(&results),
                 lost_brokers: Vec::new(),
             }],
+            unread_replicas: [].into(),
             backup: Vec::new(),
         };
         let report = diagnosis.report();

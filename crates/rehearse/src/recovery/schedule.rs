@@ -121,7 +121,7 @@ impl Schedule {
     }
 
     /// The brokers of the stages after this one.
-    fn held(&self, stage: usize) -> Vec<NodeId> {
+    pub(super) fn held(&self, stage: usize) -> Vec<NodeId> {
         let later = self.stages.iter().skip(stage + 1);
         later.flat_map(|stage| stage.brokers.clone()).collect()
     }

@@ -1,5 +1,6 @@
 //! A diagnosis as text: the state, the causes, what is at risk, and the procedures.
 
+use std::collections::BTreeSet;
 use std::io;
 
 use engine::describe::{counted, visible};
@@ -48,7 +49,10 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
     lines.extend(
         unchecked.map(|all| line(Tone::Faint, format!("  not checked: {}", all.join("; ")))),
     );
-    if verdict.status() >= Status::Unhealthy || !diagnosis.procedures.is_empty() {
+    if verdict.status() >= Status::Unhealthy
+        || !diagnosis.procedures.is_empty()
+        || !diagnosis.unread_replicas.is_empty()
+    {
         lines.extend(advice(
             diagnosis,
             verbose,
@@ -162,6 +166,12 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, room: usize) -> Vec<SummaryLine>
             lines.extend(script(&procedure.commands));
         }
     }
+    lines.extend(missing_evidence(diagnosis).map(|request| {
+        line(
+            Tone::Warning,
+            format!("another procedure is withheld: {request}"),
+        )
+    }));
     if !verbose {
         let rest = (shown < procedures.len())
             .then(|| format!("; --verbose shows all {}", procedures.len()));
@@ -176,11 +186,25 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, room: usize) -> Vec<SummaryLine>
     lines
 }
 
+/// Names the log ends that a procedure needs, and asks for their files.
+fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
+    let unread = &diagnosis.unread_replicas;
+    let partitions: BTreeSet<&String> = unread.values().flatten().collect();
+    let example = visible(partitions.first()?);
+    Some(format!(
+        "the given files do not show the log ends of {} (such as {example}) on {}; stop the brokers, and give their whole directories, without --live-copies",
+        counted(partitions.len() as u64, "partition"),
+        descriptions::nodes(&unread.keys().copied().collect::<Vec<_>>()),
+    ))
+}
+
 fn without_procedure(diagnosis: &Diagnosis) -> String {
     let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
     let is_given = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
     let hint = if verdict.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
+    } else if let Some(request) = missing_evidence(diagnosis) {
+        &format!(": {request}")
     } else if diagnosis
         .findings
         .iter()

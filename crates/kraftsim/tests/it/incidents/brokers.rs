@@ -7,7 +7,7 @@ use super::{Incident, each, list};
 const ON: &str = "--on 4.4.0 --seeds 2";
 
 /// Three combined nodes with two segments in each partition of `orders` and `logs`.
-fn healthy_after(script: &str) -> Incident {
+pub(super) fn healthy_after(script: &str) -> Incident {
     let incident = Incident::new("seed-003");
     incident.shell(&format!("mv data-1/orders-2.bak data-1/orders-2; {script}"));
     incident

@@ -2,6 +2,7 @@
 #![cfg(feature = "cli")]
 
 mod brokers;
+mod evidence;
 mod library;
 mod named;
 mod recorded;

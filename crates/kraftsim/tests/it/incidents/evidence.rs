@@ -1,0 +1,103 @@
+//! No procedure rests on log ends that the given files do not show.
+
+use serde_json::{Value, json};
+
+use super::brokers::healthy_after;
+use super::{Incident, each, list};
+
+const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
+
+/// Leaves of these directories what the collection command of docs/upgrades.md takes.
+fn collect(incident: &Incident, directories: &str) {
+    incident.shell(&format!(
+        r"find {directories} -type f ! -path '*/__cluster_metadata-0/*' \( -name '0000*' -o -name .kafka_cleanshutdown \) -delete"
+    ));
+}
+
+/// Asserts that there is a cause and a backup, but no procedure, and returns the nodes whose directories are asked for.
+fn requested_nodes(document: &Value) -> Vec<&str> {
+    assert_eq!(each(&document["procedures"], "do"), [""; 0]);
+    assert!(!list(&document["findings"]).is_empty() && !list(&document["backup"]).is_empty());
+    let unread = document["unread_replicas"].as_object().unwrap();
+    unread.keys().map(String::as_str).collect()
+}
+
+/// On real 4.3.1, the procedures that the checkpoint files suggest destroyed 120 and 5 acknowledged messages, and those for the whole
+/// directories none.
+#[test]
+fn elections_need_the_segments_of_every_replica() {
+    for (name, node) in [
+        ("disk-lost-while-node-down", "2"),
+        ("jbod-disk-replaced", "12"),
+    ] {
+        let incident = Incident::new(name);
+        let whole = incident.json(DIAGNOSE);
+        assert_eq!(whole["procedures"][0]["lossless"], true, "{name}");
+        assert_eq!(whole["unread_replicas"], json!({}), "{name}");
+        collect(&incident, &format!("n{node}"));
+        assert_eq!(requested_nodes(&incident.json(DIAGNOSE)), [node]);
+        collect(&incident, ".");
+        for line in [DIAGNOSE, &format!("{DIAGNOSE} --live-copies")] {
+            assert!(requested_nodes(&incident.json(line)).len() > 1, "{name}");
+        }
+        assert!(
+            incident
+                .text(DIAGNOSE)
+                .contains("give their whole directories")
+        );
+    }
+}
+
+#[test]
+fn empty_partitions_get_no_election() {
+    let incident = Incident::new("empty-partitions");
+    collect(&incident, ".");
+    assert_eq!(incident.json(DIAGNOSE)["procedures"], json!([]));
+}
+
+#[test]
+fn a_live_copy_outside_the_isr_does_not_catch_up() {
+    let incident = Incident::new("disk-lost-while-node-down");
+    let [stopped, live] =
+        ["", " --live-copies"].map(|option| incident.json(&format!("{DIAGNOSE}{option}")));
+    assert_eq!(
+        each(&live["procedures"], "do"),
+        each(&stopped["procedures"], "do")
+    );
+}
+
+#[test]
+fn only_changes_that_concern_partitions_are_withheld() {
+    for (script, is_withheld) in [
+        (
+            "mkdir extra; echo log.dirs=data-1,extra >> 1.properties",
+            true,
+        ),
+        ("rm data-1/meta.properties", true),
+        ("rm data-1/orders-0/partition.metadata", true),
+        ("mv data-1/logs-0 data-1/logs-0.bak", true),
+        ("echo x > data-1/replication-offset-checkpoint", true),
+        ("mkdir data-1/lost+found", false),
+        ("touch data-1/__cluster_metadata-0/dump.log", false),
+    ] {
+        let incident = healthy_after(script);
+        let has_procedure =
+            || incident.json("diagnose --on 4.4.0 --seeds 1")["procedures"] != json!([]);
+        assert!(has_procedure(), "{script}");
+        collect(&incident, ".");
+        assert_eq!(has_procedure(), !is_withheld, "{script}");
+    }
+}
+
+#[test]
+fn an_assumed_catch_up_or_a_copy_of_the_metadata_alone_is_no_log_end() {
+    let behind =
+        "rm data-2/orders-0/*10.* data-2/replication-offset-checkpoint data-1/meta.properties";
+    let only_metadata =
+        "find data-2/* -prune ! -name '__cluster*' ! -name meta.properties -exec rm -r {} +";
+    for (script, option) in [(behind, " --live-copies"), (only_metadata, "")] {
+        let document =
+            healthy_after(script).json(&format!("diagnose --on 4.4.0 --seeds 1{option}"));
+        assert_eq!(requested_nodes(&document), ["2"], "{script}");
+    }
+}

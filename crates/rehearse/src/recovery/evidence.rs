@@ -1,0 +1,140 @@
+//! Withholds the procedures that rest on log ends which were not read.
+//!
+//! Without its segments, a replica's end is guessed from its checkpoint files. A trial shares that guess, and so passes a procedure that
+//! makes a real cluster truncate acknowledged messages.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use config::meta_properties;
+use disk::path;
+use raft_log::offset_checkpoint;
+use records::NodeId;
+
+use super::schedule::Schedule;
+use super::search::VerifiedProcedure;
+use super::step::ProcedureStep;
+use crate::diagnose::Trial;
+use crate::messages::Placement;
+use crate::plan::{Edit, PlannedNode};
+use crate::verdict::Inputs;
+
+/// Removes each procedure that concerns a partition with an unread replica, and returns those replicas by node. This runs after the
+/// search has chosen the least destructive procedures, so that no worse one takes the place of a withheld one.
+pub(super) fn withhold(
+    inputs: &Inputs,
+    now: &Trial,
+    procedures: &mut Vec<VerifiedProcedure>,
+) -> BTreeMap<NodeId, BTreeSet<String>> {
+    let (partitions, mut unread) = (&inputs.inventory.partitions, Vec::new());
+    if procedures.is_empty() {
+        // The guesses may also be why no procedure against a loss has worked.
+        let lossy: BTreeSet<&str> = now
+            .messages
+            .losses
+            .iter()
+            .map(|loss| &*loss.partition)
+            .collect();
+        unread = partitions.unread_replicas(&Placement::of(&inputs.plans[0]), |name, _| {
+            lossy.contains(name)
+        });
+    }
+    procedures.retain(|VerifiedProcedure { schedule, .. }| {
+        let concerned = Concerned::by(schedule);
+        let missing = partitions.unread_replicas(&schedule.placement, |name, node| {
+            concerned.includes(name, node)
+        });
+        let is_supported = missing.is_empty();
+        unread.extend(missing);
+        is_supported
+    });
+    let mut by_node = BTreeMap::<_, BTreeSet<_>>::new();
+    for (node, partition) in unread {
+        by_node.entry(node).or_default().insert(partition);
+    }
+    by_node
+}
+
+/// The partitions whose leaders or files a procedure decides. A repair of the metadata log alone concerns none.
+#[derive(Default)]
+struct Concerned {
+    /// All partitions of these nodes: they start late, or their log directories change as a whole.
+    nodes: BTreeSet<NodeId>,
+    elected: BTreeSet<String>,
+    /// The names of changed entries of log directories. A copy such as `orders-0.bak` concerns its partition too.
+    entries: BTreeSet<String>,
+}
+
+impl Concerned {
+    fn by(schedule: &Schedule) -> Self {
+        let (plan, mut concerned) = (&schedule.plan, Concerned::default());
+        concerned.nodes.extend(schedule.held(0));
+        for step in &schedule.steps {
+            if let ProcedureStep::Elect(partitions) = step {
+                let names = partitions
+                    .iter()
+                    .map(|(topic, index)| format!("{topic}-{index}"));
+                concerned.elected.extend(names);
+            }
+        }
+        for node in &plan.nodes {
+            let id = node.config.node_id();
+            let edited = plan.edited_config(node);
+            if edited.is_none_or(|config| config.server().log_dirs != node.config.server().log_dirs)
+            {
+                concerned.nodes.insert(id);
+            }
+            for edit in plan.edits.iter().filter(|edit| edit.nodes().contains(&id)) {
+                concerned.add_edit(node, edit);
+            }
+        }
+        concerned
+    }
+
+    fn add_edit(&mut self, node: &PlannedNode, edit: &Edit) {
+        match edit {
+            Edit::StartLast(id) | Edit::KeepStopped(id) => {
+                self.nodes.insert(*id);
+            }
+            Edit::Put { file, .. } | Edit::Remove { file, .. } => self.add_path(node, file),
+            Edit::Move { from, to, .. } => {
+                self.add_path(node, from);
+                self.add_path(node, to);
+            }
+            Edit::Format(_) => {
+                let is_formatted = |dir: &String| {
+                    node.disk
+                        .has_entry(&path::join(dir, meta_properties::FILE_NAME))
+                };
+                if !node.config.server().log_dirs.iter().all(is_formatted) {
+                    self.nodes.insert(node.config.node_id());
+                }
+            }
+            Edit::Set { .. } | Edit::CopyLog { .. } => {}
+        }
+    }
+
+    fn add_path(&mut self, node: &PlannedNode, changed: &str) {
+        let (dirs, changed) = (&node.config.server().log_dirs, path::clean(changed));
+        let is_entry = |entry: &&str| {
+            dirs.iter()
+                .any(|dir| path::clean(dir) == path::parent(entry))
+        };
+        for entry in [&changed, path::parent(&changed)]
+            .into_iter()
+            .filter(is_entry)
+        {
+            let name = path::file_name(entry);
+            if name == meta_properties::FILE_NAME || offset_checkpoint::FILE_NAMES.contains(&name) {
+                self.nodes.insert(node.config.node_id());
+            } else if !world::is_metadata_log(name) {
+                self.entries.insert(name.to_owned());
+            }
+        }
+    }
+
+    fn includes(&self, partition: &str, node: NodeId) -> bool {
+        self.nodes.contains(&node)
+            || self.elected.contains(partition)
+            || self.entries.iter().any(|entry| entry.contains(partition))
+    }
+}
