@@ -25,7 +25,9 @@ pub use self::search::{Runner, Sequential};
 use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
 use crate::diagnose::{Finding, NodeFacts, ProcedureKind, Trial, majority_end};
-use crate::verdict::{Inputs, LostRange, ProblemKind, Status, Verdict, kept, message_losses};
+use crate::verdict::{
+    Inputs, LogCoverage, LostRange, ProblemKind, Status, Verdict, kept, message_losses,
+};
 use crate::{Timings, ToolOutput, entity_list};
 
 /// What `kraftsim diagnose` prints. It serializes to the document of `--json`.
@@ -65,7 +67,7 @@ pub struct Procedure {
     pub lost_brokers: Vec<NodeId>,
     /// Whether the verdict has [`ProblemKind::AllLogsTorn`], which no procedure changes.
     are_all_logs_torn: bool,
-    is_new_cluster: bool,
+    coverage: LogCoverage,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -120,7 +122,7 @@ impl<'a> Diagnosis<'a> {
                 steps,
                 trial: trial.clone(),
                 are_all_logs_torn: verdict.has(|kind| matches!(kind, ProblemKind::AllLogsTorn(_))),
-                is_new_cluster: verdict.is_new_cluster,
+                coverage: verdict.coverage,
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -161,7 +163,7 @@ impl<'a> Diagnosis<'a> {
             if self.verdict.is_lossless() {
                 line = format!(
                     "{line}; {}",
-                    kept(&self.verdict.messages, self.verdict.is_new_cluster)
+                    kept(&self.verdict.messages, self.verdict.coverage)
                 );
             }
         }
@@ -222,7 +224,7 @@ impl<'a> Diagnosis<'a> {
 impl Procedure {
     /// Whether no run lost anything, and the given logs can show that. Messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
-        !self.trial.has_losses() && !self.are_all_logs_torn
+        !self.trial.has_losses() && !self.are_all_logs_torn && self.coverage != LogCoverage::Gap
     }
 
     /// Describes the leader after the procedure, and what the procedure keeps or loses.
@@ -242,6 +244,8 @@ impl Procedure {
             parts.push(format!("LOST: {}", lost.join("; ")));
         } else if self.are_all_logs_torn {
             parts.push("a loss cannot be ruled out, because no log is complete".to_owned());
+        } else if self.coverage == LogCoverage::Gap {
+            parts.push(kept(&trial.messages, self.coverage).to_owned());
         } else if trial.has_losses() {
             parts.push("the metadata is kept".to_owned());
         } else if (self.only_if.is_some() || !self.lost_brokers.is_empty())
@@ -249,7 +253,7 @@ impl Procedure {
         {
             parts.push("everything in the given directories is kept".to_owned());
         } else {
-            parts.push(kept(&trial.messages, self.is_new_cluster).to_owned());
+            parts.push(kept(&trial.messages, self.coverage).to_owned());
         }
         parts.extend(message_losses(&trial.messages.losses));
         parts.extend((trial.offline > 0).then(|| {

@@ -187,7 +187,7 @@ fn node(facts: &NodeFacts) -> NodeReport<'_> {
 mod tests {
     use super::{Diagnosis, Procedure, Trial};
     use crate::diagnose::{Cause, Finding, ProcedureKind};
-    use crate::verdict::{Status, Verdict};
+    use crate::verdict::{LogCoverage, Status, Verdict};
     use crate::{Messages, Plan, Timings};
 
     #[test]
@@ -202,14 +202,14 @@ mod tests {
                 not_checked: Vec::new(),
                 notes: Vec::new(),
                 fails_from: Status::Unhealthy,
-                is_new_cluster: false,
+                coverage: LogCoverage::Complete,
             },
             facts: Vec::new(),
             now: Trial::of(&results),
             findings: vec![Finding::new(Cause::EmptyLog, "the log is empty")],
             procedures: vec![Procedure {
                 are_all_logs_torn: false,
-                is_new_cluster: false,
+                coverage: LogCoverage::Complete,
                 kind: ProcedureKind::CopyLog,
                 title: "copy the log".to_owned(),
                 only_if: None,

@@ -24,6 +24,7 @@ pub(crate) use self::report::{EntityReport, MessagesReport};
 pub use self::status::{Requirement, Status};
 pub(crate) use self::text::message_losses;
 pub use self::text::{LostRange, unit};
+pub(crate) use self::unchecked::LogCoverage;
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
 use crate::{MessageState, Messages, Plan, Timings};
@@ -43,22 +44,23 @@ pub struct Verdict<'a> {
     pub notes: Vec<String>,
     /// The lowest status that results in exit status 1.
     pub fails_from: Status,
-    pub(crate) is_new_cluster: bool,
+    pub(crate) coverage: LogCoverage,
 }
 
 impl<'a> Verdict<'a> {
     /// Derives the verdict from `timings`, the runs of one of the plans of `given`.
     pub fn of(given: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
         let messages = Trial::of(timings).messages;
+        let not_checked = unchecked::all(given, timings, &messages);
         let mut verdict = Verdict {
             plan,
             timings,
             problems: Vec::new(),
-            not_checked: unchecked::all(given, timings, &messages),
+            coverage: LogCoverage::of(given, &not_checked),
+            not_checked,
             messages,
             notes: notes(given),
             fails_from: Status::Failed,
-            is_new_cluster: given.inventory.is_new_cluster(),
         };
         verdict.add(detection::of_runs(plan, timings));
         verdict.add(detection::of_input(given, plan));
@@ -197,7 +199,7 @@ impl<'a> Verdict<'a> {
     /// The first line of `rehearse`.
     pub fn headline(&self) -> String {
         let times = text::times(self.timings.count(), self.timings);
-        let claim = kept(&self.messages, self.is_new_cluster);
+        let claim = kept(&self.messages, self.coverage);
         let well = format!("a controller is active at the end{times}, and {claim}");
         self.with_assumptions(match self.worst() {
             None => well,
@@ -220,12 +222,19 @@ impl<'a> Verdict<'a> {
     }
 }
 
-/// What can be claimed if no loss was found. Deleted logs look like those of a new cluster.
-pub(crate) fn kept(messages: &Messages, is_new_cluster: bool) -> &'static str {
-    match messages.state() {
-        _ if is_new_cluster => "it starts as a new cluster, because no given log has content",
-        MessageState::Kept => "nothing is lost",
-        _ => "the metadata is kept; messages were not checked",
+/// What can be claimed if no loss was found.
+pub(crate) fn kept(messages: &Messages, coverage: LogCoverage) -> &'static str {
+    match (coverage, messages.state()) {
+        (LogCoverage::Empty, _) => "it starts as a new cluster, because no given log has content",
+        (LogCoverage::Gap, _) => {
+            "a loss cannot be ruled out, because a gap prevents the comparison of the logs"
+        }
+        (LogCoverage::LacksVoter, MessageState::Kept) => {
+            "the given logs are kept; not every voter was checked"
+        }
+        (LogCoverage::Complete, MessageState::Kept) => "nothing is lost",
+        (LogCoverage::LacksVoter, _) => "the given metadata is kept; messages were not checked",
+        (LogCoverage::Complete, _) => "the metadata is kept; messages were not checked",
     }
 }
 

@@ -14,6 +14,35 @@ use super::inputs::Inputs;
 /// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;
 
+const VOTERS_NOT_GIVEN: &str = "voters-not-given";
+const GAP_BETWEEN_LOGS: &str = "gap-between-logs";
+
+/// How much of the metadata the given logs show, which limits what can be claimed if no loss was found.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum LogCoverage {
+    Complete,
+    LacksVoter,
+    /// A log ends before another one begins, so it may hold changes that the other never had.
+    Gap,
+    /// No log has content. Deleted logs look like those of a new cluster.
+    Empty,
+}
+
+impl LogCoverage {
+    pub(super) fn of(given: &Inputs, not_checked: &[Unchecked]) -> Self {
+        let has = |name| not_checked.iter().any(|part| part.name == name);
+        if given.inventory.is_new_cluster() {
+            Self::Empty
+        } else if has(GAP_BETWEEN_LOGS) {
+            Self::Gap
+        } else if has(VOTERS_NOT_GIVEN) {
+            Self::LacksVoter
+        } else {
+            Self::Complete
+        }
+    }
+}
+
 /// A part of the real cluster that can fail although the simulation passes.
 #[derive(Clone, Debug)]
 pub struct Unchecked {
@@ -80,7 +109,7 @@ pub(super) fn all(given: &Inputs, results: &Timings, messages: &Messages) -> Vec
     let listed = servers(given).flat_map(|server| &server.quorum_voters);
     for id in voters.chain(listed.map(|(id, _)| *id)).filter(is_absent) {
         add(
-            "voters-not-given",
+            VOTERS_NOT_GIVEN,
             "voters that are not given, whose logs may hold more".to_owned(),
             Some(id),
         );
@@ -88,7 +117,7 @@ pub(super) fn all(given: &Inputs, results: &Timings, messages: &Messages) -> Vec
     let logs = || given.inventory.configured();
     for log in logs().filter(|log| logs().any(|other| log.ends_before(other))) {
         let what = "whether a log that ends before another one begins has diverged from it";
-        add("gap-between-logs", what.to_owned(), Some(log.node));
+        add(GAP_BETWEEN_LOGS, what.to_owned(), Some(log.node));
     }
     add_brokers(given, &mut add);
     add_messages(given, messages, &mut add);

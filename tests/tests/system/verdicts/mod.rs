@@ -5,6 +5,7 @@
 mod advice;
 mod brokers;
 mod cases;
+mod claims;
 mod forms;
 mod loss;
 mod mistakes;
