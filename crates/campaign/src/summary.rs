@@ -251,6 +251,13 @@ impl Summary {
         Some(from + hashes.len() as u64 - 1)
     }
 
+    /// Each seed with the hash of its run, in seed order.
+    pub fn hashes(&self) -> impl Iterator<Item = (u64, u64)> {
+        self.hashes
+            .iter()
+            .flat_map(|(from, hashes)| (*from..=u64::MAX).zip(hashes.iter().copied()))
+    }
+
     /// A digest of the hashes of all runs, in seed order.
     pub fn hash(&self) -> u64 {
         let mut all = RunsHash::default();

@@ -1,5 +1,7 @@
 //! The combinations of rules that the model cannot run.
 
+use std::sync::LazyLock;
+
 use crate::bootstrap::LegacyFileDeletion;
 use crate::storage::BootstrapFile;
 use crate::{RuleChange, RuleError, Rules};
@@ -43,20 +45,37 @@ const NEEDS: &[(&str, &str, &str)] = &[
     ),
 ];
 
-fn changes(text: &str) -> impl Iterator<Item = RuleChange> {
+/// A row of [`NEEDS`] with its names resolved.
+struct Dependency {
+    dependents: Vec<RuleChange>,
+    needed: Vec<RuleChange>,
+    reason: &'static str,
+}
+
+static DEPENDENCIES: LazyLock<Vec<Dependency>> = LazyLock::new(|| {
+    let resolved = NEEDS.iter().map(|(dependents, needed, reason)| Dependency {
+        dependents: changes(dependents),
+        needed: changes(needed),
+        reason,
+    });
+    resolved.collect()
+});
+
+fn changes(text: &str) -> Vec<RuleChange> {
     let (rule, behaviours) = text.split_once('=').expect("the table has RULE=BEHAVIOUR");
     behaviours
         .split('|')
         .map(move |behaviour| RuleChange::named(rule, behaviour).expect("the table names rules"))
+        .collect()
 }
 
 impl RuleChange {
     /// Whether one of the two behaviours cannot run without the other.
     pub fn is_coupled_with(self, other: RuleChange) -> bool {
         let needs = |this, needed| {
-            NEEDS.iter().any(|row| {
-                changes(row.0).any(|one| one == this) && changes(row.1).any(|one| one == needed)
-            })
+            DEPENDENCIES
+                .iter()
+                .any(|row| row.dependents.contains(&this) && row.needed.contains(&needed))
         };
         needs(self, other) || needs(other, self)
     }
@@ -66,19 +85,25 @@ impl Rules {
     /// Checks that the changes of a [custom release](crate::Release::Custom) fit its other rules.
     pub fn check(&self) -> Result<(), RuleError> {
         let own = self.release.changes();
-        for (these, needed, reason) in NEEDS.iter().filter(|_| !own.is_empty()) {
-            let Some(this) = changes(these).find(|one| one.is_in_force(self)) else {
-                continue;
-            };
-            let is_involved = |one: &&RuleChange| {
-                changes(needed)
-                    .chain([this])
-                    .any(|other| other.is_of_same_rule(**one))
+        for Dependency {
+            dependents,
+            needed,
+            reason,
+        } in DEPENDENCIES.iter()
+        {
+            let is_involved = |change: &&RuleChange| {
+                dependents
+                    .iter()
+                    .chain(needed)
+                    .any(|other| other.is_of_same_rule(**change))
             };
             if let Some(change) = own.iter().find(is_involved)
-                && !changes(needed).any(|one| one.is_in_force(self))
+                && let Some(this) = dependents
+                    .iter()
+                    .find(|dependent| dependent.is_in_force(self))
+                && !needed.iter().any(|choice| choice.is_in_force(self))
             {
-                let mut choices: Vec<String> = changes(needed).map(|one| one.to_string()).collect();
+                let mut choices: Vec<String> = needed.iter().map(ToString::to_string).collect();
                 choices.push(format!("another behaviour of {}.{}", this.room, this.name));
                 return Err(RuleError::Conflict {
                     change: *change,

@@ -1,7 +1,9 @@
 //! Reads the names of releases and of rule changes, and checks that the model can run what they name.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
+use std::sync::LazyLock;
 
 use crate::{Release, RuleChange, RuleRow, Rules, UnknownRelease, nearest};
 
@@ -44,10 +46,20 @@ fn alternatives(choices: &[String]) -> String {
 }
 
 /// Names match in any case, and with `-`, `_` or nothing between their words.
-fn is_same(typed: &str, name: &str) -> bool {
-    let letters = |text: &str| text.trim().replace(['-', '_'], "").to_ascii_lowercase();
-    letters(typed) == letters(name)
+fn normalized(name: &str) -> String {
+    name.trim().replace(['-', '_'], "").to_ascii_lowercase()
 }
+
+/// The rules by their normalized names, with and without the component. Every line that names a rule set looks its rules up.
+static RULES_BY_NAME: LazyLock<BTreeMap<String, Vec<RuleRow>>> = LazyLock::new(|| {
+    let mut rules = BTreeMap::<_, Vec<_>>::new();
+    for row in Release::V4_4_0.rules().rows() {
+        for name in [row.name, &row.full_name()] {
+            rules.entry(normalized(name)).or_default().push(row);
+        }
+    }
+    rules
+});
 
 impl RuleRow {
     /// The name with its component, such as `controller.empty_log_test`.
@@ -68,11 +80,11 @@ impl RuleRow {
 impl RuleChange {
     /// The component may be left out of `rule` if only one has such a rule.
     pub fn named(rule: &str, behaviour: &str) -> Result<Self, RuleError> {
-        let (rows, given) = (Release::V4_4_0.rules().rows(), rule.to_owned());
-        let is_meant = |row: &&RuleRow| is_same(rule, row.name) || is_same(rule, &row.full_name());
-        let row = match rows.iter().filter(is_meant).collect::<Vec<_>>()[..] {
-            [row] => row,
-            [] => {
+        let given = rule.to_owned();
+        let row = match RULES_BY_NAME.get(&normalized(rule)).map(Vec::as_slice) {
+            Some([row]) => row,
+            None => {
+                let rows = Release::V4_4_0.rules().rows();
                 let near = nearest(
                     rule.rsplit('.').next().unwrap_or(rule),
                     rows.iter().map(|row| row.name),
@@ -88,13 +100,14 @@ impl RuleChange {
                     .collect();
                 return Err(RuleError::UnknownRule { given, choices });
             }
-            ref several => {
-                let choices = several.iter().map(|row| row.full_name()).collect();
+            Some(several) => {
+                let choices = several.iter().map(RuleRow::full_name).collect();
                 return Err(RuleError::AmbiguousRule { given, choices });
             }
         };
         let names = || row.behaviours.iter().map(|one| one.name);
-        let found = names().find(|name| is_same(behaviour, name));
+        let typed = normalized(behaviour);
+        let found = names().find(|name| name.eq_ignore_ascii_case(&typed));
         let behaviour = found.ok_or_else(|| RuleError::UnknownBehaviour {
             rule: row.full_name(),
             given: behaviour.to_owned(),

@@ -69,7 +69,7 @@ fn print(
         .map(|replay| as_scenario::report(args, replay, exit, &console.typed))
         .transpose()?;
     let traced = report.as_ref().filter(|_| args.trace.is_on());
-    let not_consulted = super::rule_sets::report(args, campaign, summary, console)?;
+    let not_consulted = super::rule_sets::report(args, summary, console)?;
     let is_upgrade = args.profile == SeedKind::UpgradePath;
     if !is_text {
         let mut document = if is_upgrade {

@@ -1,8 +1,10 @@
 //! Warnings about a user-defined rule set.
 
+use std::collections::BTreeSet;
+
 use campaign::{Campaign, Summary};
 use engine::describe::counted;
-use search::explore::NOT_AS_FORMATTED;
+use search::explore::{NOT_AS_FORMATTED, Reached};
 use terminal::{CommandError, Console};
 
 use super::arguments::ExploreArgs;
@@ -14,7 +16,6 @@ const MAX_COMPARED: u64 = 200;
 /// Warns of lost bootstrap records, and returns the changed rules that made no difference.
 pub(super) fn report(
     args: &ExploreArgs,
-    campaign: &Campaign,
     summary: &Summary,
     console: &mut Console,
 ) -> Result<Vec<String>, CommandError> {
@@ -38,24 +39,9 @@ pub(super) fn report(
         let mut base = args.clone();
         base.quirks.mended.push(id);
         base.quirks.planted.retain(|own| *own != id);
-        let observe = |campaign: &Campaign, seed| {
-            let result = campaign.seed(seed, &[]);
-            // The scripts of both name different options, so only what happened is compared.
-            (
-                result.events,
-                result.messages,
-                result.simulated_us,
-                result.reached,
-                result.violations,
-            )
-        };
         base.campaign(&releases, &args.selection())
             .ok()
-            .is_none_or(|base| {
-                (args.seeds.from..)
-                    .take(compared as usize)
-                    .any(|seed| observe(campaign, seed) != observe(&base, seed))
-            })
+            .is_none_or(|base| differs(summary, &base))
     });
     outcomes::warn_not_consulted(
         console,
@@ -63,4 +49,30 @@ pub(super) fn report(
         &format!("each of the first {} is", counted(compared, "seed")),
     )?;
     Ok(ids)
+}
+
+/// Whether the first seeds of `summary` run differently in `base`. A release keeps its name without a rule, so equal runs have equal
+/// hashes. A hash covers neither the files nor the source of the bootstrap records, but the coverage points do.
+fn differs(summary: &Summary, base: &Campaign) -> bool {
+    let mut repeated = Summary::default();
+    for (seed, hash) in summary.hashes().take(MAX_COMPARED as usize) {
+        let result = base.seed(seed, &[]);
+        if result.hash != hash {
+            return true;
+        }
+        repeated
+            .merge(Summary::of(&result))
+            .expect("a summary has each seed once");
+    }
+    // Only the original runs may have tested which rules they take.
+    let rules = base.rules().into_iter();
+    let ignored: BTreeSet<_> = rules.map(|rule| Reached::from(rule).kind).collect();
+    let is_complete = repeated.ran() == summary.ran();
+    let [original, again] = [summary, &repeated].map(|runs| {
+        let points = runs.coverage.each().filter(|(point, count)| {
+            Some(count.first_seed) <= repeated.last_seed() && !ignored.contains(&*point.kind)
+        });
+        points.map(|(point, count)| (point, count.first_seed, is_complete.then_some(count.times)))
+    });
+    original.ne(again)
 }
