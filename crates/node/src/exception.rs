@@ -116,7 +116,9 @@ pub(crate) fn of_bootstrap(refusal: &BootstrapRefusal) -> Exception {
             RUNTIME
         }
         BootstrapRefusal::UnknownLevel { .. } => ILLEGAL_ARGUMENT,
-        BootstrapRefusal::UnknownConfigured(_) | BootstrapRefusal::BothFiles(_) => None,
+        BootstrapRefusal::UnknownConfigured(_)
+        | BootstrapRefusal::BothFiles(_)
+        | BootstrapRefusal::MissingFile => None,
     }
 }
 

@@ -146,9 +146,9 @@ impl From<&BootstrapRefusal> for ExitReason {
             BootstrapRefusal::NoMetadataVersion { .. } => ExitReason::NoMetadataVersion,
             BootstrapRefusal::UnknownLevel { reason, .. } => reason.into(),
             BootstrapRefusal::BelowMinimum { .. } => ExitReason::LevelTooOld,
-            BootstrapRefusal::UnknownConfigured(_) | BootstrapRefusal::BothFiles(_) => {
-                ExitReason::Configuration
-            }
+            BootstrapRefusal::UnknownConfigured(_)
+            | BootstrapRefusal::BothFiles(_)
+            | BootstrapRefusal::MissingFile => ExitReason::Configuration,
         }
     }
 }

@@ -1,13 +1,13 @@
-//! What only rule sets do about `bootstrap.checkpoint`: delete it, or refuse it beside a zero checkpoint with records.
+//! What only rule sets do about `bootstrap.checkpoint`: delete it, refuse it beside a zero checkpoint with records, or require it.
 
 use config::ServerConfig;
 use disk::{Disk, DiskError, path};
 use image::Loader;
 use raft_log::batch::read_batches;
-use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
+use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, SnapshotState, parse_name, snapshot_file_name};
 use raft_log::file::read_if_exists;
-use raft_log::legacy;
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use raft_log::{FileKind, legacy};
 use releases::Rules;
 use releases::bootstrap::LegacyFileDeletion;
 
@@ -58,6 +58,31 @@ impl Deletion {
         }
         Ok(())
     }
+}
+
+/// Whether a segment begins with a valid batch, or a snapshot follows the zero checkpoint. This must be known before raft opens the log,
+/// because a sole voter appends to it at once.
+pub(crate) fn has_log(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, DiskError> {
+    let mut entries = disk.list(metadata_dir)?.into_iter();
+    if entries.all(|entry| entry.name != METADATA_LOG_DIR_NAME) {
+        return Ok(false);
+    }
+    let dir = path::join(metadata_dir, METADATA_LOG_DIR_NAME);
+    for entry in disk.list(&dir)? {
+        let has_records = if let Ok(Some(snapshot)) = parse_name(&entry.name) {
+            snapshot.state == SnapshotState::Frozen && snapshot.id != BOOTSTRAP_SNAPSHOT_ID
+        } else if FileKind::of_name(&entry.name) == FileKind::Segment {
+            let file = path::join(&dir, &entry.name);
+            let content = read_if_exists(disk, &file)?.unwrap_or_default();
+            matches!(read_batches(&file, &content, 0).next(), Some(Ok(_)))
+        } else {
+            false
+        };
+        if has_records {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 pub(crate) fn has_zero_records(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, DiskError> {

@@ -16,12 +16,12 @@ use raft_log::log::{LogConfig, METADATA_LOG_DIR_NAME};
 use records::Uuid;
 use records::control::ControlRecord;
 use releases::Rules;
-use releases::bootstrap::{BothFiles, LegacyControlRecords};
+use releases::bootstrap::{BothFiles, LegacyControlRecords, MissingFile};
 
 use crate::config::endpoint_of;
 use crate::directories::{self, DirectoryRefusal};
 use crate::exception;
-use crate::legacy_file::{Deletion, has_zero_records};
+use crate::legacy_file::{Deletion, has_log, has_zero_records};
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
@@ -284,6 +284,14 @@ pub fn bootstrap_metadata(
         && has_zero_records(&server.metadata_log_dir, disk)?
     {
         return Err(StartRefusal::Bootstrap(BootstrapRefusal::BothFiles(path)).into());
+    }
+    if legacy.is_none()
+        && rules.bootstrap.missing_file == MissingFile::RefusedAtStart
+        && server.has_role(ProcessRole::Controller)
+        && !has_zero_records(&server.metadata_log_dir, disk)?
+        && !has_log(&server.metadata_log_dir, disk)?
+    {
+        return Err(StartRefusal::Bootstrap(BootstrapRefusal::MissingFile).into());
     }
     let configured = server.inter_broker_protocol_version.as_deref();
     Ok(BootstrapMetadata::at_start(rules, legacy, configured).map_err(StartRefusal::Bootstrap)?)

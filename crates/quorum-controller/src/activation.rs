@@ -11,6 +11,7 @@ use records::metadata::{
     AbortTransactionRecord, BeginTransactionRecord, ConfigRecord, EndTransactionRecord,
     VersionedRecord, ZkMigrationStateRecord,
 };
+use releases::bootstrap::MissingFile;
 use releases::controller::{ElrConfigRecord, ZkMigration, ZkStateRecord};
 use releases::{ControllerRules, Mutants, mutant};
 
@@ -82,11 +83,25 @@ pub(crate) struct ActivationInput<'a> {
     pub(crate) mutants: Mutants,
     pub(crate) features: &'static FeatureTable,
     pub(crate) bootstrap: &'a BootstrapMetadata,
+    pub(crate) missing_file: MissingFile,
     pub(crate) log: LogContent,
     pub(crate) transaction_start: Option<i64>,
     /// The current metadata.version, if the log is not empty.
     pub(crate) current_version: Option<MetadataVersion>,
     pub(crate) image: &'a MetadataImage,
+}
+
+impl ActivationInput<'_> {
+    /// The bootstrap records, unless they are a default that the rules refuse.
+    fn allowed_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapRefusal> {
+        match (self.missing_file, self.bootstrap.source()) {
+            (MissingFile::Default, _)
+            | (_, BootstrapSource::LegacyFile(_) | BootstrapSource::ZeroCheckpoint) => {
+                Ok(self.bootstrap)
+            }
+            _ => Err(BootstrapRefusal::MissingFile),
+        }
+    }
 }
 
 /// Decides which records to write.
@@ -130,7 +145,7 @@ fn begin_record() -> VersionedRecord {
 }
 
 fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
-    let bootstrap = input.bootstrap;
+    let bootstrap = input.allowed_bootstrap()?;
     let version = bootstrap.metadata_version(input.features)?;
     let name = version_name(input.features, version);
     let transactions = input

@@ -107,6 +107,9 @@ pub enum BootstrapRefusal {
     /// The rules refuse state 4 of KIP-1170. The text is the path of the legacy file.
     #[error("both the zero checkpoint and {0} hold bootstrap records")]
     BothFiles(String),
+    /// The rules refuse to bootstrap from a default.
+    #[error("neither the metadata log nor a bootstrap file holds bootstrap records")]
+    MissingFile,
 }
 
 impl BootstrapMetadata {

@@ -58,6 +58,15 @@ behaviours! {
         /// The node does, once it has loaded a snapshot other than the zero checkpoint: at a start, or from the leader.
         AfterSnapshot,
     }
+    /// What a controller does if neither its log nor a file has bootstrap records.
+    MissingFile {
+        /// It bootstraps with the records of `bootstrap.default_source`.
+        Default,
+        /// It starts and votes, but exits when it has won an election and would have to bootstrap.
+        RefusedAtActivation,
+        /// It refuses to start with an empty log. If its log has records, but no complete bootstrap, it exits at its activation.
+        RefusedAtStart,
+    }
 }
 
 rules! {
@@ -84,5 +93,8 @@ rules! {
         /// Who deletes the legacy file?
         legacy_file_deletion: LegacyFileDeletion = Nobody, since Kip1170 Formatter;
             "metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
+        /// May a controller bootstrap without a bootstrap file?
+        missing_file: MissingFile = Default;
+            "metadata/src/main/java/org/apache/kafka/metadata/bootstrap/BootstrapDirectory.java";
     }
 }

@@ -10,6 +10,7 @@ mod examples;
 mod incidents;
 mod inputs;
 mod live_nodes;
+mod lost_logs;
 mod own_paths;
 mod real_nodes;
 mod rule_sets;

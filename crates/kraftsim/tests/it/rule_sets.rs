@@ -228,6 +228,21 @@ fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
 }
 
 #[test]
+fn explore_notices_a_rule_that_changes_no_hash() {
+    let folder = Folder::with(&[]);
+    let line = "explore --profile directories --seeds 1..9 --new-only --no-failures --kafka 4.4.0";
+    let plain = folder.run(line).1;
+    for rule in [
+        "legacy_file_deletion=AfterCommit",
+        "default_source=Configured",
+    ] {
+        let custom = folder.run(&format!("{line}+{rule}")).1;
+        assert_eq!(custom["hash"], plain["hash"], "{rule}");
+        assert_eq!(custom["rules_not_consulted"], json!([]), "{rule}");
+    }
+}
+
+#[test]
 fn exhaust_checks_the_last_expectations_at_the_end_of_every_path() {
     let status = |version: u32, expectation: &str, options: &str| {
         let text = STATE_4.replace("version 2", &format!("version {version}")) + expectation;
@@ -348,7 +363,7 @@ fn explain_lists_only_the_rules_that_differ() {
     assert_eq!(rules("explain 4.4.0 my.toml"), ["bootstrap.both_files"]);
     assert_eq!(rules("explain 4.4.0 4.4.0"), [""; 0]);
     assert!(rules("explain KIP-1170").contains(&json!("bootstrap.legacy_file_deletion")));
-    assert_eq!(rules("explain activation").len(), 14);
+    assert_eq!(rules("explain activation").len(), 15);
 }
 
 /// The table of docs/activation.md, without its crashes.

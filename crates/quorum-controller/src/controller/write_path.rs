@@ -157,6 +157,7 @@ impl Controller {
                     mutants: self.rules.mutants,
                     features: self.rules.features,
                     bootstrap: &self.bootstrap,
+                    missing_file: self.rules.bootstrap.missing_file,
                     log: self.log_content(),
                     transaction_start: self.offsets.transaction_start_offset(),
                     current_version: self.metadata_version(),
