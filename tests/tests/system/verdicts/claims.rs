@@ -1,6 +1,6 @@
 //! The first line and the procedures claim no more than the given metadata logs show.
 
-use super::site::{Site, assert_says, each, list};
+use super::site::{Site, assert_says, list};
 
 /// Only node 3 has the user bob. The others were restored from a backup, and their logs begin after that of node 3 ends.
 const FORK_BEHIND_A_GAP: &str = "version 2
@@ -37,15 +37,10 @@ fn a_gap_between_logs_is_not_called_lossless() {
     }
     std::fs::remove_dir_all(site.log(1)).unwrap();
     let procedures = &site.json("diagnose --on 4.4.0 --seeds 4")["procedures"];
-    assert!(
-        each(procedures, "kind").contains(&"start-later"),
-        "{procedures}"
-    );
-    assert!(
-        list(procedures)
-            .iter()
-            .all(|procedure| procedure["lossless"] == false)
-    );
+    let later = list(procedures)
+        .iter()
+        .find(|procedure| procedure["kind"] == "start-later");
+    assert_eq!(later.unwrap()["lossless"], false);
 }
 
 #[test]

@@ -302,7 +302,7 @@ fn collected_files_show_a_loss_and_never_that_nothing_is_lost() {
     collect(&broken);
     let document = diagnosed(&broken, "--on 3.9.2", "replica-behind");
     assert_eq!(lost(&document["verdict"]).len(), 6);
-    assert_eq!(starts(&document["ways_out"][0]), "2 3 E 1");
+    assert!(list(&document["ways_out"]).is_empty());
 
     let (healthy, line) = (
         Incident::new("tiered-storage-without-plugin"),
