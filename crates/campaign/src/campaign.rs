@@ -219,6 +219,8 @@ impl Campaign {
             .baseline
             .map(|baseline| exploration.compare(&outcome, baseline));
         let judgement = self.judge(exploration, &outcome);
+        // The summary counts each record as a seed, so the same exit on two nodes gets one.
+        let mut listed = BTreeSet::new();
         for judged in judgement.violations() {
             let (violation, causes) = (&judged.violation, judged.causes.iter().flatten().copied());
             if compared
@@ -229,7 +231,7 @@ impl Campaign {
             } else if judgement.status(judged) == Status::Accepted {
                 has_hidden |= judged.is_hashed();
                 excused.extend(causes);
-            } else {
+            } else if listed.insert((Failure::of(violation), &judged.causes)) {
                 violations.push(ViolationRecord::of(violation, owned(causes)));
             }
         }

@@ -116,7 +116,14 @@ impl Summary {
                 .into_iter()
                 .collect(),
             distinct,
-            by_invariant: Counts::of(seed, result.violations.iter().map(|one| one.id.clone())),
+            by_invariant: Counts::of(
+                seed,
+                result
+                    .violations
+                    .iter()
+                    .map(|violation| violation.id.clone())
+                    .collect::<BTreeSet<_>>(),
+            ),
             coverage: Counts::of(seed, result.reached.iter().cloned()),
             events: result.events,
             messages: result.messages,
