@@ -104,7 +104,7 @@ fn expects_failure(command: &Command) -> bool {
     match command {
         Command::Judging(Judging::Expect(condition, _)) => {
             let mut clauses = condition.clauses.iter();
-            clauses.any(|clause| matches!(clause.fact, Fact::Exited(..)))
+            clauses.any(|clause| matches!(clause.fact.unquantified(), Fact::Exited(..)))
         }
         other => matches!(other, Command::Judging(Judging::Violation(_))),
     }
@@ -348,7 +348,10 @@ impl Search<'_> {
 
 fn is_ever_removable(command: &Command) -> bool {
     Removable::Anything.allows(command)
-        && !matches!(command, Command::Declaration(Declaration::Version(_)))
+        && !matches!(
+            command,
+            Command::Declaration(Declaration::Version(_)) | Command::Timing(Timing::MarkLeader)
+        )
 }
 
 fn is_wait(command: &Command) -> bool {
@@ -370,15 +373,22 @@ fn relies_on(expectation: &Command, action: &Action) -> bool {
     let Action::Client(request) = action else {
         return false;
     };
-    condition.clauses.iter().any(|clause| match clause.fact {
-        Fact::Feature(..) | Fact::MetadataVersion(..) => {
-            matches!(request, ClientAction::UpdateFeature { .. })
-        }
-        Fact::Voter(_) | Fact::VoterAt(..) | Fact::NonVoter(_) => matches!(
-            request,
-            ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. }
-        ),
-        Fact::Records(..) | Fact::Partitions(..) | Fact::Response(_) => true,
-        _ => false,
-    })
+    condition
+        .clauses
+        .iter()
+        .any(|clause| match clause.fact.unquantified() {
+            Fact::Feature(..) | Fact::MetadataVersion(..) => {
+                matches!(request, ClientAction::UpdateFeature { .. })
+            }
+            Fact::Voter(_) | Fact::VoterAt(..) | Fact::NonVoter(_) => matches!(
+                request,
+                ClientAction::AddVoter(_) | ClientAction::RemoveVoter { .. }
+            ),
+            Fact::Records(..)
+            | Fact::Partitions(..)
+            | Fact::Response(_)
+            | Fact::Exists(..)
+            | Fact::InIsr(_) => true,
+            _ => false,
+        })
 }

@@ -358,7 +358,11 @@ fn release_of(command: &Command) -> Option<Release> {
     match command {
         Command::Declaration(Declaration::Release(release))
         | Command::Timing(Timing::Upgrade(_, release)) => Some(*release),
-        Command::Timing(Timing::Restart(_, release) | Timing::Roll(_, release)) => *release,
+        Command::Timing(
+            Timing::Restart(_, release)
+            | Timing::Roll(_, release)
+            | Timing::RollUntil(_, release, _),
+        ) => *release,
         other => match action_of(other)? {
             Action::Process(ProcessAction::Start(_, release)) => *release,
             Action::Disk(DiskAction::Format(format)) => format.release,

@@ -33,6 +33,8 @@ impl Ineffective {
             Effect::Undecided(_) => Problem::new(span, message).suggesting(
                 "if it must have this code, add `expect response CODE`; if it may have, write `try` before it",
             ),
+            Effect::Unanswered => Problem::new(span, format!("this request has no response, and its change may be committed: {message}"))
+                .suggesting("if it need not have a response, write `try` before it"),
             _ => Problem::new(span, format!("this command has no effect: {message}"))
                 .suggesting("if it need not have one, write `try` before it"),
         }
@@ -133,7 +135,7 @@ impl Demands {
             .iter()
             .filter(|clause| clause.sense == Sense::Holds)
         {
-            let expected = match &clause.fact {
+            let expected = match clause.fact.unquantified() {
                 Fact::Response(_) => Vec::from_iter(run.last_refusal()),
                 Fact::Exited(nodes, _) => run
                     .select_all(nodes)

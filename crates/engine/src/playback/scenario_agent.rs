@@ -342,7 +342,9 @@ impl ScenarioAgent {
     /// Expects the exits that a satisfied condition refers to.
     fn expect_exits(&mut self, run: &Run, condition: &Condition) {
         for clause in &condition.clauses {
-            if let (Sense::Holds, Fact::Exited(nodes, words)) = (clause.sense, &clause.fact) {
+            if let (Sense::Holds, Fact::Exited(nodes, words)) =
+                (clause.sense, clause.fact.unquantified())
+            {
                 for id in run.select_all(nodes) {
                     if run.holds(&Fact::Exited(Nodes::one(id), words.clone()).into()) {
                         self.expect_last_exit(run, id);

@@ -53,7 +53,7 @@ impl Stage {
             _ => Nodes::some(ids),
         };
         Some(match self {
-            Stage::Quorum => Condition::all([Fact::Working]),
+            Stage::Quorum => Condition::all([Fact::Working, Fact::Writable]),
             Stage::Brokers => Fact::Unfenced(nodes).into(),
             Stage::Nodes => {
                 // `caught-up` alone holds for a node that does not know that it lags.
