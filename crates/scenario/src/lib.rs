@@ -38,6 +38,7 @@ mod nearest;
 mod nodes;
 pub mod parse;
 mod problem;
+mod respell;
 pub mod rule_file;
 pub mod secrets;
 mod span;
@@ -55,6 +56,7 @@ pub use document::{Demand, Scenario, ScenarioLine, Statement};
 pub use known::feature as known_feature;
 pub use limits::VERSION;
 pub use parse::{parse, parse_command};
+pub use respell::respelled;
 pub use secrets::without_secrets;
 pub use version::{VersionDefault, versioned};
 

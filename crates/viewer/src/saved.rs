@@ -1,11 +1,14 @@
 //! The scenario file that a page offers for download. It repeats its run with `kraftsim run FILE` in an empty folder.
 
-use engine::playback::{Options, ScenarioOutcome, run};
+use engine::playback::{Options, Refusals, ScenarioOutcome, converted, run};
 use releases::Release;
 use scenario::action::{Declaration, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Spanned};
-use scenario::{Command, Scenario, ScenarioLine, Statement, parse, without_secrets};
+use scenario::{
+    Command, Demand, Scenario, ScenarioLine, Statement, VERSION, VersionDefault, parse,
+    without_secrets,
+};
 use serde::Serialize;
 
 use crate::embedded::Embedding;
@@ -47,7 +50,8 @@ impl Saved {
             Saved::Text(if keeps_output {
                 text.to_owned()
             } else {
-                scenario.bless(text, &outcome.printed)
+                in_current_version(scenario, text, outcome)
+                    .unwrap_or_else(|| scenario.bless(text, &outcome.printed))
             })
         };
         let complete = with_options(ran, options);
@@ -69,6 +73,20 @@ impl Saved {
             None => Saved::Obstacle(Obstacle::Secrets),
         }
     }
+}
+
+/// `None` if the text has that version already, or would give another result in it. Real nodes are too slow for the additional runs.
+fn in_current_version(
+    scenario: &Scenario,
+    text: &str,
+    recorded: &ScenarioOutcome,
+) -> Option<String> {
+    if scenario.version() == Some(VERSION) || scenario.has_jars() {
+        return None;
+    }
+    let mut no_files = |_: &str| Err(String::new());
+    let text = converted(text, &Options::default(), Refusals::Allowed, &mut no_files).ok()?;
+    repeated(&text, recorded).map(|_| text)
 }
 
 /// Runs a text without options and files. `None` if the result differs from the recorded one.
@@ -101,6 +119,11 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         }
     }
     lines.splice(end..end, added);
+    if scenario.has_default(VersionDefault::IgnoredSettingsFail)
+        && (options.release.is_some() || !options.quirks.is_empty())
+    {
+        permit_needless_bugs(&mut lines);
+    }
     if let Some(release) = options.release.filter(|_| scenario.demands_effects()) {
         lines.insert(
             0,
@@ -110,6 +133,18 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         );
     }
     Scenario { lines }
+}
+
+/// An option can add a bug that the release has, or make such a line needless, and neither fails the run.
+fn permit_needless_bugs(lines: &mut [ScenarioLine]) {
+    for line in lines {
+        if let ScenarioLine::Statement(statement) = line
+            && let Command::Declaration(Declaration::With(_) | Declaration::Without(_)) =
+                statement.command.value
+        {
+            statement.demand.value = Demand::Any;
+        }
+    }
 }
 
 fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {

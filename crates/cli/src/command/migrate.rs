@@ -1,13 +1,13 @@
 //! Converts scenarios of an earlier kraftsim to the current version.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
-use engine::describe::counted;
 use engine::describe::visible;
-use engine::playback::{Options, Refusals, converted};
+use engine::playback::{Options, expecting, migrated};
 use scenario::action::Declaration;
-use scenario::{VERSION, versioned};
+use scenario::{Command, Place, Statement, VERSION, versioned};
 
 use super::run::report::{RunReport, RunStatus};
 use super::run::{page, report};
@@ -19,7 +19,8 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 const AFTER_HELP: &str = "\
 A scenario without a `version` line gets version 1 and, if its transcript differs, the current transcript. This happens only if all its \
 expectations and invariants hold; no command is changed. Files that have that version or a later one are left alone. With --to 2, \
-the transcript gets the wording of version 2, and commands without effect get `try` or `refused`. The files are \
+the transcript gets the wording of version 2, and commands without effect get `try` or `refused`. With --to 3, \
+conditions also get their standard names and `all of`, and the result must pass the checks of version 3. The files are \
 rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the version; 1 some need your decision; 2 a scenario cannot be read.";
 
@@ -41,6 +42,9 @@ pub struct MigrateArgs {
     /// The version to convert to
     #[arg(long, value_name = "VERSION", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=i64::from(VERSION)))]
     pub to: u32,
+    /// Add `expect violation` for the exits and violations that only the new version reports, instead of leaving the file alone
+    #[arg(long)]
+    pub expect_violations: bool,
 }
 
 /// Runs the command.
@@ -82,19 +86,24 @@ fn migrate(
         "all expectations hold; the transcript is updated"
     }
     .to_owned();
-    if !run.outcome.expectations_hold() {
+    if run.scenario.demands_effects() && !run.outcome.mismatches.is_empty() {
+        return refuse(
+            &run,
+            "; its transcript differs, and `kraftsim run --bless` renews it",
+            console,
+        );
+    }
+    if !run.outcome.expectations_hold() && !is_fixed_by(args.to, &run) {
         // Another seed would only hide a violation.
         let may_reseed = run.outcome.unexpected_violations().next().is_none();
         let Some((seed, passing)) = (reseed && may_reseed).then(|| reseeded(&run)).flatten() else {
-            run.outcome.mismatches.clear();
-            page::details(console, &run)?;
+            run.outcome.ignore_transcript();
             let advice = if may_reseed && !reseed {
                 "; if it depended on its seed, try --reseed"
             } else {
                 ""
             };
-            writeln!(console.out, "{name}: NOT migrated{advice}")?;
-            return Ok(Exit::Failed);
+            return refuse(&run, advice, console);
         };
         done = format!(
             "its expectations depend on the seed, and hold with seed {seed}; the transcript is updated"
@@ -104,51 +113,142 @@ fn migrate(
     let text = match args.to {
         1 if run.status() == RunStatus::Passed => versioned(&run.source.text),
         1 => versioned(&run.blessed()),
-        _ => to_current(&run, &mut done)?,
+        _ => return convert(&run, args, console),
     };
-    replace_file(
-        &run.source.path,
-        &files::rule_files::with_file_names(&text, &run.source.path),
-    )
-    .map_err(|error| {
+    write(&run, &text, &done, console)
+}
+
+fn refuse(run: &RunReport, advice: &str, console: &mut Console) -> Result<Exit, CommandError> {
+    page::details(console, run)?;
+    let name = visible(&run.source.name);
+    writeln!(console.out, "{name}: NOT migrated{advice}")?;
+    Ok(Exit::Failed)
+}
+
+fn write(
+    run: &RunReport,
+    text: &str,
+    done: &str,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let path = &run.source.path;
+    replace_file(path, &files::rule_files::with_file_names(text, path)).map_err(|error| {
         Diagnosis::new(format!("the scenario cannot be written: {error}"))
             .at(&run.source.name)
             .advice("migrate needs the right to write to this file and to its folder")
     })?;
-    writeln!(console.out, "{name}: {done}")?;
+    writeln!(console.out, "{}: {done}", visible(&run.source.name))?;
     Ok(Exit::Held)
 }
 
-/// The converted text. `done` gets the number of commands that the user should review.
-fn to_current(run: &RunReport, done: &mut String) -> Result<String, Diagnosis> {
-    let mut load = |path: &str| run.loaded.get(path).cloned().ok_or_else(String::new);
-    let text = converted(
-        &run.source.text,
-        &Options::default(),
-        Refusals::Expected,
-        &mut load,
-    )
-    .map_err(|problem| Diagnosis::new(problem.message).at(&run.source.name))?;
-    *done = match run.outcome.ineffective.len() {
-        0 => format!("has version {VERSION} now"),
-        count => format!(
-            "has version {VERSION} now; check the {} with `try` or `refused`",
-            counted(count as u64, "command")
-        ),
+/// Converts to version 2 or later. The file is written only if the new text passes.
+fn convert(
+    old: &RunReport,
+    args: &MigrateArgs,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let (mut new, version) = (in_version(old, args.to)?, args.to);
+    let violated: BTreeSet<&str> = new
+        .outcome
+        .unexpected_violations()
+        .map(|violation| violation.id)
+        .collect();
+    if args.expect_violations && !violated.is_empty() {
+        new = rerun(old, expecting(&new.source.text, &violated))?;
+    }
+    if new.status() != RunStatus::Passed {
+        let advice = if new.outcome.failures.is_empty() {
+            "; if that is intended, use --expect-violations"
+        } else {
+            ""
+        };
+        return refuse(
+            &new,
+            &format!(", because it fails in version {version}{advice}"),
+            console,
+        );
+    }
+    let mut lines = vec![format!("has version {version} now")];
+    if !old.outcome.mismatches.is_empty() {
+        lines.push("its transcript differed, and is updated".to_owned());
+    }
+    if (old.outcome.events, old.outcome.simulated) != (new.outcome.events, new.outcome.simulated) {
+        lines.push("its run has changed, because `roll` waits for the ISRs".to_owned());
+    }
+    lines.extend(changed_lines(old, &new));
+    write(old, &new.source.text, &lines.join("\n  "), console)
+}
+
+/// Whether only assertions fail, and the defaults of this version make them hold, as a `roll` that waits for the ISRs can.
+fn is_fixed_by(version: u32, run: &RunReport) -> bool {
+    let judgement = &run.outcome.judgement;
+    version >= 3
+        && judgement.failures().next().is_none()
+        && judgement.failed_commands().next().is_none()
+        && in_version(run, version).is_ok_and(|new| new.status() == RunStatus::Passed)
+}
+
+fn in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
+    let mut load = |path: &str| old.loaded.get(path).cloned().ok_or_else(String::new);
+    let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
+    let mut text = migrated(&old.source.text, version, &mut load).map_err(invalid)?;
+    // From version 2 on, leaving out the transcript is the author's choice.
+    if old.scenario.demands_effects() && !old.scenario.has_transcript() {
+        let scenario = scenario::parse(&text).map_err(invalid)?;
+        text = scenario.bless(&text, &vec![Vec::new(); scenario.statements().count()]);
+    }
+    rerun(old, text)
+}
+
+fn rerun(old: &RunReport, text: String) -> Result<RunReport, Diagnosis> {
+    let source = ScenarioText {
+        path: old.source.path.clone(),
+        name: old.source.name.clone(),
+        text,
     };
-    Ok(text)
+    report(source, &Options::default()).map_err(|problem| {
+        Diagnosis::new("the converted scenario cannot run, so the file is unchanged")
+            .at(&old.source.name)
+            .found(problem.rendered(terminal::Style::Plain))
+    })
+}
+
+fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
+    let all = run.scenario.all_statements().into_iter();
+    all.filter(|statement| {
+        !matches!(
+            statement.command.value,
+            Command::Declaration(Declaration::Version(_))
+        )
+    })
+}
+
+/// The lines that got `try`, `refused` or `all of`, and the added ones. Each of them permits something.
+fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
+    let (mut before, text) = (commands(old), new.shown());
+    let changed = commands(new).filter(|statement| {
+        before.next().is_none_or(|old| {
+            old.demand.value != statement.demand.value
+                || old.command.to_string() != statement.command.to_string()
+        })
+    });
+    let lines = changed.map(|statement| {
+        let span = statement.demand.span.start..statement.command.span.end;
+        format!(
+            "check line {}: {}",
+            Place::of(&text, span.start).line,
+            visible(&text[span])
+        )
+    });
+    lines.collect()
 }
 
 fn reseeded(run: &RunReport) -> Option<(u64, RunReport)> {
     (0..=MAX_SEED).find_map(|seed| {
-        let source = ScenarioText {
-            path: run.source.path.clone(),
-            name: run.source.name.clone(),
-            text: run
-                .scenario
-                .with_declaration(&run.source.text, &Declaration::Seed(seed)),
-        };
-        let other = report(source, &Options::default()).ok()?;
+        let text = run
+            .scenario
+            .with_declaration(&run.source.text, &Declaration::Seed(seed));
+        let other = rerun(run, text).ok()?;
         other.outcome.expectations_hold().then_some((seed, other))
     })
 }

@@ -1,11 +1,13 @@
 //! Converts the text of a scenario to the current version.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::action::Declaration;
-use scenario::{Demand, Problem, parse};
+use scenario::verbs::time::Timing;
+use scenario::{Command, Demand, Problem, VERSION, VersionDefault, parse, respelled};
 
 use super::executor::{LoadFiles, Options, run, unreached_format};
+use super::outcome::ScenarioOutcome;
 use crate::run::Setting;
 
 /// What [`converted`] writes before a command that was refused.
@@ -23,6 +25,9 @@ pub enum Refusals {
 /// The text with the current version, with its transcript, and with `try` before each command that has no effect. With the same
 /// options it has the same run, and fails only where an expectation or an invariant does.
 ///
+/// An exit that was only a warning becomes expected. The text gets version 2 if the checks of version 3 would change the hash or the
+/// failures of the run.
+///
 /// # Errors
 ///
 /// If the scenario is invalid, or a command is impossible.
@@ -32,7 +37,87 @@ pub fn converted(
     refusals: Refusals,
     load: &mut LoadFiles<'_>,
 ) -> Result<String, Problem> {
+    if parse(text)?.version() == Some(VERSION) {
+        return Ok(in_version(text, VERSION, options, refusals, load)?.0);
+    }
+    let (old_text, old) = in_version(text, 2, options, refusals, load)?;
+    let (text, new) = in_version(
+        &with_old_rolls(&old_text)?,
+        VERSION,
+        options,
+        refusals,
+        load,
+    )?;
+    let failed: Vec<_> = old.unexpected_violations().collect();
+    let added = new
+        .unexpected_violations()
+        .filter(|violation| !failed.contains(violation));
+    let added: BTreeSet<&str> = added.map(|violation| violation.id).collect();
+    // `expect exited` expects a violation of EXIT-1 only from version 3 on.
+    let still_fails = |id| {
+        !added.contains(id)
+            && new
+                .unexpected_violations()
+                .any(|violation| violation.id == id)
+    };
+    let is_same = new.hash == old.hash && failed.iter().all(|violation| still_fails(violation.id));
+    Ok(if is_same {
+        expecting(&text, &added)
+    } else {
+        old_text
+    })
+}
+
+/// The text in version 2 or 3, with its transcript, and with `try` or `refused` where a command needs it. Unlike [`converted`], it
+/// takes the defaults of that version, so its run can differ, and it can fail.
+///
+/// # Errors
+///
+/// If the scenario is invalid, or a command is impossible.
+pub fn migrated(text: &str, version: u32, load: &mut LoadFiles<'_>) -> Result<String, Problem> {
+    Ok(in_version(text, version, &Options::default(), Refusals::Expected, load)?.0)
+}
+
+/// The text with a last line that expects the violation of each of these invariants.
+pub fn expecting(text: &str, invariants: &BTreeSet<&str>) -> String {
     let mut text = text.to_owned();
+    for id in invariants {
+        let open_line = if text.ends_with('\n') { "" } else { "\n" };
+        text.extend([open_line, "expect violation ", id, "\n"]);
+    }
+    text
+}
+
+/// Keeps each `roll` of a cluster with brokers from waiting for the ISRs.
+fn with_old_rolls(text: &str) -> Result<String, Problem> {
+    let (scenario, mut text) = (parse(text)?, text.to_owned());
+    let commands = scenario
+        .all_statements()
+        .into_iter()
+        .map(|statement| &statement.command);
+    let has_brokers = commands
+        .clone()
+        .any(|command| matches!(command.value, Command::Declaration(Declaration::Brokers(_))));
+    for command in commands.rev() {
+        if has_brokers && matches!(command.value, Command::Timing(Timing::Roll(..))) {
+            text.insert_str(command.span.end, " until ready");
+        }
+    }
+    Ok(text)
+}
+
+/// The text in this version, and the outcome of its run.
+fn in_version(
+    text: &str,
+    version: u32,
+    options: &Options,
+    refusals: Refusals,
+    load: &mut LoadFiles<'_>,
+) -> Result<(String, ScenarioOutcome), Problem> {
+    let mut text = text.to_owned();
+    if version >= VersionDefault::Quantifiers.since() {
+        text = respelled(&text)?;
+    }
     if unreached_format(&parse(&text)?, options).is_some() {
         // In the current version, the release option would also select the storage tool, so pin the tool's release.
         text.insert_str(
@@ -40,8 +125,17 @@ pub fn converted(
             &format!("release {}\n", Setting::default().tool_release(None)),
         );
     }
-    text = parse(&text)?.with_declaration(&text, &Declaration::Version(2));
-    let scenario = parse(&text)?;
+    text = parse(&text)?.with_declaration(&text, &Declaration::Version(version));
+    with_demands(&text, options, refusals, load)
+}
+
+fn with_demands(
+    text: &str,
+    options: &Options,
+    refusals: Refusals,
+    load: &mut LoadFiles<'_>,
+) -> Result<(String, ScenarioOutcome), Problem> {
+    let scenario = parse(text)?;
     let outcome = run(&scenario, options, load)?;
     let mut demands = BTreeMap::new();
     let requests = scenario
@@ -84,10 +178,10 @@ pub fn converted(
     // A command for several nodes, or in a `repeat`, can be refused only in part.
     let mut trial = scenario.clone();
     if demands.values().any(|demand| *demand == Demand::Refusal) {
-        trial = parse(&marked(&text, &demands)?)?;
+        trial = parse(&marked(text, &demands)?)?;
     }
     let failures = if trial == scenario {
-        outcome.failures
+        outcome.failures.clone()
     } else {
         run(&trial, options, load)?.failures
     };
@@ -96,7 +190,8 @@ pub fn converted(
         .into_iter()
         .zip(scenario.all_statements())
     {
-        if statement.demand.value == Demand::Refusal
+        // A `refused` that the author wrote keeps failing.
+        if demands.get(&old.command.span.start) == Some(&Demand::Refusal)
             && failures
                 .iter()
                 .any(|one| one.span == statement.command.span)
@@ -104,5 +199,6 @@ pub fn converted(
             demands.insert(old.command.span.start, Demand::Any);
         }
     }
-    marked(&scenario.bless(&text, &outcome.printed), &demands)
+    let text = marked(&scenario.bless(text, &outcome.printed), &demands)?;
+    Ok((text, outcome))
 }

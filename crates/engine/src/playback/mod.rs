@@ -42,7 +42,7 @@ pub(crate) mod trial_end;
 mod version_tests;
 mod write;
 
-pub use convert::{Refusals, converted};
+pub use convert::{Refusals, converted, expecting, migrated};
 pub use demands::Ineffective;
 pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
 pub use external::ExternalRun;

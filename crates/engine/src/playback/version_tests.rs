@@ -2,7 +2,8 @@
 
 use scenario::Problem;
 
-use super::tests::outcome;
+use super::tests::{nothing_to_load, outcome};
+use super::{Options, Refusals, converted};
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until quiescent within 10s";
 const NOTHING: [[&str; 0]; 2] = [[], []];
@@ -203,4 +204,26 @@ fn neither_a_name_nor_the_version_changes_the_hash_of_a_violation() {
         ))
     });
     assert_eq!((old.hash, old.violations.len()), (new.hash, 1));
+}
+
+#[test]
+fn a_converted_file_keeps_its_run_and_its_verdict() {
+    let brokers = with_topic("controllers 1;brokers 11 12 13;set broker.rack a", 2);
+    for commands in [
+        format!("{brokers};never fenced brokers;roll brokers"),
+        format!("{brokers};never partitions offline at-least 1;roll brokers"),
+        format!("{VOTERS};refused describe-quorum;run 1s"),
+    ] {
+        let old = text(2, &commands);
+        let new = converted(
+            &old,
+            &Options::default(),
+            Refusals::Allowed,
+            &mut nothing_to_load,
+        )
+        .unwrap();
+        assert!(new.starts_with("version 3"), "{new}");
+        let [old, new] = [old, new].map(|text| outcome(&text));
+        assert_eq!((old.hash, old.verdict()), (new.hash, new.verdict()));
+    }
 }

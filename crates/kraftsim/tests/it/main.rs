@@ -14,4 +14,5 @@ mod lost_logs;
 mod own_paths;
 mod real_nodes;
 mod rule_sets;
+mod scenario_versions;
 mod terminal_and_signals;
