@@ -9,7 +9,7 @@ use protocol::controller::{
     SetConfigs,
 };
 use raft::message::Errors;
-use records::feature::VersionRange;
+use records::feature::{UnstableFeatureVersions, VersionRange};
 use records::{NodeId, ReplicaKey};
 use releases::Release;
 
@@ -114,6 +114,12 @@ pub struct Server {
     pub min_insync_replicas: i32,
     /// Whether the run has broker processes. Their sessions and shutdowns are not visible in the records.
     pub has_live_brokers: bool,
+    /// `unstable.feature.versions.enable`
+    pub unstable_feature_versions: UnstableFeatureVersions,
+    /// Whether the request adds a voter without an endpoint for the listener of this server, such as a broker.
+    pub new_voter_lacks_endpoint: bool,
+    /// Whether the request adds a voter whose release has no dynamic quorums.
+    pub new_voter_is_too_old: bool,
 }
 
 impl Server {
@@ -126,6 +132,9 @@ impl Server {
             replication_factor: 1,
             min_insync_replicas: 1,
             has_live_brokers: false,
+            unstable_feature_versions: UnstableFeatureVersions::Disabled,
+            new_voter_lacks_endpoint: false,
+            new_voter_is_too_old: false,
         }
     }
 }

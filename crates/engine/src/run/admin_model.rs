@@ -4,6 +4,7 @@ use invariants::admin_model::{self as model, Server};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::{Execution, UpgradeType};
 use raft::message::{DescribeQuorumResponse, Errors, Request, Response};
+use records::feature::KRAFT_VERSION;
 use records::{NodeId, ReplicaKey};
 use world::{AdminRequest, AdminResponse};
 
@@ -35,6 +36,16 @@ impl Run {
         server.min_insync_replicas = line("min.insync.replicas")
             .and_then(|it| it.parse().ok())
             .unwrap_or(1);
+        server.unstable_feature_versions = config.unstable_feature_versions;
+        if let AdminRequest::Raft(Request::AddRaftVoter(add)) = admin_request {
+            let (listener, added) = (
+                process.config().controller_listener(),
+                self.world().machine(NodeId(add.voter_id)),
+            );
+            server.new_voter_lacks_endpoint = add.listeners.address(&listener).is_none();
+            server.new_voter_is_too_old = added
+                .is_some_and(|machine| machine.rules().features.feature(KRAFT_VERSION).is_none());
+        }
         // A real controller always lets the sessions of brokers expire.
         server.has_live_brokers = self.has_real_node()
             || !self.setting().brokers.is_empty()

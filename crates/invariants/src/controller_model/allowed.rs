@@ -11,7 +11,7 @@ use protocol::controller::{
 use raft::message::Errors;
 use records::feature::{
     Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
-    UnstableFeatureVersions, VersionRange,
+    VersionRange,
 };
 use releases::Release;
 use releases::controller::FeatureUpdates;
@@ -225,11 +225,22 @@ impl State {
         let table = FeatureTable::of(server.release.rule_set().line());
         let version = MetadataVersion(self.level(METADATA_VERSION));
         match request {
+            // A release that has these requests validates them first.
+            Request::AddVoter(key) | Request::RemoveVoter(key)
+                if table.feature(KRAFT_VERSION).is_some()
+                    && (key.directory_id.is_none() || server.new_voter_lacks_endpoint) =>
+            {
+                &[Errors::INVALID_REQUEST]
+            }
             Request::AddVoter(_) | Request::RemoveVoter(_) if self.kraft_version == 0 => {
                 &[Errors::UNSUPPORTED_VERSION]
             }
             Request::AddVoter(key) if voters().any(|voter| voter.id == key.id) => {
                 &[Errors::DUPLICATE_VOTER]
+            }
+            // It can be upgraded before the leader asks for its versions.
+            Request::AddVoter(_) if server.new_voter_is_too_old => {
+                &[Errors::INVALID_REQUEST, Errors::NONE]
             }
             Request::RemoveVoter(key)
                 if voters().count() == 1 || voters().all(|voter| voter != key) =>
@@ -258,13 +269,21 @@ impl State {
             Request::DeleteTopic(name) if !all.topics.contains_key(name) => {
                 &[Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::UNKNOWN_TOPIC_ID]
             }
-            Request::RegisterBroker { features, .. }
+            Request::RegisterBroker { id, features }
                 if !self
                     .levels
                     .iter()
                     .all(|(name, level)| supports(features, name, *level)) =>
             {
-                &[Errors::UNSUPPORTED_VERSION]
+                // The session of an earlier process is checked first.
+                if all.brokers.contains_key(&id.0) {
+                    &[
+                        Errors::UNSUPPORTED_VERSION,
+                        Errors::DUPLICATE_BROKER_REGISTRATION,
+                    ]
+                } else {
+                    &[Errors::UNSUPPORTED_VERSION]
+                }
             }
             Request::RegisterBroker { id, .. } if all.brokers.contains_key(&id.0) => {
                 &[Errors::NONE, Errors::DUPLICATE_BROKER_REGISTRATION]
@@ -346,7 +365,7 @@ impl State {
             rules.features,
             MetadataVersion(self.level(METADATA_VERSION)),
         );
-        let own = table.supported_features(UnstableFeatureVersions::Disabled);
+        let own = table.supported_features(server.unstable_feature_versions);
         let own: Supported = own
             .into_iter()
             .map(|(name, range): (&str, VersionRange)| (name.to_owned(), range))

@@ -79,6 +79,9 @@ impl History {
 
     #[inline]
     pub(crate) fn inspect(&mut self, seen: &Inspection<'_>) {
+        if let Some(stricter) = &mut self.stricter {
+            stricter.responses.inspect(seen);
+        }
         if let Some(stricter) = &mut self.stricter
             && let Err(breach) = stricter.effects.inspect(seen)
         {

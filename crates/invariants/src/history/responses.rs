@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use image::parts::configs::BROKER;
+use protocol::controller::ControllerRequest;
 use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
@@ -13,6 +14,7 @@ use records::metadata::MetadataRecord;
 use crate::admin_model::{Request, Response, Server};
 use crate::content::CommittedBatch;
 use crate::controller_model::{Replay, State};
+use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, Answer};
 use crate::{Breach, Compared, Observation, Observed};
@@ -32,6 +34,12 @@ pub(super) struct Responses {
     requested: BTreeSet<AdminChange>,
     /// The number of requests to change the registration of each node.
     registrations: BTreeMap<NodeId, u32>,
+    /// The broker of each open request that ends a registration.
+    replaced_brokers: BTreeMap<u32, NodeId>,
+    /// The records that `write` has given to a controller, until they are committed.
+    given: Vec<MetadataRecord>,
+    /// The first epoch with an observed leader. Earlier records were on the disks already, and their requests are unknown.
+    first_epoch: Option<i32>,
     /// The static `min.insync.replicas` of the servers that were asked to update features.
     static_min_isr: BTreeSet<i32>,
     /// The voter sets in any log, with their offsets.
@@ -44,8 +52,8 @@ pub(super) struct Responses {
     epoch: i32,
     /// The last committed state of each earlier epoch in `led`. A deposed controller still responds from that state.
     ended: BTreeMap<i32, State>,
-    /// Whether the current batch has bootstrap records, which nobody requests.
-    is_bootstrap: bool,
+    /// Whether the current batch has bootstrap records or was on the disks already, so that it has no request.
+    needs_no_request: bool,
     /// The configs before the current batch, if it enables eligible leader replicas.
     before_elr: Option<BrokerConfigs>,
 }
@@ -121,10 +129,39 @@ impl Responses {
                 self.voter_sets
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
             }
-            Observed::Leads(epoch) => _ = self.led.insert(seen.node, epoch),
+            Observed::Leads(epoch) => {
+                self.led.insert(seen.node, epoch);
+                self.first_epoch.get_or_insert(epoch);
+            }
             _ => {}
         }
         Ok(())
+    }
+
+    /// Follows the requests whose responses are not modelled, but whose records affect other requests.
+    #[inline]
+    pub(super) fn inspect(&mut self, seen: &Inspection<'_>) {
+        match *seen {
+            Inspection::Sent {
+                number,
+                request: Some(request),
+                ..
+            } => match request {
+                ControllerRequest::UnregisterBroker(id) => {
+                    _ = self.replaced_brokers.insert(number, *id)
+                }
+                ControllerRequest::RegisterBroker(broker) => {
+                    self.replaced_brokers.insert(number, broker.broker_id);
+                }
+                ControllerRequest::WriteRecords(records) => {
+                    self.given
+                        .extend(records.iter().map(|given| given.record.clone()));
+                }
+                _ => {}
+            },
+            Inspection::Received { number, .. } => _ = self.replaced_brokers.remove(&number),
+            _ => {}
+        }
     }
 
     fn requested(
@@ -250,7 +287,9 @@ impl Responses {
                     |open: &Open| matches!(open.request, Request::UpdateFeatures { .. });
                 is_repeated(id) || self.open.values().any(is_update)
             }
-            (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => is_repeated(id),
+            (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => {
+                is_repeated(id) || self.replaced_brokers.values().any(|broker| broker == id)
+            }
             _ => false,
         }
     }
@@ -265,11 +304,12 @@ impl Responses {
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
         }
-        self.is_bootstrap = model.state.level(METADATA_VERSION) == 0;
+        self.needs_no_request =
+            model.state.level(METADATA_VERSION) == 0 || Some(self.epoch) < self.first_epoch;
         let enables_elr = batch.metadata().iter().any(|one| {
             matches!(&one.record, MetadataRecord::FeatureLevel(it) if it.name == ELR && it.feature_level > 0)
         });
-        let is_upgrade = enables_elr && !self.is_bootstrap && !model.is_in_transaction();
+        let is_upgrade = enables_elr && !self.needs_no_request && !model.is_in_transaction();
         self.before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));
     }
 
@@ -285,9 +325,14 @@ impl Responses {
         change: Option<&AdminChange>,
     ) -> Result<(), Breach> {
         self.reached(&model.state);
+        if let Some(at) = self.given.iter().position(|given| given == record) {
+            self.given.remove(at);
+            self.before_elr = None;
+            return Ok(());
+        }
         // These texts are frozen, because run hashes cover them.
         let change = match (record, change.filter(|it| !self.was_requested(it))) {
-            _ if self.is_bootstrap || model.is_in_transaction() => return Ok(()),
+            _ if self.needs_no_request || model.is_in_transaction() => return Ok(()),
             (MetadataRecord::UnregisterController(it), _)
                 if !self.registrations.contains_key(&NodeId(it.controller_id)) =>
             {
@@ -339,151 +384,4 @@ impl Responses {
 }
 
 #[cfg(test)]
-mod tests {
-    use releases::Release;
-
-    use records::metadata::{ConfigRecord, FeatureLevelRecord, VersionedRecord};
-
-    use super::*;
-    use crate::testing::{data, metadata_version, voters};
-    use crate::{Invariants, Symptom};
-
-    /// The invariants of a strict run on one node.
-    struct Bench(Invariants);
-
-    impl Bench {
-        fn see(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
-            let node = NodeId(node);
-            self.0
-                .observe(determinism::Time::ZERO, &Observation { node, what });
-            let found = self.0.violations().iter().find(|one| one.id == "LIN-2");
-            found.map_or(Ok(()), |one| Err(one.breach.symptom()))
-        }
-    }
-
-    #[test]
-    fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
-        let min_isr = |owner: &str, value: Option<&str>| {
-            let record = ConfigRecord {
-                resource_type: BROKER,
-                resource_name: owner.to_owned(),
-                name: MIN_ISR.to_owned(),
-                value: value.map(str::to_owned),
-                ..ConfigRecord::default()
-            };
-            VersionedRecord::new(0, record)
-        };
-        let upgraded = |before: VersionedRecord, written: &[VersionedRecord]| {
-            let mut bench = Bench(Invariants::strict());
-            let (number, server) = (1, &Server::new(NodeId(1), Release::V4_4_0));
-            let request = &Request::UpdateFeatures {
-                levels: [(ELR.to_owned(), 1)].into(),
-                is_upgrade: true,
-                is_dry_run: false,
-            };
-            let level = FeatureLevelRecord {
-                name: ELR.to_owned(),
-                feature_level: 1,
-                ..Default::default()
-            };
-            let written = [written, &[VersionedRecord::new(0, level)]].concat();
-            bench.see(
-                1,
-                Observed::Appended(&data(0, 1, &[metadata_version(30), before])),
-            )?;
-            bench.see(
-                1,
-                Observed::Requested {
-                    number,
-                    request,
-                    server,
-                },
-            )?;
-            bench.see(1, Observed::Appended(&data(2, 1, &written)))?;
-            bench.see(1, Observed::HighWatermark(2 + written.len() as i64))
-        };
-        let (own, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
-        let cluster = |value| min_isr("", Some(value));
-        assert_eq!(upgraded(own(), &[cluster("1"), removal()]), Ok(()));
-        assert_eq!(upgraded(cluster("2"), &[]), Ok(()));
-        for (before, written) in [
-            (own(), vec![cluster("1")]),
-            (own(), vec![removal()]),
-            (own(), vec![cluster("2"), removal()]),
-            (cluster("2"), vec![cluster("1")]),
-        ] {
-            assert_eq!(upgraded(before, &written), Err(Symptom::ElrConfig));
-        }
-    }
-
-    /// A quorum of two at level 30 gets the request. The batch is committed before the response.
-    fn checked(
-        request: &Request,
-        meanwhile: Option<Batch>,
-        response: &Response,
-    ) -> Result<(), Symptom> {
-        let mut bench = Bench(Invariants::strict());
-        bench.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
-        bench.see(1, Observed::Appended(&data(1, 1, &[metadata_version(30)])))?;
-        bench.see(1, Observed::HighWatermark(2))?;
-        let (number, server) = (1, &Server::new(NodeId(1), Release::V4_4_0));
-        bench.see(
-            1,
-            Observed::Requested {
-                number,
-                request,
-                server,
-            },
-        )?;
-        if let Some(batch) = meanwhile {
-            bench.see(1, Observed::Appended(&batch))?;
-            bench.see(1, Observed::HighWatermark(3))?;
-        }
-        bench.see(1, Observed::Responded { number, response })
-    }
-
-    #[test]
-    fn the_code_and_the_result_must_both_be_right() {
-        let upgrade = |level| Request::UpdateFeatures {
-            levels: [(METADATA_VERSION.to_owned(), level)].into(),
-            is_upgrade: true,
-            is_dry_run: false,
-        };
-        let written = |level| Some(data(2, 1, &[metadata_version(level)]));
-        let [granted, refused] = [Errors::NONE, Errors::INVALID_UPDATE_VERSION].map(Response::Code);
-        assert_eq!(checked(&upgrade(31), written(31), &granted), Ok(()));
-        assert_eq!(checked(&upgrade(29), None, &refused), Ok(()));
-        for (level, meanwhile, response, expected) in [
-            (31, None, &refused, Symptom::WrongResponse),
-            (99, written(99), &granted, Symptom::WrongResponse),
-            (31, None, &granted, Symptom::WrongResult),
-            (31, written(32), &granted, Symptom::UnrequestedChange),
-        ] {
-            assert_eq!(checked(&upgrade(level), meanwhile, response), Err(expected));
-        }
-    }
-
-    #[test]
-    fn a_description_has_the_leader_the_high_watermark_and_the_voters() {
-        let holds = |leader, high_watermark, voters: &[i32]| {
-            let voters = voters.iter().copied().map(NodeId).collect();
-            checked(
-                &Request::DescribeQuorum,
-                None,
-                &Response::Quorum {
-                    leader: NodeId(leader),
-                    high_watermark,
-                    voters,
-                },
-            )
-            .is_ok()
-        };
-        assert!(holds(1, 2, &[1, 2]));
-        assert!(
-            !holds(2, 2, &[1, 2])
-                && !holds(1, 1, &[1, 2])
-                && !holds(1, 3, &[1, 2])
-                && !holds(1, 2, &[1])
-        );
-    }
-}
+mod tests;

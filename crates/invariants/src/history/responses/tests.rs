@@ -1,0 +1,147 @@
+
+use releases::Release;
+
+use records::metadata::{ConfigRecord, FeatureLevelRecord, VersionedRecord};
+
+use super::*;
+use crate::testing::{data, metadata_version, voters};
+use crate::{Invariants, Symptom};
+
+/// The invariants of a strict run on one node.
+struct Bench(Invariants);
+
+impl Bench {
+    fn see(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
+        let node = NodeId(node);
+        self.0
+            .observe(determinism::Time::ZERO, &Observation { node, what });
+        let found = self.0.violations().iter().find(|one| one.id == "LIN-2");
+        found.map_or(Ok(()), |one| Err(one.breach.symptom()))
+    }
+}
+
+#[test]
+fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
+    let min_isr = |owner: &str, value: Option<&str>| {
+        let record = ConfigRecord {
+            resource_type: BROKER,
+            resource_name: owner.to_owned(),
+            name: MIN_ISR.to_owned(),
+            value: value.map(str::to_owned),
+            ..ConfigRecord::default()
+        };
+        VersionedRecord::new(0, record)
+    };
+    let upgraded = |before: VersionedRecord, written: &[VersionedRecord]| {
+        let mut bench = Bench(Invariants::strict());
+        let (number, server) = (1, &Server::new(NodeId(1), Release::V4_4_0));
+        let request = &Request::UpdateFeatures {
+            levels: [(ELR.to_owned(), 1)].into(),
+            is_upgrade: true,
+            is_dry_run: false,
+        };
+        let level = FeatureLevelRecord {
+            name: ELR.to_owned(),
+            feature_level: 1,
+            ..Default::default()
+        };
+        let written = [written, &[VersionedRecord::new(0, level)]].concat();
+        bench.see(
+            1,
+            Observed::Appended(&data(0, 1, &[metadata_version(30), before])),
+        )?;
+        bench.see(
+            1,
+            Observed::Requested {
+                number,
+                request,
+                server,
+            },
+        )?;
+        bench.see(1, Observed::Appended(&data(2, 1, &written)))?;
+        bench.see(1, Observed::HighWatermark(2 + written.len() as i64))
+    };
+    let (own, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
+    let cluster = |value| min_isr("", Some(value));
+    assert_eq!(upgraded(own(), &[cluster("1"), removal()]), Ok(()));
+    assert_eq!(upgraded(cluster("2"), &[]), Ok(()));
+    for (before, written) in [
+        (own(), vec![cluster("1")]),
+        (own(), vec![removal()]),
+        (own(), vec![cluster("2"), removal()]),
+        (cluster("2"), vec![cluster("1")]),
+    ] {
+        assert_eq!(upgraded(before, &written), Err(Symptom::ElrConfig));
+    }
+}
+
+/// A quorum of two at level 30 gets the request. The batch is committed before the response.
+fn checked(
+    request: &Request,
+    meanwhile: Option<Batch>,
+    response: &Response,
+) -> Result<(), Symptom> {
+    let mut bench = Bench(Invariants::strict());
+    bench.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
+    bench.see(1, Observed::Appended(&data(1, 1, &[metadata_version(30)])))?;
+    bench.see(1, Observed::HighWatermark(2))?;
+    let (number, server) = (1, &Server::new(NodeId(1), Release::V4_4_0));
+    bench.see(
+        1,
+        Observed::Requested {
+            number,
+            request,
+            server,
+        },
+    )?;
+    if let Some(batch) = meanwhile {
+        bench.see(1, Observed::Appended(&batch))?;
+        bench.see(1, Observed::HighWatermark(3))?;
+    }
+    bench.see(1, Observed::Responded { number, response })
+}
+
+#[test]
+fn the_code_and_the_result_must_both_be_right() {
+    let upgrade = |level| Request::UpdateFeatures {
+        levels: [(METADATA_VERSION.to_owned(), level)].into(),
+        is_upgrade: true,
+        is_dry_run: false,
+    };
+    let written = |level| Some(data(2, 1, &[metadata_version(level)]));
+    let [granted, refused] = [Errors::NONE, Errors::INVALID_UPDATE_VERSION].map(Response::Code);
+    assert_eq!(checked(&upgrade(31), written(31), &granted), Ok(()));
+    assert_eq!(checked(&upgrade(29), None, &refused), Ok(()));
+    for (level, meanwhile, response, expected) in [
+        (31, None, &refused, Symptom::WrongResponse),
+        (99, written(99), &granted, Symptom::WrongResponse),
+        (31, None, &granted, Symptom::WrongResult),
+        (31, written(32), &granted, Symptom::UnrequestedChange),
+    ] {
+        assert_eq!(checked(&upgrade(level), meanwhile, response), Err(expected));
+    }
+}
+
+#[test]
+fn a_description_has_the_leader_the_high_watermark_and_the_voters() {
+    let holds = |leader, high_watermark, voters: &[i32]| {
+        let voters = voters.iter().copied().map(NodeId).collect();
+        checked(
+            &Request::DescribeQuorum,
+            None,
+            &Response::Quorum {
+                leader: NodeId(leader),
+                high_watermark,
+                voters,
+            },
+        )
+        .is_ok()
+    };
+    assert!(holds(1, 2, &[1, 2]));
+    assert!(
+        !holds(2, 2, &[1, 2])
+            && !holds(1, 1, &[1, 2])
+            && !holds(1, 3, &[1, 2])
+            && !holds(1, 2, &[1])
+    );
+}
