@@ -48,6 +48,8 @@ pub enum Circumstance {
     LostUnsyncedTail,
     /// A node that leads or has led the epoch of the process, or a later one, is not among the voters in its files.
     LeaderOutsideVoters,
+    /// Releases of more than one line have run.
+    MixedReleases,
 }
 
 /// A row of [`KNOWN_FAILURES`].
@@ -132,10 +134,11 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
         .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).outside_version_1(&[&[OldVote], &[Restart, NoPreVote]]),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
                    the log.")
-        .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, SnapshotDiffers]]).needs(&[OlderThanTool]),
+        .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, SnapshotDiffers]])
+        .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
-        .symptoms(&[&[ImageDiffers]]).needs(&[KRaftVersionTooEarly]),
+        .symptoms(&[&[ImageDiffers]]).needs(&[KRaftVersionTooEarly, MixedReleases]),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters])
         .outside_version_1(&[&[DynamicVoters]]),
@@ -153,7 +156,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     // A controller whose memory differs from its log never counts as caught up.
     bugs(&["RECORD-AFTER-CHECKPOINT"]).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
     bugs(&["ELR-NOT-IN-SNAPSHOT"]).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers]]),
-    bugs(&["TIMED-OUT-REMOVAL"]).symptoms(&[&[NodeBehind]]),
+    bugs(&["TIMED-OUT-REMOVAL"]).symptoms(&[&[NodeBehind]]).exits(&[Exit::BrokerRegistration]),
     bugs(&["LATE-REGISTRATION"]).symptoms(&[&[NoProgress]]),
     bugs(&["STALE-ELR-INDEX"]).symptoms(&[&[UnexpectedError, OtherEffect]]),
     bugs(&["REFUSED-UPGRADE"]).symptoms(&[&[WrongResponse, WrongResult]]),
@@ -168,10 +171,11 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-17973"]).symptoms(&[WRONG_VOTERS]),
     bugs(&["KAFKA-3968", "KAFKA-17332"]).symptoms(&[&[NotDurable], LOST, DIVERGED]),
     bugs(&["KAFKA-12181"]).symptoms(&[&[NoProgress, NoActiveController]]),
-    bugs(&["KAFKA-13104"]).symptoms(&[&[Contract, NoActiveController]]),
-    bugs(&["KAFKA-14238", "KAFKA-14240"]).symptoms(&[&[LogStartUncovered]]),
+    bugs(&["KAFKA-13104"]).symptoms(&[&[Contract, NoActiveController, UnexpectedError]]),
+    bugs(&["KAFKA-14238", "KAFKA-14240"]).symptoms(&[&[LogStartUncovered]]).exits(&[Exit::DamagedFile]),
     bugs(&["KAFKA-14857", "KAFKA-15389"]).exits(&[Exit::NoMetadataVersion]),
-    bugs(&["KAFKA-15312"]).symptoms(&[DIVERGED, &[LogStartUncovered]]).exits(&[Exit::DamagedFile, Exit::Controller, Exit::NoMetadataVersion]),
+    bugs(&["KAFKA-15312"]).symptoms(&[DIVERGED, &[LogStartUncovered, VotersNotStored]])
+        .exits(&[Exit::DamagedFile, Exit::Controller, Exit::NoMetadataVersion]),
     bugs(&["KAFKA-15345"]).symptoms(&[&[Contract]]),
     bugs(&["KAFKA-17333"]).symptoms(&[&[Contract, OtherBootstrapSource]]),
     bugs(&["KAFKA-15489", "KAFKA-16531"]).symptoms(&[&[UnheardLeaderStays]]),
@@ -184,7 +188,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-18345"]).symptoms(&[&[NoActiveController]]),
     bugs(&["KAFKA-18979"]).symptoms(&[&[FeaturesDiffer]]),
     bugs(&["KAFKA-19192"]).exits(&[Exit::LevelTooOld]),
-    bugs(&["KAFKA-19354", "OLD-LEADER-ADDRESS"]).symptoms(&[&[VoterChangePending, NodeBehind, NoProgress]]),
+    bugs(&["KAFKA-19354", "OLD-LEADER-ADDRESS"]).symptoms(&[&[VoterChangePending, NodeBehind, NoProgress]]).exits(&[Exit::BrokerRegistration]),
     bugs(&["KAFKA-14145", "KAFKA-16286", "KAFKA-20247", "KAFKA-20380"]).symptoms(&[&[NodeBehind, NoProgress]]),
     bugs(&["KAFKA-14300"]).symptoms(&[&[SnapshotOverdue]]),
     bugs(&["KAFKA-15076"]).symptoms(&[&[ListenerSkipsSnapshot, OtherBootstrapSource]]),
@@ -193,7 +197,8 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-17636"]).symptoms(&[&[FormattedCredential]]),
     bugs(&["KAFKA-17794", "KAFKA-17868"]).symptoms(&[&[FormatAccepted, FormattedLevel]]),
     bugs(&["KAFKA-19719"]).symptoms(&[&[FormatRefused]]),
-    bugs(&["KAFKA-19489"]).symptoms(&[&[TwoLeaders, LogsDiffer, TransactionVisible, FormattedVoters, FormatAccepted], LOST, DIVERGED]),
+    bugs(&["KAFKA-19489"]).symptoms(&[&[TwoLeaders, LogsDiffer, TransactionVisible, FormattedVoters, FormatAccepted], LOST, DIVERGED])
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]),
     bugs(&["KAFKA-19964"]).symptoms(&[&[FeaturesGuessed]]),
 ];
 
@@ -281,7 +286,10 @@ pub(crate) fn is_outside_version_1(exit: &inspection::Exit) -> bool {
 
 /// Whether a batch other than the bootstrap records sets kraft.version with a metadata record, which raft ignores.
 pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch) -> bool {
-    let sets_kraft_version = |record: &VersionedRecord| matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.name == KRAFT_VERSION);
+    let sets_kraft_version = |record: &VersionedRecord| match &record.record {
+        MetadataRecord::FeatureLevel(level) => level.name == KRAFT_VERSION,
+        _ => false,
+    };
     let records = batch.metadata();
     records.iter().any(sets_kraft_version) && !records.iter().any(sets_metadata_version)
 }

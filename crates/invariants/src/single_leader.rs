@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use node::HandledRequest;
 use records::NodeId;
 
 use super::inspection::Inspection;
@@ -89,28 +90,68 @@ impl Checker for SingleLeader {
     ) -> Result<(), Breach> {
         if let Inspection::RaftRequest { node, .. } = *seen
             && let Some(request) = node.handled_request()
-            && request.is_granted
-            && request.epoch >= Some(node.epoch())
-            && let (Some(first), Some(second)) = (node.voted_key(), request.candidate)
-            && first.id != second
         {
-            compared.mark();
-
-            return Err(Breach::TwoVotes {
-                node: id,
-                epoch: node.epoch(),
-                first: first.id,
-                second,
-            });
+            compared.mark_if(request.is_granted && request.candidate.is_some());
+            return check_grant(
+                id,
+                request,
+                node.epoch(),
+                node.voted_key().map(|key| key.id),
+            );
         }
         Ok(())
+    }
+}
+
+/// Compares a granted vote with the vote that the replica remembers for its epoch.
+fn check_grant(
+    node: NodeId,
+    request: &HandledRequest,
+    epoch: i32,
+    voted: Option<NodeId>,
+) -> Result<(), Breach> {
+    match voted.zip(request.candidate) {
+        Some((first, second))
+            if request.is_granted && request.epoch >= Some(epoch) && first != second =>
+        {
+            Err(Breach::TwoVotes {
+                node,
+                epoch,
+                first,
+                second,
+            })
+        }
+        _ => Ok(()),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::super::testing::Bench;
-    use super::{NodeId, Observed, SingleLeader};
+    use super::{Breach, HandledRequest, NodeId, Observed, SingleLeader, check_grant};
+
+    #[test]
+    fn a_second_vote_is_granted_without_being_stored() {
+        let (node, first, second) = (NodeId(1), NodeId(2), NodeId(3));
+        let check = |candidate, is_granted| {
+            let mut request = HandledRequest::new(raft::message::ApiKey::Vote);
+            (request.epoch, request.candidate, request.is_granted) =
+                (Some(4), candidate, is_granted);
+            check_grant(node, &request, 4, Some(first))
+        };
+        assert_eq!(
+            check(Some(second), true),
+            Err(Breach::TwoVotes {
+                node,
+                epoch: 4,
+                first,
+                second
+            })
+        );
+        assert_eq!(check(Some(second), false), Ok(()));
+        assert_eq!(check(Some(first), true), Ok(()));
+        assert_eq!(check(None, true), Ok(()), "a pre-vote binds nobody");
+    }
 
     #[test]
     fn two_leaders_of_an_epoch() {

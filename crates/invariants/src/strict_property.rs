@@ -63,7 +63,7 @@ impl StrictProperty {
             Self::NoExit => (
                 "EXIT-1",
                 "A process exits or refuses to start only because of a disk error, a change of its files from outside, a feature \
-                 level that is too new for its release, or an outage that keeps a broker from registering.",
+                 level in the log that is too new for its release, or an outage that keeps a broker from registering.",
                 "4.4:server-common/src/main/java/org/apache/kafka/server/fault/ProcessTerminatingFaultHandler.java",
             ),
             Self::NoUnexpectedError => (

@@ -235,3 +235,6 @@ impl<'a> Rerun<'a> {
         )
     }
 }
+
+#[cfg(test)]
+mod tests;

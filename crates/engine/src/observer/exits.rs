@@ -14,7 +14,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 use releases::raft::PreVote;
-use world::Down;
+use world::{Down, FaultEffect};
 
 use super::activation::{data_records, snapshot_file};
 use super::expected_bootstrap::latest_snapshot;
@@ -125,6 +125,19 @@ impl MachineObserver<'_> {
         };
         let mut damage = self.notes.disks.damage_of(self.id);
         damage.extend(has_io_error.then_some(Damage::IoError));
+        // These two faults report no error, and give the process wrong bytes instead.
+        let has_happened = |effect: FaultEffect| {
+            machine
+                .disk()
+                .faults_that_happened()
+                .iter()
+                .any(|(kind, _)| *kind == effect.name())
+        };
+        if has_happened(FaultEffect::IgnoreSync)
+            || (has_io_error && has_happened(FaultEffect::FlipBit(0)))
+        {
+            damage.extend([Damage::Election, Damage::Content]);
+        }
         let exit = Exit {
             reason,
             description: down.to_string(),
@@ -224,6 +237,22 @@ impl MachineObserver<'_> {
         all.into_iter()
             .filter_map(|(circumstance, holds)| holds.then_some(circumstance))
             .collect()
+    }
+
+    /// Notices the circumstances that begin with the start of a process.
+    pub(super) fn follow_start(&mut self) {
+        let Notes {
+            history,
+            invariants,
+            ..
+        } = self.notes;
+        if self.machine.has_lost_unsynced_tail() {
+            invariants.circumstance_begins(self.now, Circumstance::LostUnsyncedTail);
+        }
+        let line = self.machine.started_rules().features.line;
+        if *history.first_line.get_or_insert(line) != line {
+            invariants.circumstance_begins(self.now, Circumstance::MixedReleases);
+        }
     }
 
     /// Follows the voter sets that are appended to the log.

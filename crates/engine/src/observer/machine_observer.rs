@@ -62,11 +62,7 @@ impl MachineObserver<'_> {
                 ..Seen::default()
             };
             self.check(Observed::Started);
-            if self.machine.has_lost_unsynced_tail() {
-                self.notes
-                    .invariants
-                    .circumstance_begins(self.now, Circumstance::LostUnsyncedTail);
-            }
+            self.follow_start();
             if node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),
@@ -284,10 +280,13 @@ impl MachineObserver<'_> {
         if seen.epoch != Some(epoch) {
             self.check(Observed::Epoch(epoch));
         }
+        // A process can die while it becomes the leader. Then only the next one shows that, by resigning.
+        if changed && matches!(role, raft::Role::Leader | raft::Role::Resigned) {
+            self.notes.history.led.insert(self.id, (epoch, self.now));
+        }
         if changed && role == raft::Role::Leader {
             self.note(JournalEvent::Leads(epoch));
             self.check(Observed::Leads(epoch));
-            self.notes.history.led.insert(self.id, (epoch, self.now));
             if node.model().is_some() {
                 self.notes.invariants.compared(Comparison::Activation);
             }

@@ -9,6 +9,8 @@ use records::{NodeId, ReplicaKey, Uuid};
 pub(super) struct QuorumHistory {
     /// The last epoch that each node has led, and when that began.
     pub(super) led: BTreeMap<NodeId, (i32, Time)>,
+    /// The release line of the first process.
+    pub(super) first_line: Option<records::feature::Line>,
     /// The nodes that any voter set in any log has had.
     pub(super) voters: BTreeSet<NodeId>,
     /// The voters that an upgrade of kraft.version has recorded with the id of a lost directory, until they are removed.

@@ -65,3 +65,46 @@ fn every_invariant_explains_itself() {
     let ids: std::collections::BTreeSet<_> = catalogue.iter().map(|(id, ..)| id).collect();
     assert_eq!(ids.len(), catalogue.len());
 }
+
+#[test]
+fn a_check_counts_only_after_it_has_compared_something() {
+    let mut invariants = Invariants::strict();
+    assert_eq!(invariants.remarks().checked, [].into());
+    let begins = |start| {
+        Observed::LogBegins(crate::observation::LogBegin {
+            start,
+            latest: Some(records::OffsetAndEpoch::new(5, 1)),
+        })
+    };
+    see(&mut invariants, 1, begins(0));
+    assert_eq!(invariants.remarks().checked, [].into());
+    let fingerprint = format!("{invariants:?}");
+    see(&mut invariants, 1, begins(5));
+    invariants.awaited("LIVE-1");
+    assert_eq!(invariants.remarks().checked, ["LIVE-1", "SNAP-2"].into());
+    assert_eq!(format!("{invariants:?}"), fingerprint);
+    // A new cluster resets the checkers, but not what they have checked.
+    see(&mut invariants, 1, Observed::Started);
+    see(&mut invariants, 1, Observed::DiskReplaced);
+    assert_eq!(
+        invariants.remarks().checked,
+        ["EXIT-1", "LIVE-1", "SNAP-2"].into()
+    );
+}
+
+#[test]
+fn every_check_names_its_input_and_every_skip_its_checks() {
+    for (id, ..) in Invariants::catalogue() {
+        assert!(Invariants::input_of(id).is_some(), "{id}");
+    }
+    assert_eq!(Invariants::input_of("OWN-1"), None);
+    for skip in crate::Skip::ALL {
+        assert!(skip.name().starts_with(skip.invariants()[0]), "{skip:?}");
+        assert!(
+            skip.invariants()
+                .iter()
+                .all(|id| Invariants::input_of(id).is_some()),
+            "{skip:?}"
+        );
+    }
+}

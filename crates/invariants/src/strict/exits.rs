@@ -113,3 +113,116 @@ impl Checker for NoUnexpectedError {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use determinism::Time;
+
+    use super::*;
+    use crate::Invariants;
+    use crate::known_failures::Circumstance;
+
+    fn exit(reason: ExitReason) -> Exit {
+        Exit {
+            reason,
+            description: String::new(),
+            is_refused_start: false,
+            damage: [].into(),
+            has_too_new_level: false,
+            had_outage: false,
+            circumstances: [].into(),
+        }
+    }
+
+    #[test]
+    fn damage_excuses_only_what_it_can_cause() {
+        let excused = |reason, damage| {
+            excuse(&Exit {
+                damage: [damage].into(),
+                ..exit(reason)
+            })
+        };
+        assert_eq!(
+            excused(ExitReason::DiskError, Damage::IoError),
+            Some(ExitExcuse::DiskFault)
+        );
+        assert_eq!(
+            excused(ExitReason::Replay, Damage::Content),
+            Some(ExitExcuse::DiskFault)
+        );
+        for damage in [
+            Damage::IoError,
+            Damage::Identity,
+            Damage::Election,
+            Damage::Imported,
+            Damage::OtherCluster,
+        ] {
+            assert_eq!(excused(ExitReason::Replay, damage), None, "{damage:?}");
+        }
+        assert_eq!(
+            excused(
+                ExitReason::Assertion(Assertion::ResponderIsVoter),
+                Damage::Content
+            ),
+            None
+        );
+    }
+
+    #[test]
+    fn a_level_that_is_too_new_does_not_excuse_one_that_is_too_old() {
+        let excused = |reason| {
+            excuse(&Exit {
+                has_too_new_level: true,
+                ..exit(reason)
+            })
+        };
+        assert_eq!(
+            excused(ExitReason::LevelTooNew),
+            Some(ExitExcuse::UnsupportedLevel)
+        );
+        assert_eq!(excused(ExitReason::LevelTooOld), None);
+    }
+
+    #[test]
+    fn an_exit_hides_only_its_own_repetitions_and_keeps_its_circumstances() {
+        let plain = exit(ExitReason::Raft);
+        let reformatted = Exit {
+            circumstances: [Circumstance::Reformat].into(),
+            ..plain.clone()
+        };
+        let excused = Exit {
+            damage: [Damage::Content].into(),
+            ..plain.clone()
+        };
+        let exits = [
+            (1, &excused),
+            (1, &reformatted),
+            (1, &reformatted),
+            (1, &plain),
+            (2, &plain),
+            (2, &exit(ExitReason::Replay)),
+        ];
+        let mut invariants = Invariants::strict();
+        for (at, (node, exit)) in (0..).zip(exits) {
+            invariants.exited(Time::from_millis(at), NodeId(node), exit);
+        }
+        let reported: Vec<_> = invariants
+            .all_violations()
+            .map(|violation| violation.at.as_millis())
+            .collect();
+        assert_eq!(reported, [1, 3, 4, 5]);
+        assert_eq!(
+            (
+                invariants.violations().len(),
+                invariants.process_exits().len()
+            ),
+            (1, 6)
+        );
+        let held = |at| {
+            invariants
+                .remarks()
+                .circumstances_at(Time::from_millis(at), Some(ExitReason::Raft))
+        };
+        assert_eq!([held(1), held(3)], [reformatted.circumstances, [].into()]);
+    }
+}

@@ -18,7 +18,8 @@ pub enum FaultEffect {
 
 impl FaultEffect {
     /// The kind of effect in a few words.
-    pub(super) fn name(&self) -> &'static str {
+    #[doc(hidden)]
+    pub fn name(&self) -> &'static str {
         match self {
             FaultEffect::Crash => "crash",
             FaultEffect::PowerLoss(_) => "power loss",

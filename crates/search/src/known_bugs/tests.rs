@@ -1,0 +1,249 @@
+//! The evidence that whole runs give: what was checked, and the excuses and causes of exits.
+
+use invariants::known_failures::KnownFailure;
+use invariants::{ExitExcuse, Invariants, Skip};
+use records::NodeId;
+
+use super::*;
+use crate::explore::{Exploration, Profile, Quirks};
+
+const DYNAMIC: &str = "controllers 1 2 3; format all initial-controllers; start all; run 5s";
+const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.broker.registration.timeout.ms 3000; \
+                           format 1 standalone; format 11; start 1; run 1s";
+
+/// A scenario from commands that are separated by semicolons.
+fn parsed(commands: &str) -> Scenario {
+    let text = format!("version 2\n{}\n", commands.replace("; ", "\n"));
+    scenario::parse(&text).expect(commands)
+}
+
+fn run_of(scenario: &Scenario) -> Run {
+    let attempted = attempt(scenario, &Options::default(), &mut files_of(&Given::new()));
+    let Some((run, true)) = attempted else {
+        panic!("cannot run {scenario}")
+    };
+    run
+}
+
+fn remarks(commands: &str) -> Remarks {
+    run_of(&parsed(commands)).remarks()
+}
+
+fn excuses(remarks: &Remarks) -> Vec<Option<ExitExcuse>> {
+    remarks
+        .process_exits
+        .iter()
+        .map(|exit| exit.excuse)
+        .collect()
+}
+
+fn is_met(finding: &str, held: &BTreeSet<Circumstance>) -> bool {
+    let row = KnownFailure::named(finding).expect("the finding exists");
+    row.needs.iter().all(|needed| held.contains(needed))
+}
+
+#[test]
+fn a_run_checks_only_what_it_has_input_for() {
+    assert_eq!(remarks("strict; controllers 1; run 1s").checked, [].into());
+    let checked = remarks(DYNAMIC).checked;
+    for id in ["BOOT-2", "CB-2", "DUR-1", "LOG-2"] {
+        assert!(checked.contains(id), "{id}");
+    }
+    for id in [
+        "BRK-1", "BRK-3", "EXIT-1", "LIN-1", "LIVE-1", "SNAP-1", "SNAP-4",
+    ] {
+        assert!(!checked.contains(id), "{id}");
+    }
+}
+
+#[test]
+fn seeds_check_every_invariant_and_their_scenarios_the_same() {
+    let mut unchecked: BTreeSet<_> = Invariants::catalogue()
+        .into_iter()
+        .map(|(id, ..)| id)
+        .collect();
+    let seeds = (1..20).flat_map(|seed| Profile::ALL.map(|profile| (profile, seed)));
+    for (profile, seed) in seeds {
+        let exploration = Exploration::new(profile, &[Release::V4_4_0], Quirks::default())
+            .expect("no bug is named");
+        let outcome = exploration.seed(seed);
+        let checked = &outcome.remarks.checked;
+        assert!(
+            outcome
+                .all_violations()
+                .all(|violation| checked.contains(violation.id))
+        );
+        let again = run_of(&outcome.scenario_with_all_violations()).remarks();
+        assert_eq!(
+            (&again.checked, &again.process_exits),
+            (checked, &outcome.remarks.process_exits),
+            "{profile:?} {seed}"
+        );
+        unchecked = &unchecked - checked;
+        if unchecked.is_empty() {
+            return;
+        }
+    }
+    panic!("no seed checks {unchecked:?}");
+}
+
+#[test]
+fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
+    macro_rules! finding {
+        ($name:literal) => {
+            (
+                $name,
+                include_str!(concat!(
+                    "../../../../simulations/findings/",
+                    $name,
+                    ".scenario"
+                )),
+            )
+        };
+    }
+    for (name, text) in [
+        finding!("first-level-too-old"),
+        finding!("leader-with-an-empty-disk"),
+        finding!("lowered-level-in-the-log"),
+        finding!("removed-voter-answers"),
+        finding!("sole-voter-killed-while-voting"),
+        finding!("vote-left-by-4.x"),
+        (
+            "LEADER-WITHOUT-ADDRESS",
+            finding!("new-controller-killed-early").1,
+        ),
+    ] {
+        let scenario = scenario::parse(&text.replace("version 3\n", "version 2\n")).expect(name);
+        let run = run_of(&scenario);
+        assert!(!run.remarks().is_strict);
+        let exit = [run.remarks().process_exits.remove(0).violation];
+        let causes = named_causes(
+            &scenario,
+            &Options::default(),
+            &Given::new(),
+            (&exit, run.world().events()),
+        );
+        assert_eq!(causes, [[name]]);
+    }
+}
+
+#[test]
+fn a_dynamic_quorum_a_removal_or_a_restart_on_3_9_is_not_enough_for_a_finding() {
+    let remarks = remarks(&format!(
+        "release 3.9.2; {DYNAMIC}; restart all; run 20s; remove-voter follower; run 2s; fail leader at append of *.log; run 2s"
+    ));
+    let held = &remarks.process_exits[0].circumstances;
+    assert!(
+        held.is_superset(
+            &[
+                Circumstance::DynamicVoters,
+                Circumstance::Restart,
+                Circumstance::NoPreVote
+            ]
+            .into()
+        )
+    );
+    for finding in [
+        "leader-outside-the-voter-set",
+        "removed-voter-answers",
+        "vote-left-by-4.x",
+    ] {
+        assert!(!is_met(finding, held), "{finding}");
+    }
+}
+
+#[test]
+fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter() {
+    let (reformat, upgrade) = (
+        "stop 3; format 3 again; start 3; run 1s",
+        "upgrade-feature kraft.version 1; run 2s",
+    );
+    let explains = |steps: &[&str], at| {
+        let commands = format!(
+            "controllers 1 2 3; quorum static; format all; start all; run 12s; {}",
+            steps.join("; ")
+        );
+        is_met(
+            "voter-of-a-lost-directory",
+            &remarks(&commands).circumstances_at(at, None),
+        )
+    };
+    assert!(explains(&[reformat, upgrade], Time::MAX));
+    assert!(!explains(&[reformat, upgrade], Time::from_secs(12)));
+    assert!(!explains(&[upgrade, reformat], Time::MAX));
+    assert!(!explains(&[reformat, "run 10s", upgrade], Time::MAX));
+    assert!(!explains(
+        &[reformat, upgrade, "remove-voter 3; run 2s"],
+        Time::MAX
+    ));
+}
+
+#[test]
+fn a_failed_registration_needs_an_outage_or_another_cluster() {
+    for (commands, excuse, skip) in [
+        ("kill 1", Some(ExitExcuse::Outage), Some(Skip::Outage)),
+        ("cut 1 11", Some(ExitExcuse::Outage), Some(Skip::Outage)),
+        (
+            "format 11 cluster-id AAECAwQFBgcICQoLDA0ODw again",
+            Some(ExitExcuse::DiskFault),
+            Some(Skip::DiskFault),
+        ),
+        // The session of the first process outlasts the timeout of the second.
+        ("start 11; run 2s; kill 11", None, None),
+    ] {
+        let remarks = remarks(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
+        assert_eq!(excuses(&remarks), [excuse], "{commands}");
+        assert_eq!(remarks.skipped.last().copied(), skip, "{commands}");
+        assert_eq!(remarks.exits.len(), usize::from(excuse.is_none()));
+    }
+}
+
+#[test]
+fn a_harmless_command_switches_no_check_off() {
+    let copy = "copy 2:meta.properties as saved";
+    for (option, command) in [
+        (" cluster-id AAECAwQFBgcICQoLDA0ODw", "run 1ms"),
+        (" again", "run 1ms"),
+        ("", "format 2 no-initial-controllers ignore-formatted"),
+        ("", "refused format 2 no-initial-controllers"),
+        ("", "back-up 2 as saved; restore saved to 2"),
+        ("", "back-up 2 as saved; wipe 2; restore saved to 2"),
+        ("", &format!("{copy}; put saved at 2:meta.properties")),
+        (
+            "",
+            &format!("{copy}; remove 2:meta.properties; put saved at 2:meta.properties"),
+        ),
+    ] {
+        let remarks = remarks(&format!(
+            "strict; controllers 1; observers 2; format 1 standalone{option}; format 2 no-initial-controllers{option}; start 1; \
+             run 1s; crash 2 at append 1 of *.log; start 2; run 3s; {command}; start 2; run 3s"
+        ));
+        assert_eq!(excuses(&remarks), [None], "{option}{command}");
+        assert_eq!(remarks.exits[0].node, Some(NodeId(2)));
+        assert_eq!(remarks.skipped, [].into(), "{option}{command}");
+    }
+}
+
+#[test]
+fn a_refused_start_on_a_wiped_disk_is_recorded_and_excused() {
+    let remarks = remarks(&format!("{DYNAMIC}; kill 3; wipe 3; refused start 3"));
+    assert_eq!(excuses(&remarks), [Some(ExitExcuse::DiskFault)]);
+    assert!(remarks.process_exits[0].is_refused_start);
+}
+
+#[test]
+fn the_reference_model_accepts_what_kafka_does() {
+    for commands in [
+        "add-voter 11",
+        "remove-voter 1 directory AAAAAAAAAAAAAAAAAAAAAA",
+        "register-brokers on 3.9.2",
+        "unregister-broker 11; broker-heartbeat 11",
+        "create-topic a; run 1s; kill all; back-up 1 as saved; wipe all; restore saved to 1; start 1; run 5s; delete-topic a",
+    ] {
+        let run = run_of(&parsed(&format!(
+            "{WITH_BROKER}; start 11; run 3s; create-topic b; run 1s; {commands}; run 1s"
+        )));
+        assert_eq!(run.observer().invariants().violations(), [], "{commands}");
+        assert!(run.remarks().checked.contains("LIN-2"));
+    }
+}
