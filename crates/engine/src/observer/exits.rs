@@ -196,7 +196,7 @@ impl MachineObserver<'_> {
                 .led
                 .get(&self.id)
                 .is_some_and(|(_, since)| at >= since)
-                && self.now.since(*at) <= HANDLING
+                && self.now.since(machine.resumed_at().max(*at)) <= HANDLING
                 && is_removed(responder)
         });
         let is_too_old = |(feature, level): &(String, i16)| {

@@ -130,7 +130,7 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
 #[test]
 fn a_dynamic_quorum_a_removal_or_a_restart_on_3_9_is_not_enough_for_a_finding() {
     let remarks = remarks(&format!(
-        "release 3.9.2; {DYNAMIC}; restart all; run 20s; remove-voter follower; run 2s; fail leader at append of *.log; run 2s"
+        "release 3.9.2; {DYNAMIC}; restart all; run 20s; remove-voter follower; run 6s; fail leader at append of *.log; run 2s"
     ));
     let held = &remarks.process_exits[0].circumstances;
     assert!(

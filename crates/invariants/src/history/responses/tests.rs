@@ -1,4 +1,3 @@
-
 use releases::Release;
 
 use records::metadata::{ConfigRecord, FeatureLevelRecord, VersionedRecord};
