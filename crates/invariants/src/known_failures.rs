@@ -3,6 +3,8 @@
 //! A row with a fix explains a failure only if the failure disappears with that fix. A row without one explains it if its
 //! circumstances held for that node at that time.
 
+use std::collections::BTreeSet;
+
 use node::{ExitReason, ExitReason as Exit};
 use raft::Assertion;
 use records::feature::KRAFT_VERSION;
@@ -10,7 +12,6 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 
 use crate::breach::Symptom;
 use crate::content::{CommittedBatch, sets_metadata_version};
-use crate::inspection;
 #[allow(clippy::enum_glob_use, reason = "the table names most of them")]
 use {self::Circumstance::*, crate::breach::Symptom::*};
 
@@ -270,18 +271,12 @@ pub fn findings() -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 /// Whether run hashes and the verdicts of version 1 were frozen without such an exit.
-pub(crate) fn is_outside_version_1(exit: &inspection::Exit) -> bool {
+pub(crate) fn is_outside_version_1(reason: ExitReason, held: &BTreeSet<Circumstance>) -> bool {
     let rows = KNOWN_FAILURES
         .iter()
-        .filter(|row| row.exits.contains(&exit.reason));
+        .filter(|row| row.exits.contains(&reason));
     let mut groups = rows.flat_map(|row| row.outside_version_1);
-    groups.any(|group| {
-        group
-            .iter()
-            .all(|needed| exit.circumstances.contains(needed))
-    }) || !exit.damage.is_empty()
-        || exit.reason == Exit::BrokerRegistration
-        || (exit.reason == Exit::LevelTooOld && exit.has_too_new_level)
+    groups.any(|group| group.iter().all(|needed| held.contains(needed)))
 }
 
 /// Whether a batch other than the bootstrap records sets kraft.version with a metadata record, which raft ignores.

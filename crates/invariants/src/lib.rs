@@ -88,6 +88,8 @@ mod process_exit;
 mod remarks;
 mod replica_log;
 mod reports;
+#[cfg(test)]
+mod response_tests;
 mod shared_batches;
 pub mod single_leader;
 mod strict;

@@ -123,7 +123,7 @@ impl Reports {
                 && has_reason(&known.violation)
                 && without_restart(&known.circumstances).eq(without_restart(&last.circumstances))
         });
-        let can_be_hashed = !self.unhashed_nodes.contains(&node) && !is_outside_version_1(exit);
+        let can_be_hashed = !self.unhashed_nodes.contains(&node) && !is_unhashed(exit);
         let is_journaled =
             if can_be_hashed && self.violations.iter().all(|known| known.id != new.id) {
                 self.violations.push(new.clone());
@@ -138,6 +138,14 @@ impl Reports {
         self.remarks.last_symptom.insert(new.id, new.at);
         is_journaled.then(|| new.clone())
     }
+}
+
+/// Whether the run hashes of 0.1.2 leave out such an exit.
+fn is_unhashed(exit: &Exit) -> bool {
+    is_outside_version_1(exit.reason, &exit.circumstances)
+        || !exit.damage.is_empty()
+        || exit.reason == ExitReason::BrokerRegistration
+        || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)
 }
 
 /// A crash loop is one failure, although only its first process is no restart.

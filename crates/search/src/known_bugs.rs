@@ -235,6 +235,3 @@ impl<'a> Rerun<'a> {
         )
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -26,6 +26,8 @@ mod attribution;
 mod cause;
 #[doc(hidden)]
 pub mod cluster;
+#[cfg(test)]
+mod evidence_tests;
 pub mod exhaust;
 mod expectation;
 pub mod explore;

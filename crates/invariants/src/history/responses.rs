@@ -382,6 +382,3 @@ impl Responses {
         }
     }
 }
-
-#[cfg(test)]
-mod tests;

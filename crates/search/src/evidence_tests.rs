@@ -1,11 +1,19 @@
 //! The evidence that whole runs give: what was checked, and the excuses and causes of exits.
 
-use invariants::known_failures::KnownFailure;
-use invariants::{ExitExcuse, Invariants, Skip};
-use records::NodeId;
+use std::collections::BTreeSet;
 
-use super::*;
+use determinism::Time;
+use engine::playback::{Options, attempt};
+use engine::run::Run;
+use invariants::known_failures::{Circumstance, KnownFailure};
+use invariants::{ExitExcuse, Invariants, Remarks, Skip};
+use records::NodeId;
+use releases::Release;
+use scenario::Scenario;
+
 use crate::explore::{Exploration, Profile, Quirks};
+use crate::shrink::files_of;
+use crate::{Given, named_causes};
 
 const DYNAMIC: &str = "controllers 1 2 3; format all initial-controllers; start all; run 5s";
 const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.broker.registration.timeout.ms 3000; \
@@ -94,7 +102,7 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
             (
                 $name,
                 include_str!(concat!(
-                    "../../../../simulations/findings/",
+                    "../../../simulations/findings/",
                     $name,
                     ".scenario"
                 )),

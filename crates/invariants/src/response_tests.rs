@@ -1,10 +1,16 @@
+//! Tests of LIN-2, which needs all checkers of a strict run.
+
+use image::parts::configs::BROKER;
+use raft::message::Errors;
+use raft_log::batch::Batch;
+use records::NodeId;
+use records::feature::METADATA_VERSION;
+use records::metadata::{ConfigRecord, FeatureLevelRecord, VersionedRecord};
 use releases::Release;
 
-use records::metadata::{ConfigRecord, FeatureLevelRecord, VersionedRecord};
-
-use super::*;
+use crate::admin_model::{Request, Response, Server};
 use crate::testing::{data, metadata_version, voters};
-use crate::{Invariants, Symptom};
+use crate::{Invariants, Observation, Observed, Symptom};
 
 /// The invariants of a strict run on one node.
 struct Bench(Invariants);
@@ -25,7 +31,7 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         let record = ConfigRecord {
             resource_type: BROKER,
             resource_name: owner.to_owned(),
-            name: MIN_ISR.to_owned(),
+            name: "min.insync.replicas".to_owned(),
             value: value.map(str::to_owned),
             ..ConfigRecord::default()
         };
@@ -35,12 +41,12 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         let mut bench = Bench(Invariants::strict());
         let (number, server) = (1, &Server::new(NodeId(1), Release::V4_4_0));
         let request = &Request::UpdateFeatures {
-            levels: [(ELR.to_owned(), 1)].into(),
+            levels: [("eligible.leader.replicas.version".to_owned(), 1)].into(),
             is_upgrade: true,
             is_dry_run: false,
         };
         let level = FeatureLevelRecord {
-            name: ELR.to_owned(),
+            name: "eligible.leader.replicas.version".to_owned(),
             feature_level: 1,
             ..Default::default()
         };
