@@ -131,13 +131,6 @@ impl RecoveryProcedure {
         ids.map(|id| plan.renumbered(id)).collect()
     }
 
-    /// Whether some node starts only once the others have a leader.
-    pub(crate) fn delays_a_start(&self) -> bool {
-        self.edits
-            .iter()
-            .any(|edit| matches!(edit, Edit::StartLast(_)))
-    }
-
     /// Whether a node takes part in the first election with the log that it has now.
     pub fn lets_vote_as_it_is(&self, id: NodeId) -> bool {
         let mut own = self.edits.iter().filter(|edit| edit.nodes().contains(&id));

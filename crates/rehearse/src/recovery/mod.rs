@@ -68,8 +68,6 @@ pub struct Procedure {
     /// Whether the verdict has [`ProblemKind::AllLogsTorn`], which no procedure changes.
     are_all_logs_torn: bool,
     coverage: LogCoverage,
-    /// Whether it keeps a node out of the election, and so chooses between logs that could not be compared.
-    delays_across_gap: bool,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -125,8 +123,6 @@ impl<'a> Diagnosis<'a> {
                 trial: trial.clone(),
                 are_all_logs_torn: verdict.has(|kind| matches!(kind, ProblemKind::AllLogsTorn(_))),
                 coverage: verdict.coverage,
-                delays_across_gap: verdict.coverage == LogCoverage::Gap
-                    && procedure.delays_a_start(),
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -228,7 +224,7 @@ impl<'a> Diagnosis<'a> {
 impl Procedure {
     /// Whether no run lost anything, and the given logs can show that. Messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
-        !self.trial.has_losses() && !self.are_all_logs_torn && !self.delays_across_gap
+        !self.trial.has_losses() && !self.are_all_logs_torn && self.coverage != LogCoverage::Gap
     }
 
     /// Describes the leader after the procedure, and what the procedure keeps or loses.

@@ -209,7 +209,6 @@ mod tests {
             findings: vec![Finding::new(Cause::EmptyLog, "the log is empty")],
             procedures: vec![Procedure {
                 are_all_logs_torn: false,
-                delays_across_gap: false,
                 coverage: LogCoverage::Complete,
                 kind: ProcedureKind::CopyLog,
                 title: "copy the log".to_owned(),

@@ -454,7 +454,10 @@ impl Search<'_> {
                 .run(1, &|_| crate::rehearse_against(&plan, inventory))?;
             left.extend(findings_of(&results).cloned());
             // A node that waits for a leader that never comes does not show its fault.
-            let waits = procedure.delays_a_start();
+            let waits = procedure
+                .edits
+                .iter()
+                .any(|edit| matches!(edit, Edit::StartLast(_)));
             let is_gone = !left.iter().any(|one| one.is_same(finding))
                 && (!waits || Trial::of(&results).always_leads());
             is_gone.then(|| (procedure.clone(), left))

@@ -1,9 +1,10 @@
 //! The first line and the procedures claim no more than the given metadata logs show.
 
-use super::site::{Site, assert_says, list};
+use super::site::{Site, assert_says, each, list};
 
 /// Only node 3 has the user bob. The others were restored from a backup, and their logs begin after that of node 3 ends.
 const FORK_BEHIND_A_GAP: &str = "version 2
+    seed 2
     controllers 1 2 3
     set metadata.log.max.record.bytes.between.snapshots 1000
     set metadata.max.retention.bytes 1000
@@ -22,8 +23,6 @@ const FORK_BEHIND_A_GAP: &str = "version 2
     restore first to 1
     restore second to 2
     start 1 2
-    run 5s
-    restart 1 2
     run 205s
     kill 1 2";
 
@@ -35,12 +34,18 @@ fn a_gap_between_logs_is_not_called_lossless() {
         assert_says(&answer, 0, &["a loss cannot be ruled out"]);
         assert!(!answer.out.contains("nothing is lost"), "{}", answer.out);
     }
-    std::fs::remove_dir_all(site.log(1)).unwrap();
-    let procedures = &site.json("diagnose --on 4.4.0 --seeds 4")["procedures"];
-    let later = list(procedures)
-        .iter()
-        .find(|procedure| procedure["kind"] == "start-later");
-    assert_eq!(later.unwrap()["lossless"], false);
+    // With this seed, the two histories have different leaders in one epoch, so a node exits.
+    let site = Site::after(&FORK_BEHIND_A_GAP.replace("seed 2", "seed 6"));
+    let procedures = &site.json("diagnose --on 4.4.0 --seeds 2")["procedures"];
+    assert!(
+        each(procedures, "kind").contains(&"start-later"),
+        "{procedures}"
+    );
+    assert!(
+        list(procedures)
+            .iter()
+            .all(|procedure| procedure["lossless"] == false)
+    );
 }
 
 #[test]

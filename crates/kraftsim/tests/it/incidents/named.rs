@@ -151,10 +151,13 @@ fn pasted_procedures_leave_a_healthy_cluster_with_all_messages() {
         let incident = Incident::new(name);
         let document = diagnosed(&incident, options, cause);
         let procedures = list(&document["ways_out"]);
+        // The restored logs end before that of the broker begins, so the files cannot show that it continues them.
+        let is_comparable = name != "controllers-restored-broker-newer";
         assert!(
             procedures
                 .iter()
-                .all(|one| one["lossless"] == true && one["kind"] != "reformat"),
+                .all(|procedure| procedure["lossless"] == is_comparable
+                    && procedure["kind"] != "reformat"),
             "{name}"
         );
         let verdict = &pasted(&incident, options)["verdict"];
