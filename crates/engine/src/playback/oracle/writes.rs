@@ -47,6 +47,7 @@ fn each_obstacle_prevents_a_commit() {
     let obstacles = [
         "pause 1",
         "pause 2",
+        "pause 1;run 5s;resume 1",
         "kill 2",
         "cut 1 to 2",
         "cut 2 to 1",

@@ -1,5 +1,6 @@
 //! `writable`: whether the active controller can commit a write. Real nodes cannot be cloned for a trial, so it is read from the state.
 
+use determinism::Time;
 use node::{Lifecycle, NodeView};
 use raft::Role;
 use records::ReplicaKey;
@@ -7,6 +8,9 @@ use world::{DiskState, Machine};
 
 use super::Found;
 use crate::run::Run;
+
+/// By this time after a pause, the raft thread of a leader has run, and has resigned if the pause was too long.
+const WAKE_UP: Time = Time::from_millis(10);
 
 /// Why a process cannot append to its log; `None` if it can.
 fn cannot_append(machine: &Machine) -> Option<&'static str> {
@@ -33,6 +37,10 @@ impl Run {
             return false;
         };
         let obstacle = self.commit_obstacle(leader).or_else(|| {
+            let resumed_at = self.world().machine(leader.id())?.resumed_at();
+            if resumed_at > Time::ZERO && self.now() < resumed_at + WAKE_UP {
+                return Some("it has only just resumed, and may resign");
+            }
             let fetches = |voter: NodeView<'_>| {
                 voter.log_end_offset() >= leader.log_start_offset()
                     && self.world().is_fetching(voter, leader)
