@@ -123,7 +123,7 @@ fn a_documented_exit_is_counted_and_fails_on_request() {
     let text = std::fs::read_to_string(&file).unwrap();
     assert_eq!(violated(&text), ["EXIT-1"]);
     let commands = text.lines().filter(|line| !line.starts_with("| "));
-    let first = commands.map(|line| line.replace("version 2", "version 1") + "\n");
+    let first = commands.map(|line| line.replace("version 3", "version 1") + "\n");
     assert_eq!(violated(&first.collect::<String>()), [""; 0]);
 }
 
