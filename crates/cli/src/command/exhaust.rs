@@ -22,6 +22,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_inter
 use self::page::{Limit, Outcome};
 use super::bench::process::peak_bytes;
 use super::outcomes;
+use super::run::page::warnings_of_search;
 use super::run::report::RunReport;
 use crate::output_args::OutputArgs;
 use crate::release_args::{QuirkArgs, release_parser};
@@ -148,6 +149,8 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         search.reductions = Reductions::Off;
     }
     let mut outcome = search_by_depth(args, &search, &jobs, began, args.bounds().depth());
+    let warnings = &outcome.searched.warnings;
+    warnings_of_search(console, (&source, &scenario), &search.warnings, warnings)?;
     let line = search
         .expectations
         .first()
@@ -263,7 +266,12 @@ fn write(
         ),
         _ => (text.to_owned(), options),
     };
-    let text = super::run::report::written(&text, options, given, Refusals::Allowed)
+    // The path may fail only because a request is refused.
+    let refusals = match scenario::parse(&text) {
+        Ok(read) if read.demands_effects() => Refusals::OfRequestsFail,
+        _ => Refusals::Allowed,
+    };
+    let text = super::run::report::written(&text, options, given, refusals)
         .unwrap_or_else(|| scenario::versioned(&text));
     scenarios::write_new(
         file,

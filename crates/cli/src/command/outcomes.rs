@@ -145,7 +145,8 @@ pub(crate) fn with_inserted(
     let parts = insertions.map(|(line, commands)| {
         let each = commands.iter().map(|command| {
             let may_fail = scenario.demands_effects() && command.can_lack_effect();
-            format!("{}{command}", if may_fail { "try " } else { "" })
+            let line = format!("{}{command}", if may_fail { "try " } else { "" });
+            scenario::respelled(&line).unwrap_or(line)
         });
         let line = line.map(|line| format!("{line}:")).unwrap_or_default();
         format!("{line}{}", each.collect::<Vec<_>>().join("; "))

@@ -10,7 +10,7 @@ use engine::describe::visible;
 use engine::judge::{AddedFaults, Checks, Status};
 use engine::playback::{Options, Refusals};
 use scenario::action::Declaration;
-use scenario::{Place, Scenario};
+use scenario::{Place, Problem, Scenario};
 use search::{Sweep, SweepEnding, SweepPoint, SweepTrial};
 
 use super::outcomes::{self, Tally};
@@ -113,9 +113,10 @@ struct Results<'a> {
     sweep: &'a Sweep<'a>,
     /// The runs that passed, and then the failures with the rarest last.
     groups: Vec<Group<'a>>,
-    /// The command that repeats the first run of each outcome.
-    outcomes: Tally<String>,
+    outcomes: Tally<(&'a SweepPoint, SweepTrial)>,
     checks: Checks,
+    /// The first warning of each line in any run, by its position.
+    warnings: BTreeMap<usize, Problem>,
     /// The number of runs if none is interrupted.
     planned: usize,
 }
@@ -135,6 +136,7 @@ impl<'a> Results<'a> {
             groups: Vec::new(),
             outcomes: Tally::default(),
             checks: sweep.judgement.checks(),
+            warnings: BTreeMap::new(),
             planned: points.len(),
         };
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
@@ -167,9 +169,13 @@ impl<'a> Results<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
         if let Some(outcome) = trial.outcome.take() {
             let judgement = outcome.judgement;
-            self.outcomes
-                .add(outcome.bootstrap, self.again(first, &trial));
+            self.outcomes.add(outcome.bootstrap, (first, trial.clone()));
             self.checks.merge(judgement.checks());
+            for warning in judgement.warnings() {
+                self.warnings
+                    .entry(warning.span.start)
+                    .or_insert_with(|| warning.clone());
+            }
             causes.extend(judgement.causes());
             has_exit_warning =
                 judgement.passed() && judgement.with_status(Status::Warning).next().is_some();
@@ -181,6 +187,11 @@ impl<'a> Results<'a> {
             causes,
             has_exit_warning,
         }
+    }
+
+    fn outcome_rows(&self) -> Vec<outcomes::Row> {
+        self.outcomes
+            .rows(|(point, trial)| self.again(point, trial))
     }
 
     fn ran(&self) -> usize {
@@ -250,6 +261,12 @@ pub(crate) fn run_with(
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
     let results = Results::of((&source, &scenario), &sweep, &points, &jobs);
+    run::page::warnings_of_search(
+        console,
+        (&source, &scenario),
+        &sweep.warnings,
+        &results.warnings,
+    )?;
     let not_consulted = not_consulted(&source, &sweep, &points, &jobs);
     outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
     let is_interrupted = results.ran() < points.len();

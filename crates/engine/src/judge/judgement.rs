@@ -45,7 +45,7 @@ pub struct Judgement {
     pub(crate) lines: Vec<FailedLine>,
     /// The commands with other output, each with whether it has `|` lines.
     pub(crate) output: Vec<(Problem, bool)>,
-    pub(crate) has_warnings: bool,
+    pub(crate) warnings: Vec<Problem>,
 }
 
 impl Judgement {
@@ -101,7 +101,7 @@ impl Judgement {
     /// Whether the run has a warning that the policy denies.
     pub fn fails_by_warnings(&self) -> bool {
         self.policy.denies_warnings
-            && (self.has_warnings || self.with_status(Status::Warning).next().is_some())
+            && (!self.warnings.is_empty() || self.with_status(Status::Warning).next().is_some())
     }
 
     /// What one of its violations means for the verdict.
@@ -172,6 +172,11 @@ impl Judgement {
                 Transcript::Ignored => false,
             });
         failed.map(|(problem, _)| problem)
+    }
+
+    /// The lines that check less than they seem to, and in version 1 the commands without effect.
+    pub fn warnings(&self) -> &[Problem] {
+        &self.warnings
     }
 
     /// Every exit of a process by itself, and every refused start, in order.
@@ -246,7 +251,10 @@ impl Judgement {
     /// Gives the failed lines their numbers in the text of the scenario.
     pub fn locate(&mut self, text: &str) {
         let lines = self.lines.iter_mut().map(|line| &mut line.problem);
-        for problem in lines.chain(self.output.iter_mut().map(|(problem, _)| problem)) {
+        for problem in lines
+            .chain(&mut self.warnings)
+            .chain(self.output.iter_mut().map(|(problem, _)| problem))
+        {
             *problem = problem.clone().located(text);
         }
     }
@@ -264,6 +272,9 @@ impl fmt::Display for Judgement {
         }
         for problem in self.failed_lines().chain(self.other_output()) {
             write!(f, "\nfailed: {problem}")?;
+        }
+        for warning in &self.warnings {
+            write!(f, "\nwarning: {warning}")?;
         }
         self.checks()
             .gaps()

@@ -58,7 +58,7 @@ impl ScenarioAgent {
             self.expected.clone(),
         );
         judgement.lines = self.demands.failed_lines(&self.failures, ineffective);
-        judgement.has_warnings = !self.warnings.is_empty();
+        judgement.warnings.clone_from(&self.warnings);
         judgement
     }
 
@@ -118,7 +118,7 @@ impl Executor<'_, '_> {
         warnings.extend(unreached_format(scenario, options));
         warnings.extend(unchecked(scenario, &run));
         warnings.extend(super::pitfalls::not_as_formatted(scenario, &run));
-        judgement.has_warnings = !warnings.is_empty();
+        judgement.warnings.clone_from(&warnings);
         warnings.extend(exits);
         let recorded = agent.recorder.map(|recorder| recorder.finish());
         let (changes, steps) = recorded.unwrap_or_default();

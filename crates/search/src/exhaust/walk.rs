@@ -12,7 +12,7 @@ use records::NodeId;
 use scenario::action::{ClientAction, Nodes};
 use scenario::condition::{Count, Fact};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Spanned};
+use scenario::{Command, Condition, Problem, Spanned};
 
 use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
@@ -77,6 +77,8 @@ pub struct Searched {
     pub outcomes: BTreeMap<PathEnd, (u64, Vec<Command>)>,
     /// The result of each invariant on all paths, without known causes.
     pub checks: Checks,
+    /// The first warning of each line on any path, by its position.
+    pub warnings: BTreeMap<usize, Problem>,
     /// The sum of the hashes of all paths.
     pub hash: u64,
 }
@@ -89,6 +91,9 @@ impl Searched {
         self.pruned += other.pruned;
         self.is_incomplete |= other.is_incomplete;
         self.checks.merge(other.checks);
+        for (position, warning) in other.warnings {
+            self.warnings.entry(position).or_insert(warning);
+        }
         self.ends.extend(other.ends);
         self.hash = self.hash.wrapping_add(other.hash);
         for (end, (count, commands)) in other.outcomes {
@@ -290,6 +295,12 @@ impl Walk<'_> {
             violated,
         };
         self.searched.checks.merge(judgement.checks());
+        for warning in judgement.warnings() {
+            self.searched
+                .warnings
+                .entry(warning.span.start)
+                .or_insert_with(|| warning.clone());
+        }
         let first = || (0, cluster.clone().into_script().0);
         self.searched.outcomes.entry(end).or_insert_with(first).0 += 1;
         self.searched.hash = self

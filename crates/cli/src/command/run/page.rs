@@ -197,6 +197,37 @@ pub(crate) fn warnings(
     })
 }
 
+/// Prints the warnings that conditions get only in some runs of a search. Other commands may lose their effect to a fault.
+pub(crate) fn warnings_of_search(
+    console: &mut Console,
+    (source, scenario): (&ScenarioText, &scenario::Scenario),
+    printed: &[Problem],
+    by_position: &BTreeMap<usize, Problem>,
+) -> std::io::Result<()> {
+    let commands = scenario
+        .all_statements()
+        .into_iter()
+        .map(|statement| &statement.command);
+    let new = commands
+        .filter(|command| {
+            command
+                .value
+                .deferred()
+                .unwrap_or(&command.value)
+                .condition()
+                .is_some()
+        })
+        .filter_map(|command| by_position.get(&command.span.start))
+        .filter(|warning| printed.iter().all(|known| known.span != warning.span))
+        .map(|warning| {
+            Problem::new(
+                warning.span.clone(),
+                format!("in some runs, {}", warning.message),
+            )
+        });
+    warnings(console, source, &new.collect::<Vec<_>>())
+}
+
 /// Prints the failed expectations, and the commands without effect.
 pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let (name, text) = (&*visible(&report.source.name), &report.shown());

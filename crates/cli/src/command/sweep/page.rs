@@ -42,7 +42,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
         print_group(console, results, group)?;
     }
     checks::print_gaps(console, &results.checks)?;
-    outcomes::print(console, "outcomes", &results.outcomes.rows(String::clone))
+    outcomes::print(console, "outcomes", &results.outcome_rows())
 }
 
 fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) -> io::Result<()> {
@@ -100,7 +100,7 @@ pub(super) fn document(results: &Results<'_>) -> Value {
         "file": results.source.name,
         "without_fault": results.sweep.without.text,
         "endings": rows.collect::<Vec<_>>(),
-        "outcomes": outcomes::document(&results.outcomes.rows(String::clone)),
+        "outcomes": outcomes::document(&results.outcome_rows()),
         "checks": checks::document(&results.checks),
     })
 }
