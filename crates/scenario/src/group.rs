@@ -1,8 +1,9 @@
 //! Facts about a group of nodes, and their quantifiers.
 
-use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
 use crate::condition::{Clause, Fact, On, Quantifier, Sense};
+use crate::verbs::judging::Judging;
+use crate::{Command, Problem, Span, Spanned};
 
 /// Where a fact names the nodes for each of which it is evaluated.
 enum Subject<'a> {
@@ -75,6 +76,24 @@ pub(crate) fn is_ambiguous(clause: &Clause, is_forbidden: bool) -> bool {
         // `all brokers` reads like a quantifier, but is the union of two selectors.
         [first, ..] => is_negated || first.value == All,
     })
+}
+
+/// The first clause of a command that can be read in two ways, with both spellings as the suggestion.
+pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
+    let is_forbidden = matches!(command, Command::Judging(Judging::Never(_)));
+    let mut clauses = command.condition()?.without_secrets().clauses.into_iter();
+    let fact = clauses
+        .find(|clause| is_ambiguous(clause, is_forbidden))?
+        .fact;
+    let mut nodes = nodes_of(&fact)?;
+    if nodes.0.first()?.value == NodeSelector::All {
+        nodes.0.remove(0);
+    }
+    let meant = about(&fact, nodes);
+    let [any, all] = [Quantifier::Any, Quantifier::All].map(|word| quantified(word, &meant));
+    let what = format!("`{fact}` is about several nodes, and does not say `any of` or `all of`");
+    let advice = format!("write `{any}` for at least one of them, or `{all}` for all at once");
+    Some(Problem::new(span.clone(), what).suggesting(advice))
 }
 
 impl Fact {

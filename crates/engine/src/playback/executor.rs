@@ -322,5 +322,6 @@ pub(super) fn unchecked(scenario: &Scenario, run: &Run) -> impl Iterator<Item = 
         .into_iter()
         .chain(without_sessions(scenario, run))
         .chain(super::pitfalls::constant(scenario, run))
+        .chain(super::pitfalls::ambiguous(scenario, run))
         .chain(super::pitfalls::ignored_settings(scenario, run))
 }

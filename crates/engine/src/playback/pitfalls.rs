@@ -25,6 +25,21 @@ pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     run.tolerated_settings().filter(is_demanded).collect()
 }
 
+/// The lines that version 3 refuses, because they lack a quantifier.
+pub(super) fn ambiguous(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+    let has_group = run.setting().nodes().len() > 1;
+    let statements = scenario.all_statements().into_iter().filter(|_| has_group);
+    let problems = statements.filter_map(|statement| {
+        let (command, span) = (&statement.command.value, &statement.command.span);
+        group::missing_quantifier(command, span)
+            .or_else(|| group::missing_quantifier(command.deferred()?, span))
+    });
+    // Warnings are printed without their suggestion.
+    problems
+        .map(|problem| Problem::new(problem.span.clone(), problem.to_string()))
+        .collect()
+}
+
 /// The lines whose result is the same in every run.
 pub(super) fn constant(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let why = |command: &Command| {
@@ -113,9 +128,9 @@ pub(super) fn misleading(
     Some(Problem::new(span.clone(), what))
 }
 
-/// `never exited all` reads like "no node exits", and means "not all nodes have exited".
+/// `never exited all` reads like "no node exits", and means "not all nodes have exited". Other groups are [`ambiguous`].
 fn true_for_some(run: &Run, fact: &Fact) -> Option<String> {
-    let ids = run.select_all(&group::nodes_of(fact)?);
+    let ids = run.select_all(&group::nodes_of(fact).filter(|nodes| *nodes == Nodes::all())?);
     let holds = |fact: Fact| run.holds(&fact.into());
     let id = ids
         .iter()

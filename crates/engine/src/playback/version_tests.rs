@@ -89,6 +89,8 @@ fn any_of_a_group_is_one_node() {
     let (any, bare) = ("never down any of controllers", "never down controllers");
     assert_eq!(crash(2, any), failure(any));
     assert_eq!(crash(2, bare), warning(bare));
+    assert_eq!(crash(2, "never down 1 3"), warning("never down 1 3"));
+    assert_eq!(crash(3, "never down all"), warning("never down all"));
     assert_eq!(crash(3, "never down all of controllers"), NOTHING);
 }
 

@@ -1,37 +1,16 @@
 //! Checks the nodes and files that conditions name.
 
 use super::{Checked, Checker};
-use crate::action::NodeSelector;
-use crate::condition::{Condition, Fact, Quantifier};
-use crate::verbs::judging::Judging;
-use crate::{Command, Problem, Span, group, known};
+use crate::condition::{Condition, Fact};
+use crate::{Command, Span, group, known};
 
 impl Checker {
     /// Refuses a condition on a group that can be read in two ways, if the version of the scenario says so.
     pub(super) fn quantifiers(&self, command: &Command, span: &Span) -> Checked {
-        let applies = self.needs_quantifiers && self.members.len() > 1;
-        let Some(condition) = command.condition().filter(|_| applies) else {
-            return Ok(());
-        };
-        let is_forbidden = matches!(command, Command::Judging(Judging::Never(_)));
-        let mut clauses = condition.without_secrets().clauses.into_iter();
-        let Some(clause) = clauses.find(|clause| group::is_ambiguous(clause, is_forbidden)) else {
-            return Ok(());
-        };
-        let mut nodes = group::nodes_of(&clause.fact).expect("only a group is ambiguous");
-        if nodes.0[0].value == NodeSelector::All {
-            nodes.0.remove(0);
+        if self.needs_quantifiers && self.members.len() > 1 {
+            return group::missing_quantifier(command, span).map_or(Ok(()), Err);
         }
-        let meant = group::about(&clause.fact, nodes);
-        let [any, all] =
-            [Quantifier::Any, Quantifier::All].map(|word| group::quantified(word, &meant));
-        let what = format!(
-            "`{}` is about several nodes, and must say `any of` or `all of` here",
-            clause.fact
-        );
-        Err(Problem::new(span.clone(), what).suggesting(format!(
-            "write `{any}` for at least one of them, or `{all}` for all at once"
-        )))
+        Ok(())
     }
 
     pub(super) fn condition(&self, condition: &Condition) -> Checked {
