@@ -374,7 +374,13 @@ impl Player<'_, '_, '_> {
     /// Gives the recorded records to the active controller.
     pub(super) fn write(&mut self, path: &str, how: &str) -> Said<()> {
         let id = self.recording.id();
-        self.until("active", 30, |world| {
+        // Batches that stay uncommitted are written by an isolated leader.
+        let state = if how.is_empty() {
+            "active"
+        } else {
+            "active and no writable"
+        };
+        self.until(state, 30, |world| {
             leader(world)
                 .and_then(|id| world.machine(id)?.node())
                 .is_some_and(node::Node::is_active)

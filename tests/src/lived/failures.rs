@@ -126,7 +126,7 @@ impl Player<'_, '_, '_> {
             self.heal()?;
             self.say("drop data-fetch-response")?;
         }
-        self.until("active", 10, |world| {
+        self.until("active and no writable", 10, |world| {
             leader(world)
                 .and_then(|id| world.machine(id)?.node())
                 .is_some_and(node::Node::is_active)

@@ -2,7 +2,8 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use kraftsim::recorded;
-use simulator::scenario::run::{Files, Options, Refusals, Session, converted};
+use simulator::scenario::run::{Files, Options, Session, expecting, migrated, run};
+use simulator::scenario::{VERSION, parse};
 
 use super::align::{Step, align, same};
 use super::brokers::{BrokerVerdict, judge_brokers};
@@ -71,12 +72,15 @@ impl LivedVerdict {
 pub fn judge(recording: &Recording) -> LivedVerdict {
     let mut verdict = judge_against(recording, recording);
     let mut load = |path: &str| given(recording, path);
-    match converted(
-        &verdict.scenario,
-        &Options::default(),
-        Refusals::Expected,
-        &mut load,
-    ) {
+    // The recorded releases have known bugs that only the strict properties show.
+    let current = migrated(&verdict.scenario, VERSION, &mut load).and_then(|text| {
+        let outcome = run(&parse(&text)?, &Options::default(), &mut load)?;
+        let violated = outcome
+            .unexpected_violations()
+            .map(|violation| violation.id);
+        Ok(expecting(&text, &violated.collect()))
+    });
+    match current {
         Ok(text) => verdict.scenario = text,
         Err(problem) => verdict
             .whole
