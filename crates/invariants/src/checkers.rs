@@ -362,6 +362,9 @@ impl Invariants {
                 self.replaced.insert(seen.node);
                 if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced) {
                     self.reports.remarks.checked = self.checked();
+                    if !self.logs.committed().is_empty() {
+                        self.skip(Skip::NewCluster);
+                    }
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
                     if self.strict.is_some() {

@@ -81,6 +81,7 @@ pub enum Skip {
     RealNode,
     RealFault,
     Outage,
+    NewCluster,
 }
 
 impl Skip {
@@ -99,6 +100,7 @@ impl Skip {
         Skip::RealNode,
         Skip::RealFault,
         Skip::Outage,
+        Skip::NewCluster,
     ];
 
     /// Why the check does not apply.
@@ -132,6 +134,9 @@ impl Skip {
                 "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change, \
                  and SNAP-3 not the controller's own state. Small files other than quorum-state count as synced."
             }
+            Skip::NewCluster => {
+                "The files of every node were changed, which begins a new cluster. What the old one committed can be lost unnoticed."
+            }
             Skip::Outage => {
                 "EXIT-1 accepts that a broker gives up its registration during an outage."
             }
@@ -153,6 +158,7 @@ impl Skip {
             Skip::Promptness => &["LIVE-4"],
             Skip::StableLeader => &["LDR-3"],
             Skip::Liveness => &["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],
+            Skip::NewCluster => &["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
             Skip::Audit => &["SNAP-3"],
             Skip::RealNode => &["CB-2", "BOOT-2", "CB-1", "CB-3", "SNAP-3"],
             Skip::RealFault | Skip::Outage => &["EXIT-1"],
@@ -174,6 +180,7 @@ impl Skip {
             Skip::Audit => "SNAP-3/no-audit",
             Skip::RealNode => "CB-2/real-node",
             Skip::RealFault => "EXIT-1/real-node-faults",
+            Skip::NewCluster => "LOG-1/new-cluster",
             Skip::Outage => "EXIT-1/outage",
         }
     }
