@@ -1,15 +1,14 @@
 //! One fault at a time: the same scenario once for each disk operation and once for each message.
 
+mod point;
 mod recovery;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
-use std::fmt;
-
 use determinism::Time;
-use records::NodeId;
 
+pub use self::point::SweepPoint;
+use self::point::{DOWN, points};
 use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
@@ -20,43 +19,14 @@ use super::shrink::files_of;
 use crate::Given;
 use engine::describe::without_numbers;
 use engine::judge::{AddedFaults, Judgement, Policy};
-use engine::observer::{JournalEntry, JournalEvent};
 use engine::playback::{Options, ScenarioOutcome, run};
-use engine::run_continued;
+use engine::run::CrashOverlaps;
+use engine::{Continuation, run_continued};
 use scenario::Problem;
-use scenario::action::{
-    Action, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
-};
+use scenario::action::{Action, ProcessAction};
 use scenario::document::{ScenarioLine, Statement, statements};
-use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario};
-use world::{Detail, TraceEvent};
-
-/// How long a process that crashed stays down.
-const DOWN: Time = Time::from_secs(1);
-
-/// A point in a run at which a fault is injected.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SweepPoint {
-    /// The process crashes just before this operation, and starts again a second later.
-    Crash {
-        node: NodeId,
-        /// The number of the operation among those of the node that change its disk, from 1.
-        number: u32,
-        /// The operation and its file.
-        operation: String,
-        at: Time,
-    },
-    /// A message is lost.
-    Loss {
-        from: NodeId,
-        to: NodeId,
-        kind: &'static str,
-        /// The number of the message among all messages, from 1.
-        number: u32,
-        at: Time,
-    },
-}
+use world::Detail;
 
 /// The outcome of a run with one fault. Runs are grouped by it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -90,10 +60,13 @@ pub struct SweepTrial {
     pub outcome: Option<ScenarioOutcome>,
     /// The scenario with the fault and with [`Self::recovery`].
     pub scenario: Scenario,
+    /// The commands that plan the fault. Their restart can differ from that of [`SweepPoint::commands`].
+    pub fault: Vec<Command>,
     /// The commands that wait for the recovery.
     pub recovery: Vec<Command>,
     /// The position in the text of the command that follows them; `None` if they end the scenario.
     pub recovery_position: Option<usize>,
+    overlaps: CrashOverlaps,
 }
 
 /// A scenario, and the points at which a fault can be injected.
@@ -174,9 +147,9 @@ impl<'a> Sweep<'a> {
         })
     }
 
-    /// Whether the quorum works at the end of the scenario without a fault. Only then must it recover from each fault.
-    pub fn expects_quorum(&self) -> bool {
-        self.recovery.has_quorum()
+    /// The liveness property that does not hold after the scenario even without a fault. No run with a fault has to satisfy it.
+    pub fn unreached(&self) -> Option<&'static str> {
+        self.recovery.unreached()
     }
 
     /// The files that the scenario loads.
@@ -199,8 +172,12 @@ impl<'a> Sweep<'a> {
 
     /// The scenario with a fault at this point.
     pub fn with(&self, point: &SweepPoint) -> Scenario {
+        self.with_commands(point.commands())
+    }
+
+    fn with_commands(&self, fault: Vec<Command>) -> Scenario {
         let mut lines = self.scenario.lines.clone();
-        let fault = point.commands().into_iter();
+        let fault = fault.into_iter();
         let fault = fault.map(|command| ScenarioLine::Statement(Statement::made(command)));
         lines.splice(self.line..self.line, fault);
         Scenario { lines }
@@ -232,40 +209,73 @@ impl<'a> Sweep<'a> {
     }
 
     fn trial(&self, point: &SweepPoint, options: &Options) -> SweepTrial {
-        let scenario = self.with(point);
-        let trial = self.continued(&scenario, scenario.lines.len(), point, options);
-        if !trial
-            .outcome
-            .as_ref()
-            .is_some_and(|outcome| fails_before_restart(point, outcome))
-        {
-            return trial;
-        }
-        // The last expectations are about a cluster that has had time to recover.
-        let acts = |line: &ScenarioLine| {
-            matches!(line, ScenarioLine::Statement(statement)
-                if !matches!(statement.command.value, Command::Judging(_) | Command::Looking(_)))
+        let SweepPoint::Crash { node, at, .. } = *point else {
+            return self.continued(point, None, 0, options);
         };
-        let last = scenario.lines.iter().rposition(acts).unwrap_or(self.line);
-        self.continued(&scenario, last + 1, point, options)
+        let trial = self.continued(point, Some(at + DOWN), 0, options);
+        let is_safe = trial
+            .outcome
+            .iter()
+            .flat_map(ScenarioOutcome::unexpected_violations)
+            .all(|violation| Removable::of(&Failure::of(violation)) == Removable::Faults);
+        let fails_while_down = |outcome: &ScenarioOutcome| {
+            outcome.simulated < at + DOWN && !outcome.judgement.passed()
+        };
+        let mut missed = trial.overlaps.missed.range((node, at)..=(node, at + DOWN));
+        if trial.overlaps.in_shutdown.contains(&(node, at)) {
+            // The scenario wants this process down, and starts the next one itself.
+            self.continued(point, None, 0, options)
+        } else if is_safe && missed.next().is_some() {
+            // A `stop` or a `roll` would skip the node, and the run would test another scenario.
+            self.continued(point, Some(at), 0, options)
+        } else if is_safe && trial.outcome.as_ref().is_some_and(fails_while_down) {
+            // The last expectations are about a cluster that has had time to recover.
+            let checks = self
+                .scenario
+                .lines
+                .iter()
+                .rev()
+                .take_while(|line| match line {
+                    ScenarioLine::Statement(statement) => matches!(
+                        statement.command.value,
+                        Command::Judging(_) | Command::Looking(_)
+                    ),
+                    _ => true,
+                });
+            self.continued(point, Some(at + DOWN), checks.count(), options)
+        } else {
+            trial
+        }
     }
 
-    /// Runs a scenario, and waits for the recovery before its line with this index.
+    /// Runs the scenario with a fault and its restart, and waits for the recovery before so many last lines.
     fn continued(
         &self,
-        scenario: &Scenario,
-        line: usize,
         point: &SweepPoint,
+        restart: Option<Time>,
+        last_lines: usize,
         options: &Options,
     ) -> SweepTrial {
-        let (before, after) = scenario.lines.split_at(line);
+        let fault = point.commands_with(restart);
+        let (scenario, mut overlaps) =
+            (self.with_commands(fault.clone()), CrashOverlaps::default());
+        let (before, after) = scenario.lines.split_at(scenario.lines.len() - last_lines);
         let (count, load) = (statements(before).count(), &mut files_of(self.given));
-        let result = run_continued(scenario, (options, &self.policy), load, count, |cluster| {
+        let recover = |cluster: &mut Continuation<'_, '_, '_>| {
             if after.is_empty() && cluster.has_failed() {
                 return Ok(());
             }
-            self.recovery.await_in(cluster, point.end())
-        });
+            self.recovery
+                .await_in(cluster, restart.unwrap_or(point.at()))
+        };
+        let result = run_continued(
+            &scenario,
+            (options, &self.policy),
+            load,
+            count,
+            &mut overlaps,
+            recover,
+        );
         let (run, outcome, recovery) = match result {
             Ok((outcome, recovery)) => (classify(&outcome.judgement), Some(outcome), recovery),
             Err(problem) => {
@@ -289,65 +299,12 @@ impl<'a> Sweep<'a> {
             run,
             outcome,
             scenario: Scenario { lines },
+            fault,
+            overlaps,
             recovery,
             recovery_position: statements(after).next().map(|next| next.command.span.start),
         }
     }
-}
-
-fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
-    let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
-    let (mut messages, mut points) = (0, Vec::new());
-    let mut edited: Vec<NodeId> = Vec::new();
-    for entry in journal {
-        if entry.what == JournalEvent::DiskChanged {
-            edited.extend(entry.node);
-        }
-        let (Some(node), JournalEvent::Saw(event)) = (entry.node, &entry.what) else {
-            continue;
-        };
-        let at = entry.at;
-        match event {
-            TraceEvent::Disk { operation, path } if operation.changes_disk() => {
-                let number = operations.entry(node).or_default();
-                *number += 1;
-                // The scenario's own `remove` is not an operation of a process, which reads before it removes.
-                if *operation == disk::Operation::Remove && edited.contains(&node) {
-                    continue;
-                }
-                let (number, operation) = (*number, format!("{} of {path}", operation.name()));
-                points.push(SweepPoint::Crash {
-                    node,
-                    number,
-                    operation,
-                    at,
-                });
-            }
-            TraceEvent::Sent { to, kind, .. } => {
-                messages += 1;
-                let (from, to, number) = (node, *to, messages);
-                points.push(SweepPoint::Loss {
-                    from,
-                    to,
-                    kind,
-                    number,
-                    at,
-                });
-            }
-            TraceEvent::Lost { .. } => messages += 1,
-            TraceEvent::Disk { .. } => edited.retain(|other| *other != node),
-            TraceEvent::Arrived { .. } => {}
-        }
-    }
-    points
-}
-
-/// Whether the run may fail only because it ends while the crashed process is down. Safety has to hold even then.
-fn fails_before_restart(point: &SweepPoint, outcome: &ScenarioOutcome) -> bool {
-    let is_liveness = |violation| Removable::of(&Failure::of(violation)) == Removable::Faults;
-    outcome.simulated < point.end()
-        && !outcome.judgement.passed()
-        && outcome.unexpected_violations().all(is_liveness)
 }
 
 fn classify(judgement: &Judgement) -> SweepRun {
@@ -374,83 +331,5 @@ impl SweepEnding {
     /// Whether the run shows that the scenario does not survive its fault.
     pub fn is_failure(&self) -> bool {
         !matches!(self, SweepEnding::Held | SweepEnding::BeforeRestart)
-    }
-}
-
-impl SweepPoint {
-    /// The time at which the fault is injected.
-    pub fn at(&self) -> Time {
-        match self {
-            SweepPoint::Crash { at, .. } | SweepPoint::Loss { at, .. } => *at,
-        }
-    }
-
-    /// The time at which the fault is over.
-    fn end(&self) -> Time {
-        match self {
-            SweepPoint::Crash { at, .. } => *at + DOWN,
-            SweepPoint::Loss { at, .. } => *at,
-        }
-    }
-
-    /// The commands that plan the fault before the first process starts.
-    pub fn commands(&self) -> Vec<Command> {
-        match self {
-            SweepPoint::Crash {
-                node, number, at, ..
-            } => {
-                let node = || Nodes::one(*node);
-                let point = DiskPoint {
-                    what: None,
-                    nth: *number,
-                };
-                let start: Action = ProcessAction::Start(node(), None).into();
-                vec![
-                    Command::Action(ProcessAction::CrashAt(node(), point).into()),
-                    Timing::At(*at + DOWN, Box::new(Command::Action(start))).into(),
-                ]
-            }
-            SweepPoint::Loss { number, .. } => {
-                let which = Which::Next {
-                    count: 1,
-                    after: number - 1,
-                };
-                let drop = NetworkAction::Single {
-                    fate: MessageFate::Dropped,
-                    kind: MessageKind::Any,
-                    link: None,
-                    which,
-                };
-                vec![Command::Action(drop.into())]
-            }
-        }
-    }
-}
-
-impl fmt::Display for SweepPoint {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            SweepPoint::Crash {
-                node,
-                operation,
-                at,
-                ..
-            } => {
-                write!(f, "node {node} crashes at {at}, before {operation}")
-            }
-            SweepPoint::Loss {
-                from, to, kind, at, ..
-            } if from == to => {
-                write!(f, "the {kind} of node {from} to itself at {at} is lost")
-            }
-            SweepPoint::Loss {
-                from, to, kind, at, ..
-            } => {
-                write!(
-                    f,
-                    "the {kind} from node {from} to node {to} at {at} is lost"
-                )
-            }
-        }
     }
 }

@@ -35,7 +35,7 @@ The result preserves the first violation that no known bug explains, or else the
 way. Without a violation, it preserves the first failed expectation, with the same actual value. Everything that is not needed is \
 removed: commands, nodes, settings, the seed. Times are rounded. The result does not depend on the number of jobs. Ctrl-C stops the \
 search, and the shortest scenario so far is the result.\n\n\
-Exit status: 0 a shorter scenario was found, or there is none; 1 nothing fails; 2 the scenario cannot be read, or bad usage; 130 \
+Exit status: 0 a shorter scenario was found, or there is none; 1 no invariant or expectation fails; 2 the scenario cannot be read, or bad usage; 130 \
 interrupted.";
 
 /// The budget of the search for shorter scenarios.

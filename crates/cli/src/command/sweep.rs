@@ -113,7 +113,7 @@ struct Results<'a> {
     sweep: &'a Sweep<'a>,
     /// The runs that passed, and then the failures with the rarest last.
     groups: Vec<Group<'a>>,
-    outcomes: Tally<(&'a SweepPoint, SweepTrial)>,
+    outcomes: Tally<SweepTrial>,
     checks: Checks,
     /// The first warning of each line in any run, by its position.
     warnings: BTreeMap<usize, Problem>,
@@ -169,7 +169,7 @@ impl<'a> Results<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
         if let Some(outcome) = trial.outcome.take() {
             let judgement = outcome.judgement;
-            self.outcomes.add(outcome.bootstrap, (first, trial.clone()));
+            self.outcomes.add(outcome.bootstrap, trial.clone());
             self.checks.merge(judgement.checks());
             for warning in judgement.warnings() {
                 self.warnings
@@ -190,8 +190,7 @@ impl<'a> Results<'a> {
     }
 
     fn outcome_rows(&self) -> Vec<outcomes::Row> {
-        self.outcomes
-            .rows(|(point, trial)| self.again(point, trial))
+        self.outcomes.rows(|trial| self.again(trial))
     }
 
     fn ran(&self) -> usize {
@@ -199,14 +198,14 @@ impl<'a> Results<'a> {
     }
 
     /// The command that repeats a run.
-    fn again(&self, point: &SweepPoint, trial: &SweepTrial) -> String {
+    fn again(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
         let line = |position| Place::of(text, position).line;
         let end = trial
             .recovery_position
             .map_or(text.lines().count() + 1, line);
         let insertions = [
-            (Some(line(self.sweep.position())), &point.commands()[..]),
+            (Some(line(self.sweep.position())), &trial.fault[..]),
             (Some(end), &trial.recovery),
         ];
         outcomes::with_inserted(

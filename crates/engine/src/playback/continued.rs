@@ -10,7 +10,7 @@ use super::executor::{Executor, LoadFiles, Options, unchecked};
 use super::outcome::ScenarioOutcome;
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{AddedFaults, Judgement, Policy};
-use crate::run::Run;
+use crate::run::{CrashOverlaps, Run};
 
 /// A scenario in the middle of its run, to which the caller adds commands.
 pub struct Continuation<'e, 'l, 's> {
@@ -43,11 +43,13 @@ impl Continuation<'_, '_, '_> {
 }
 
 /// Runs a scenario under a policy, and calls `add` after its first `count` statements. Also returns the commands that it added.
+/// `overlaps` is set even if a command is impossible.
 pub fn run_continued(
     scenario: &Scenario,
     (options, policy): (&Options, &Policy),
     load: &mut LoadFiles<'_>,
     count: usize,
+    overlaps: &mut CrashOverlaps,
     mut add: impl FnMut(&mut Continuation<'_, '_, '_>) -> Result<(), Problem>,
 ) -> Result<(ScenarioOutcome, Vec<Command>), Problem> {
     check(scenario)?;
@@ -56,7 +58,9 @@ pub fn run_continued(
     let (mut began, mut printed, mut added) = (Vec::new(), Vec::new(), Vec::new());
     for statement in scenario.statements() {
         began.push(executor.run.observer().journal().len());
-        executor.statement(statement)?;
+        let done = executor.statement(statement);
+        overlaps.clone_from(&executor.run.effects.overlaps);
+        done?;
         if began.len() == count {
             let mut continuation = Continuation {
                 executor: &mut executor,
@@ -109,7 +113,7 @@ impl OpenLines {
             let line = ends.into_iter().find(|(end, _)| *end >= violation.at);
             let what = format!("the scenario itself fails: {violation}");
             return Err(Problem::new(line.map_or(0..0, |(_, span)| span), what)
-                .suggesting("`kraftsim run` shows how"));
+                .suggesting("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
         }
         let waiting = agent
             .waiting
@@ -144,22 +148,22 @@ impl OpenLines {
         into.add(&run.answers());
     }
 
-    /// Ends the run with these `expect` lines, and judges it.
-    pub fn finish(
-        self,
-        run: &mut Run,
-        expectations: &[Spanned<Condition>],
-        added_faults: AddedFaults,
-    ) -> Judgement {
-        let mut agent = self.0;
-        agent.policy.added_faults = added_faults;
+    /// Checks these `expect` lines, and ends all others. No line sees what the caller does afterwards.
+    pub fn close(&mut self, run: &mut Run, expectations: &[Spanned<Condition>]) {
         for expectation in expectations {
             let assertion = Judging::Expect(expectation.value.clone(), None);
-            agent.check_assertion(run, &assertion, &expectation.span);
+            self.0.check_assertion(run, &assertion, &expectation.span);
         }
-        let mut ineffective = agent.finish_lines(run);
+        let mut ineffective = self.0.finish_lines(run);
         // The actions of the caller's agent have no position, and need not have an effect.
         ineffective.retain(|command| !command.problem.span.is_empty());
-        agent.judge(run, &ineffective)
+        self.0.demands.unmet = ineffective;
+    }
+
+    /// Judges the run, after [`Self::close`].
+    pub fn judge(&self, run: &Run, added_faults: AddedFaults) -> Judgement {
+        let mut judgement = self.0.judge(run, &self.0.demands.unmet);
+        judgement.policy.added_faults = added_faults;
+        judgement
     }
 }

@@ -72,18 +72,16 @@ pub fn finished_with_warnings(
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<(Run, Vec<Problem>), Problem> {
-    let (mut run, open, warnings) = OpenLines::after(scenario, options, load)?;
+    let (mut run, mut open, warnings) = OpenLines::after(scenario, options, load)?;
     if let Some(never) = open.0.never.first() {
         let what = "`never` is not checked beyond the end of the scenario";
         return Err(Problem::new(never.span.clone(), what).suggesting("remove this line"));
     }
-    if scenario.demands_effects()
-        && let Some(failure) = open
-            .finish(&mut run, &[], AddedFaults::None)
-            .failed_lines()
-            .next()
-    {
-        return Err(failure.clone());
+    if scenario.demands_effects() {
+        open.close(&mut run, &[]);
+        if let Some(failure) = open.judge(&run, AddedFaults::None).failed_lines().next() {
+            return Err(failure.clone());
+        }
     }
     Ok((run, warnings))
 }

@@ -113,6 +113,7 @@ pub(crate) struct Effects {
     /// The groups with pending members that have had an effect.
     effective: BTreeSet<u32>,
     known: Vec<(Effect, Problem)>,
+    pub(crate) overlaps: super::crash_overlaps::CrashOverlaps,
     pub(super) settings: DeclaredSettings,
     /// The leader and the epoch of the last `mark-leader`.
     pub(super) marked_leader: Option<(NodeId, i32)>,

@@ -12,6 +12,7 @@ mod agent;
 mod awaiting;
 mod broker_processes;
 mod busy_loop;
+mod crash_overlaps;
 mod declared_settings;
 mod effects;
 mod facts;
@@ -40,6 +41,7 @@ mod sharing;
 mod stopping;
 
 pub use agent::Agent;
+pub use crash_overlaps::CrashOverlaps;
 pub(crate) use effects::{Effect, Refusal};
 pub use partitions::PartitionStates;
 pub use quirks::Quirks;

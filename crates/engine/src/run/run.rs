@@ -253,6 +253,7 @@ impl Run {
     pub fn look(&mut self, id: NodeId) {
         self.note_trace();
         if let Some(machine) = self.world.machine(id) {
+            self.effects.overlaps.note_event(machine, self.world.now());
             self.observer.look(self.world.now(), machine);
         }
     }
@@ -288,6 +289,7 @@ impl Run {
         if let Some(machine) = self.world.touched() {
             self.observer
                 .observe_after(self.world.now(), machine, self.world.touched_thread());
+            self.effects.overlaps.note_event(machine, self.world.now());
             self.registered.publish(self.world.now(), machine);
         } else {
             self.record_responses();

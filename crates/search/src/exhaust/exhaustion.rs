@@ -168,11 +168,10 @@ impl Exhaustion {
     fn check_effects(&mut self, mut state: State) -> Result<(), NoStart> {
         state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
         let unfired = state.cluster.run.in_vain();
-        let judgement = state.lines.finish(
-            &mut state.cluster.run,
-            &self.expectations,
-            AddedFaults::None,
-        );
+        state
+            .lines
+            .close(&mut state.cluster.run, &self.expectations);
+        let judgement = state.lines.judge(&state.cluster.run, AddedFaults::None);
         if !judgement.policy.demands_effects {
             self.warnings.extend(unfired);
         }

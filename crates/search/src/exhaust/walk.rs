@@ -119,7 +119,7 @@ pub(super) struct State {
     pub(super) deviations: Vec<Command>,
     /// The time of the last deviation.
     pub(super) since: Time,
-    /// The end of the given scenario.
+    /// The time that the recorded commands have reached; at first the end of the given scenario.
     pub(super) began: Time,
 }
 
@@ -130,6 +130,12 @@ impl State {
             self.lines.watch(run);
             until(run)
         });
+    }
+
+    fn require(&mut self, condition: Condition, invariant: &str) {
+        if !self.is_violated() {
+            self.cluster.expect(condition, invariant);
+        }
     }
 
     fn is_violated(&self) -> bool {
@@ -275,7 +281,8 @@ impl Walk<'_> {
         deadline
     }
 
-    fn count(&mut self, cluster: &Cluster, judgement: &Judgement) {
+    /// `settled_after` is the number of commands before the search wrote its own record.
+    fn count(&mut self, cluster: &Cluster, judgement: &Judgement, settled_after: usize) {
         let violated = judgement.first_failure().map(|judged| judged.violation.id);
         // A violation ends the path before its expectations are due.
         let failed: Vec<_> = judgement
@@ -283,7 +290,9 @@ impl Walk<'_> {
             .filter(|_| violated.is_none())
             .collect();
         let is_unmet = |index: &usize| {
-            violated.is_none() && !cluster.run.holds(&self.expectations[*index].value)
+            failed
+                .iter()
+                .any(|line| line.span == self.expectations[*index].span)
         };
         let end = PathEnd {
             outcome: cluster.run.observer().bootstrap_outcome().clone(),
@@ -301,7 +310,11 @@ impl Walk<'_> {
                 .entry(warning.span.start)
                 .or_insert_with(|| warning.clone());
         }
-        let first = || (0, cluster.clone().into_script().0);
+        let first = || {
+            let (mut commands, _) = cluster.clone().into_script();
+            commands.truncate(violated.map_or(settled_after, |_| usize::MAX));
+            (0, commands)
+        };
         self.searched.outcomes.entry(end).or_insert_with(first).0 += 1;
         self.searched.hash = self
             .searched
@@ -310,39 +323,28 @@ impl Walk<'_> {
         self.searched.paths += 1;
     }
 
-    /// Requires that the cluster has settled, and that it does so again after one more record.
-    fn check_liveness(&self, state: &mut State) {
-        let mut deadline = self.deadline(state);
-        let is_healthy = |state: &State| !state.is_violated() && self.has_settled(state);
-        if state.deviations.is_empty() && is_healthy(state) {
-            // The scenario may leave a fault in force that no timer has noticed yet.
-            state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
-            deadline = self.settle(state);
-        }
-        // A path that has not used up its budget was checked at a smaller depth.
-        let mut written = None;
-        if state.budget.total == 0 && is_healthy(state) {
-            let grown = written.insert(write_a_record(&mut state.cluster));
-            // If the request is refused, a no-op record serves the same purpose.
-            state.advance(state.cluster.run.now() + LIVENESS_BOUND, |run| {
-                run.holds(grown)
-            });
-            deadline = self.settle(state);
-        }
+    /// Requires that the cluster has settled by this deadline, and records the time that has passed.
+    fn require_settled(&self, state: &mut State, deadline: Time) {
         if !state.is_violated() && !self.has_settled(state) {
             state.advance(deadline, |_| false);
         }
-        let length = state.cluster.run.now().since(state.began);
+        let now = state.cluster.run.now();
+        let length = now.since(std::mem::replace(&mut state.began, now));
         state.cluster.director.record(Timing::RunFor(length).into());
-        let required = [(Fact::Working.into(), "LIVE-1"), (settled(), "LIVE-3")];
-        for (condition, invariant) in required
-            .into_iter()
-            .chain(written.map(|grown| (grown, "LIVE-1")))
-        {
-            if !state.is_violated() {
-                state.cluster.expect(condition, invariant);
-            }
-        }
+        state.require(Fact::Working.into(), "LIVE-1");
+        state.require(settled(), "LIVE-3");
+    }
+
+    /// Requires that every node commits one more record.
+    fn require_progress(&self, state: &mut State) {
+        let grown = write_a_record(&mut state.cluster);
+        // If the request is refused, a no-op record serves the same purpose.
+        state.advance(state.cluster.run.now() + LIVENESS_BOUND, |run| {
+            run.holds(&grown)
+        });
+        let deadline = self.settle(state);
+        self.require_settled(state, deadline);
+        state.require(grown, "LIVE-1");
     }
 
     /// Checks the final state of a path.
@@ -351,9 +353,21 @@ impl Walk<'_> {
             self.searched.is_incomplete = true;
             return;
         }
-        self.check_liveness(&mut state);
+        let mut deadline = self.deadline(&state);
+        if state.deviations.is_empty() && !state.is_violated() && self.has_settled(&state) {
+            // The scenario may leave a fault in force that no timer has noticed yet.
+            state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
+            deadline = self.settle(&mut state);
+        }
+        self.require_settled(&mut state, deadline);
+        state.lines.close(&mut state.cluster.run, self.expectations);
+        let settled_after = state.cluster.commands();
+        // A path that has not used up its budget was checked at a smaller depth.
+        if state.budget.total == 0 && !state.is_violated() {
+            self.require_progress(&mut state);
+        }
         let State {
-            mut cluster,
+            cluster,
             lines,
             deviations,
             budget,
@@ -362,13 +376,9 @@ impl Walk<'_> {
         if self.keeps_ends {
             self.searched.ends.insert(fingerprint(&cluster).value());
         }
-        let judgement = lines.finish(
-            &mut cluster.run,
-            self.expectations,
-            AddedFaults::MayLoseRequests,
-        );
+        let judgement = lines.judge(&cluster.run, AddedFaults::MayLoseRequests);
         if budget.total == 0 {
-            self.count(&cluster, &judgement);
+            self.count(&cluster, &judgement, settled_after);
         }
         if let Some(violation) = judgement
             .first_failure()

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use config::ProcessRole;
 use determinism::Time;
 use engine::playback::{Given, Options, ScenarioOutcome};
-use engine::run::Run;
+use engine::run::{CrashOverlaps, Run};
 use engine::{Continuation, run_continued};
 use node::ExitReason;
 use records::NodeId;
@@ -34,13 +34,16 @@ enum Stage {
 impl Stage {
     const ALL: [Stage; 3] = [Stage::Quorum, Stage::Nodes, Stage::Brokers];
 
-    fn invariant(self) -> Spanned<String> {
-        let id = match self {
+    fn invariant(self) -> &'static str {
+        match self {
             Stage::Quorum => "LIVE-1",
             Stage::Nodes => "LIVE-3",
             Stage::Brokers => "LIVE-2",
-        };
-        Spanned::made(id.to_owned())
+        }
+    }
+
+    fn or_else(self) -> Spanned<String> {
+        Spanned::made(self.invariant().to_owned())
     }
 
     /// What holds once it is complete; `None` if it concerns no node.
@@ -62,11 +65,7 @@ impl Stage {
                     .0
                     .iter()
                     .map(|node| Fact::Committed(offset, Some(node.clone())));
-                Condition::all(
-                    [Fact::CaughtUp(nodes.clone()), Fact::Answered]
-                        .into_iter()
-                        .chain(committed),
-                )
+                Condition::all([Fact::CaughtUp(nodes.clone())].into_iter().chain(committed))
             }
         })
     }
@@ -132,6 +131,7 @@ impl Recovery {
             (options, policy),
             &mut files_of(given),
             count,
+            &mut CrashOverlaps::default(),
             observe,
         )?;
         recovery.bounded = longer
@@ -142,9 +142,12 @@ impl Recovery {
         Ok(recovery)
     }
 
-    /// Whether the quorum works at the end.
-    pub(super) fn has_quorum(&self) -> bool {
-        self.stages.contains(&Stage::Quorum)
+    /// The liveness property of the first stage that is not reached; `None` if the cluster recovers.
+    pub(super) fn unreached(&self) -> Option<&'static str> {
+        let mut open = Stage::ALL
+            .into_iter()
+            .filter(|stage| !self.stages.contains(stage));
+        open.next().map(Stage::invariant)
     }
 
     /// Waits for the restart at this time, and then for the same state. A timeout violates a liveness property.
@@ -178,7 +181,7 @@ impl Recovery {
         let running = Fact::Running(Nodes::some(exited)).into();
         cluster.execute(Command::Judging(Judging::Expect(
             running,
-            Some(Stage::Nodes.invariant()),
+            Some(Stage::Nodes.or_else()),
         )))
     }
 
@@ -203,7 +206,7 @@ fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool
     let Some(condition) = stage.condition(cluster.run()) else {
         return Ok(true);
     };
-    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.invariant()));
+    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.or_else()));
     cluster.execute(wait.into())?;
     Ok(cluster.run().holds(&condition))
 }

@@ -1,4 +1,5 @@
 use super::*;
+use engine::observer::{JournalEntry, JournalEvent};
 use scenario::parse;
 
 const BOOTSTRAP: &str =

@@ -144,6 +144,26 @@ fn a_sweep_asks_for_no_more_than_the_run_without_a_fault() {
 }
 
 #[test]
+fn a_sweep_may_lose_a_request_only_with_try() {
+    for (prefix, status) in [("try ", 0), ("", 1)] {
+        let file = File::new(&format!(
+            "version 3\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\n"
+        ));
+        assert_eq!(file.ask("sweep --only losses").0, status);
+    }
+}
+
+#[test]
+fn the_loss_of_every_disk_leaves_log_1_partly_checked() {
+    let text = format!("version 3\n{THREE}crash all\nformat all again\nstart all\nrun 5s\n");
+    let skipped = vec![kraftsim::judge::Skip::NewCluster];
+    assert_eq!(
+        kraftsim::judge(&text).unwrap().checks().result("LOG-1"),
+        CheckResult::Passed { skipped }
+    );
+}
+
+#[test]
 fn exhaust_searches_a_pending_request_and_watches_never() {
     let request = "run until quiet within 5s\nset-credential a SCRAM-SHA-256\n";
     let cases = [

@@ -13,6 +13,7 @@ const HARMLESS: &[&str] = &[
     "alter-config cluster set log.retention.ms 7\nrun until answered within 10s",
     "pause 1 for 300ms\nrun 1s",
     "roll",
+    "stop 1\nrun 2s\nexpect down 1\nstart 1\nrun 8s",
     "expect working",
     "audit",
 ];

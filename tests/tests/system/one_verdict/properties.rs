@@ -19,6 +19,20 @@ use super::generator::{Generated, scenarios};
 
 const ANY_SIZE: &[&str] = &["1", "1 2 3"];
 
+/// The last lines of a scenario for `exhaust`, and whether they hold on the path without faults.
+const ENDS: [(&str, bool); 4] = [
+    ("never epoch at-least 2", true),
+    ("expect records RegisterBrokerRecord 0", true),
+    (
+        "start 1\nrun 1s\ntry delete-topic x\nexpect response NONE",
+        false,
+    ),
+    (
+        "start 1\nrun 1s\ndelete-topic x\nexpect response UNKNOWN_TOPIC_OR_PARTITION",
+        true,
+    ),
+];
+
 fn size(usual: usize) -> usize {
     tier::sample_or_whole(usual, 10 * usual)
 }
@@ -143,7 +157,7 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
         Generated {
             text, is_healthy, ..
         },
-    ) in with_mutants(size(40), ANY_SIZE, 0).into_iter().enumerate()
+    ) in with_mutants(size(60), ANY_SIZE, 1).into_iter().enumerate()
     {
         let (scenario, given) = (parse(&text).unwrap(), Given::new());
         let sweep = Sweep::of(&scenario, &given).unwrap();
@@ -165,12 +179,28 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
             assert_eq!(swept.causes(), judgement.causes(), "{text}");
             if is_healthy {
                 assert_eq!(swept.checks(), judgement.checks(), "{text}");
-                let later = format!(
-                    "{}run 20s\nexpect running all and working\n",
-                    sweep.with(point).without_demands()
-                );
-                let is_up = kraftsim::verify(&later).is_ok();
-                assert_eq!(swept.passed(), is_up, "{text}{swept}");
+                // Only a request or an assertion may fail in a cluster that recovers, and no command may be skipped.
+                let later = format!("{text}run 20s\nexpect running all and writable\n");
+                let failures = kraftsim::play(&later).unwrap().failures;
+                let has_failed = |verb| {
+                    failures
+                        .iter()
+                        .any(|failure| later[failure.span.clone()].starts_with(verb))
+                };
+                let is_up = !has_failed("expect running");
+                if swept.passed() {
+                    assert!(
+                        is_up && !["roll", "restart", "stop"].into_iter().any(has_failed),
+                        "{text}{failures:?}"
+                    );
+                } else {
+                    assert!(
+                        !swept.causes().is_empty()
+                            || has_failed("alter-config")
+                            || has_failed("expect working"),
+                        "{text}{swept}"
+                    );
+                }
                 *(if is_up {
                     &mut recovered
                 } else {
@@ -191,13 +221,18 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
     for (number, Generated { text, .. }) in
         with_mutants(size(10), &["1"], 0).into_iter().enumerate()
     {
-        let start = format!(
-            "{}never epoch at-least 2\n",
-            text.split("start all").next().unwrap()
-        );
+        let (end, holds) = ENDS[number % ENDS.len()];
+        let start = format!("{}{end}\n", text.split("start all").next().unwrap());
         let crashes = u32::from(number < size(10));
         let file = File::new(&start);
         let (status, searched) = file.ask(&format!("exhaust --drops 0 --crashes {crashes}"));
+        if crashes > 0 {
+            assert_eq!(
+                file.ask("exhaust --drops 0 --crashes 0").0,
+                u8::from(!holds),
+                "{start}"
+            );
+        }
         statuses.insert(status);
         if status == 2 {
             assert!(!kraftsim::judge(&start).unwrap().passed(), "{start}");
@@ -210,7 +245,7 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
                 u8::from(!outcome["failures"][0].is_null()),
                 "{start}{outcome}"
             );
-            if searched["paths"] == 1 {
+            if searched["paths"] == 1 && searched["result"] == "violation" {
                 assert_same(&printed(&searched), &printed(&run["scenarios"][0]), &start);
             }
         }

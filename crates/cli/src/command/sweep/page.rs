@@ -34,8 +34,10 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
     if results.planned == 0 {
         let why = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
         writeln!(console.out, "{}", console.paint(Tone::Bad, why))?;
-    } else if !results.sweep.expects_quorum() {
-        let note = "the cluster stays down without a fault too, so its recovery is not checked";
+    } else if let Some(id) = results.sweep.unreached() {
+        let note = &format!(
+            "the cluster does not recover even without a fault ({id}), so that is not checked"
+        );
         writeln!(console.out, "{}", console.paint(Tone::Warning, note))?;
     }
     for group in &results.groups {
@@ -72,7 +74,7 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
         writeln!(
             console.out,
             "         {}",
-            visible(&results.again(group.first, &group.trial))
+            visible(&results.again(&group.trial))
         )?;
     }
     Ok(())
@@ -88,17 +90,18 @@ pub(super) fn document(results: &Results<'_>) -> Value {
             "passed": !group.has_failed(),
             "runs": group.count,
             "first": group.first.to_string(),
-            "commands": lines(&group.first.commands()),
+            "commands": lines(&group.trial.fault),
             "failed": group.has_failed(),
             "recovery": lines(&group.trial.recovery),
             "known_bugs": group.causes,
             "exit_warning": group.has_exit_warning,
-            "again": results.again(group.first, &group.trial),
+            "again": results.again(&group.trial),
         })
     });
     json!({
         "file": results.source.name,
         "without_fault": results.sweep.without.text,
+        "unreached_without_fault": results.sweep.unreached(),
         "endings": rows.collect::<Vec<_>>(),
         "outcomes": outcomes::document(&results.outcome_rows()),
         "checks": checks::document(&results.checks),

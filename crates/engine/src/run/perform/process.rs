@@ -34,6 +34,9 @@ impl Run {
             }
             ProcessAction::Stop(nodes, limit) => {
                 for id in self.running(nodes, span) {
+                    if let Some(machine) = self.world.machine(id) {
+                        self.effects.overlaps.note_stop(machine);
+                    }
                     if self.is_paused(id) {
                         self.effects.note(Effect::None, || {
                             format!("node {id} is paused, and does not stop")
@@ -153,6 +156,15 @@ impl Run {
 
     /// The selected nodes that are running.
     pub(crate) fn running(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
+        for machine in self
+            .select_all(nodes)
+            .into_iter()
+            .filter_map(|id| self.world.machine(id))
+        {
+            self.effects
+                .overlaps
+                .note_command(machine, self.world.now());
+        }
         self.except(
             nodes,
             span,

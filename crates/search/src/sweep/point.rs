@@ -1,0 +1,161 @@
+//! [`SweepPoint`]: where a sweep injects a fault, and the commands that do it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use determinism::Time;
+use engine::observer::{JournalEntry, JournalEvent};
+use records::NodeId;
+use scenario::Command;
+use scenario::action::{
+    Action, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
+};
+use scenario::verbs::time::Timing;
+use world::TraceEvent;
+
+/// How long a process that crashed stays down.
+pub(super) const DOWN: Time = Time::from_secs(1);
+
+/// A point in a run at which a fault is injected.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SweepPoint {
+    /// The process crashes just before this operation, and starts again a second later.
+    Crash {
+        node: NodeId,
+        /// The number of the operation among those of the node that change its disk, from 1.
+        number: u32,
+        /// The operation and its file.
+        operation: String,
+        at: Time,
+    },
+    /// A message is lost.
+    Loss {
+        from: NodeId,
+        to: NodeId,
+        kind: &'static str,
+        /// The number of the message among all messages, from 1.
+        number: u32,
+        at: Time,
+    },
+}
+
+/// The points of a run whose journal has its messages and disk operations.
+pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
+    let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
+    let (mut messages, mut points) = (0, Vec::new());
+    let mut edited: Vec<NodeId> = Vec::new();
+    for entry in journal {
+        if entry.what == JournalEvent::DiskChanged {
+            edited.extend(entry.node);
+        }
+        let (Some(node), JournalEvent::Saw(event)) = (entry.node, &entry.what) else {
+            continue;
+        };
+        let at = entry.at;
+        match event {
+            TraceEvent::Disk { operation, path } if operation.changes_disk() => {
+                let number = operations.entry(node).or_default();
+                *number += 1;
+                // The scenario's own `remove` is not an operation of a process, which reads before it removes.
+                if *operation == disk::Operation::Remove && edited.contains(&node) {
+                    continue;
+                }
+                let (number, operation) = (*number, format!("{} of {path}", operation.name()));
+                points.push(SweepPoint::Crash {
+                    node,
+                    number,
+                    operation,
+                    at,
+                });
+            }
+            TraceEvent::Sent { to, kind, .. } => {
+                messages += 1;
+                let (from, to, number) = (node, *to, messages);
+                points.push(SweepPoint::Loss {
+                    from,
+                    to,
+                    kind,
+                    number,
+                    at,
+                });
+            }
+            TraceEvent::Lost { .. } => messages += 1,
+            TraceEvent::Disk { .. } => edited.retain(|other| *other != node),
+            TraceEvent::Arrived { .. } => {}
+        }
+    }
+    points
+}
+
+impl SweepPoint {
+    /// The time at which the fault is injected.
+    pub fn at(&self) -> Time {
+        match self {
+            SweepPoint::Crash { at, .. } | SweepPoint::Loss { at, .. } => *at,
+        }
+    }
+
+    /// The commands that plan the fault before the first process starts.
+    pub fn commands(&self) -> Vec<Command> {
+        self.commands_with(Some(self.at() + DOWN))
+    }
+
+    /// The same with another time for the restart after a crash, or without one.
+    pub(super) fn commands_with(&self, restart: Option<Time>) -> Vec<Command> {
+        match self {
+            SweepPoint::Crash { node, number, .. } => {
+                let node = || Nodes::one(*node);
+                let point = DiskPoint {
+                    what: None,
+                    nth: *number,
+                };
+                let start: Action = ProcessAction::Start(node(), None).into();
+                let crash = Command::Action(ProcessAction::CrashAt(node(), point).into());
+                let restart =
+                    restart.map(|at| Timing::At(at, Box::new(Command::Action(start))).into());
+                std::iter::once(crash).chain(restart).collect()
+            }
+            SweepPoint::Loss { number, .. } => {
+                let which = Which::Next {
+                    count: 1,
+                    after: number - 1,
+                };
+                let drop = NetworkAction::Single {
+                    fate: MessageFate::Dropped,
+                    kind: MessageKind::Any,
+                    link: None,
+                    which,
+                };
+                vec![Command::Action(drop.into())]
+            }
+        }
+    }
+}
+
+impl fmt::Display for SweepPoint {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            SweepPoint::Crash {
+                node,
+                operation,
+                at,
+                ..
+            } => {
+                write!(f, "node {node} crashes at {at}, before {operation}")
+            }
+            SweepPoint::Loss {
+                from, to, kind, at, ..
+            } if from == to => {
+                write!(f, "the {kind} of node {from} to itself at {at} is lost")
+            }
+            SweepPoint::Loss {
+                from, to, kind, at, ..
+            } => {
+                write!(
+                    f,
+                    "the {kind} from node {from} to node {to} at {at} is lost"
+                )
+            }
+        }
+    }
+}
