@@ -169,6 +169,10 @@ impl Cluster {
         let mut ids = self.nodes();
         ids.sort_unstable();
         let restart = |cluster: &mut Self, id| {
+            // A timeout is no error, because the new release may be what the other broker needs.
+            if let Some(in_sync) = RollingRestart::lagging_brokers(cluster.session.run(), id) {
+                cluster.try_run_until(&in_sync.to_string(), STEP_LIMIT)?;
+            }
             cluster
                 .execute(&format!("upgrade {id} to {release}"))
                 .map(|_| true)

@@ -172,7 +172,7 @@ pub enum Fact {
     Writable,
     /// The leader and the epoch are those of the last `mark-leader`, or else of the first activation.
     LeaderUnchanged,
-    /// These brokers are in the ISR of each of their partitions that has a leader.
+    /// These brokers are unfenced, and in the ISR of each of their partitions that has a leader.
     InIsr(Nodes),
     /// The committed metadata, by default those of the active controller, contain this entity.
     Exists(Box<Entity>, On),

@@ -71,7 +71,7 @@ pub const CONDITIONS: &[(&str, &str)] = &[
     ),
     (
         "in-isr NODES",
-        "the broker is in the ISR of each of its partitions that has a leader",
+        "the broker is `unfenced`, and in the ISR of each of its partitions that has a leader",
     ),
     (
         "partitions offline|under-min-isr|under-replicated COUNT",

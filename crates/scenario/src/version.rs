@@ -20,6 +20,8 @@ pub enum VersionDefault {
     RollWaitsForIsrs,
     /// A negated condition on a group of nodes must say `any` or `all`.
     Quantifiers,
+    /// A condition that has the same value in every run fails.
+    ConstantConditionsFail,
 }
 
 impl VersionDefault {
@@ -31,6 +33,7 @@ impl VersionDefault {
             | Self::ExitsFail
             | Self::IgnoredSettingsFail
             | Self::RollWaitsForIsrs
+            | Self::ConstantConditionsFail
             | Self::Quantifiers => 3,
         }
     }

@@ -60,12 +60,18 @@ pub fn converted(
                 .unexpected_violations()
                 .any(|violation| violation.id == id)
     };
-    let is_same = new.hash == old.hash && failed.iter().all(|violation| still_fails(violation.id));
+    let is_same = new.hash == old.hash
+        && failed_assertions(&new) == failed_assertions(&old)
+        && failed.iter().all(|violation| still_fails(violation.id));
     Ok(if is_same {
         expecting(&text, &added)
     } else {
         old_text
     })
+}
+
+fn failed_assertions(outcome: &ScenarioOutcome) -> usize {
+    outcome.failures.len() - outcome.judgement.failed_commands().count()
 }
 
 /// The text in version 2 or 3, with its transcript, and with `try` or `refused` where a command needs it. Unlike [`converted`], it

@@ -189,6 +189,14 @@ impl<'l, 's> Executor<'l, 's> {
             return self.declaration(declaration, span);
         }
         self.in_preamble = false;
+        if self
+            .run
+            .setting()
+            .has_default(VersionDefault::ConstantConditionsFail)
+            && let Some(why) = super::pitfalls::constant_condition(command, &self.run)
+        {
+            self.agent.fail(&self.run, span, &why);
+        }
         match command {
             Command::Timing(timing) => {
                 self.timing(timing, span)?;

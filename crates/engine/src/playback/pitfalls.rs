@@ -1,10 +1,14 @@
 //! Warns of lines that pass although they check less than they seem to.
 
 use config::ProcessRole;
+use image::parts::configs::TOPIC;
+use records::NodeId;
+use releases::is_known_key;
+use releases::topic_configs::TopicConfig;
 use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
-use scenario::condition::{Fact, Quantifier, Sense};
+use scenario::condition::{Entity, Fact, Quantifier, Sense};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Demand, Problem, Scenario, Span, group};
+use scenario::{Command, Condition, Demand, Problem, Scenario, Span, VersionDefault, group};
 
 use crate::run::Run;
 
@@ -46,8 +50,11 @@ pub(super) fn constant(scenario: &Scenario, run: &Run) -> Vec<Problem> {
         if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
             return Some("`repeat 0` runs and checks nothing".to_owned());
         }
+        let is_failure = scenario.has_default(VersionDefault::ConstantConditionsFail);
         let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
-        clauses.find_map(|clause| why_constant(&clause.fact, run))
+        constant_condition(command, run)
+            .filter(|_| !is_failure)
+            .or_else(|| clauses.find_map(|clause| unknown_name(&clause.fact, run)))
     };
     let commands = scenario.all_statements().into_iter();
     commands
@@ -58,6 +65,51 @@ pub(super) fn constant(scenario: &Scenario, run: &Run) -> Vec<Problem> {
             ))
         })
         .collect()
+}
+
+/// Why a condition of this command has the same value in every run; `None` if all of them can change.
+pub(super) fn constant_condition(command: &Command, run: &Run) -> Option<String> {
+    let mut clauses = conditions(command).flat_map(|condition| &condition.clauses);
+    clauses.find_map(|clause| why_constant(&clause.fact, run))
+}
+
+fn is_broker(run: &Run, id: NodeId) -> bool {
+    let mut nodes = run
+        .world()
+        .machines()
+        .filter_map(world::Machine::last_process);
+    run.has_role(id, ProcessRole::Broker)
+        || nodes.any(|node| node.image().cluster().broker(id).is_some())
+}
+
+/// A broker or a config key that is probably misspelt. It may also be an unregistered broker, or the key of a plug-in.
+fn unknown_name(fact: &Fact, run: &Run) -> Option<String> {
+    let Fact::Exists(entity, _) = fact.unquantified() else {
+        return None;
+    };
+    let unknown = match &**entity {
+        Entity::Partition { leader, isr, .. } => {
+            let mut ids = leader.iter().chain(isr.iter().flatten()).copied();
+            ids.find(|id| id.0 >= 0 && !is_broker(run, *id))?
+        }
+        Entity::Config { resource, key, .. } => {
+            let is_topic = resource.kind as i8 == TOPIC;
+            let is_known = if is_topic {
+                TopicConfig::all().any(|config| config.name == key.as_str())
+            } else {
+                is_known_key(key)
+            };
+            if !is_known {
+                return Some(
+                    "no release defines this config for such a resource; check its name".to_owned(),
+                );
+            }
+            let id = NodeId(resource.name.parse().ok().filter(|_| !is_topic)?);
+            (run.world().machine(id).is_none() && !is_broker(run, id)).then_some(id)?
+        }
+        _ => return None,
+    };
+    Some(format!("the cluster has no broker {unknown}"))
 }
 
 fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
@@ -78,24 +130,14 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
                 role.value
             ))
         }
-        Fact::Fenced(nodes) | Fact::Unfenced(nodes) => {
-            let is_broker = |id| {
-                let nodes = run
-                    .world()
-                    .machines()
-                    .filter_map(world::Machine::last_process);
-                run.has_role(id, ProcessRole::Broker)
-                    || nodes
-                        .into_iter()
-                        .any(|node| node.image().cluster().broker(id).is_some())
-            };
+        Fact::Fenced(nodes) | Fact::Unfenced(nodes) | Fact::InIsr(nodes) => {
             let ids = run.select_all(nodes);
             if matches!(fact, Fact::Quantified(Quantifier::Any, _))
-                && ids.iter().any(|id| is_broker(*id))
+                && ids.iter().any(|id| is_broker(run, *id))
             {
                 return None;
             }
-            let id = ids.into_iter().find(|id| !is_broker(*id))?;
+            let id = ids.into_iter().find(|id| !is_broker(run, *id))?;
             Some(format!(
                 "node {id} is not a broker, so it is neither fenced nor unfenced"
             ))

@@ -9,18 +9,10 @@ use scenario::verbs::time::Timing;
 use scenario::{Condition, Problem, Span, VersionDefault};
 
 use super::executor::Executor;
-use crate::run::{RollingRestart, Run, Truth};
+use crate::run::RollingRestart;
 
 /// How long `roll` waits for each node.
 const ROLL_LIMIT: Time = Time::from_secs(60);
-
-/// The condition that the unfenced brokers other than `next` are in their ISRs; `None` unless it is false now.
-fn lagging_brokers(run: &Run, next: NodeId) -> Option<Condition> {
-    let brokers = &run.setting().brokers;
-    let serves = |id: &NodeId| *id != next && run.holds(&Fact::Unfenced(Nodes::one(*id)).into());
-    let in_sync = Fact::InIsr(Nodes::some(brokers.iter().copied().filter(serves))).into();
-    (brokers.contains(&next) && run.evaluate(&in_sync) == Truth::False).then_some(in_sync)
-}
 
 impl Executor<'_, '_> {
     /// Restarts the followers, then the leader, then the broker-only nodes. Stops at the first node that does not
@@ -65,7 +57,7 @@ impl Executor<'_, '_> {
 
     /// Another broker can lag before the first restart too, or after an election. Versions 1 and 2 only warn of it.
     fn may_stop(&mut self, id: NodeId, span: &Span) -> Result<bool, Problem> {
-        let Some(in_sync) = lagging_brokers(&self.run, id) else {
+        let Some(in_sync) = RollingRestart::lagging_brokers(&self.run, id) else {
             return Ok(true);
         };
         if self.waits_for_isrs() {

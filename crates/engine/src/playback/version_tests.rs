@@ -99,7 +99,7 @@ fn a_roll_waits_for_the_isrs() {
     let never = "never partitions under-min-isr at-least 1";
     let separate = with_topic("controllers 1;brokers 11 12 13", 3);
     let combined = with_topic("controllers 1 2 3;brokers 1 2 3", 3);
-    let just_restarted = format!("{separate};restart 13;run until unfenced 13 within 30s");
+    let just_restarted = format!("{separate};restart 13");
     for start in [&separate, &combined, &just_restarted] {
         let commands = format!("{start};{never};roll brokers;expect partitions under-replicated 0");
         assert_eq!(reported(3, &commands)[0], NOTHING[0]);
@@ -228,4 +228,28 @@ fn a_converted_file_keeps_its_run_and_its_verdict() {
         let [old, new] = [old, new].map(|text| outcome(&text));
         assert_eq!((old.hash, old.verdict()), (new.hash, new.verdict()));
     }
+}
+
+#[test]
+fn a_line_that_cannot_fail_is_reported() {
+    let start = with_topic("controllers 1 2;brokers 11 12", 2);
+    let after = |version, line| reported(version, &format!("{start};{line}"));
+    for constant in ["never down any of followers", "never in-isr 1"] {
+        assert_eq!(after(2, constant), warning(constant));
+        assert_eq!(after(3, constant), failure(constant));
+    }
+    for misspelt in [
+        "never partition t 0 leader 99",
+        "never config topic t retention.mss",
+        "never config broker 77 log.retention.ms",
+    ] {
+        assert_eq!(after(3, misspelt), warning(misspelt));
+    }
+    assert_eq!(
+        after(
+            3,
+            "never config topic t retention.ms;crash brokers;expect no in-isr any of brokers"
+        ),
+        NOTHING
+    );
 }

@@ -3,7 +3,7 @@
 use config::ProcessRole;
 use records::NodeId;
 use scenario::action::Nodes;
-use scenario::condition::Fact;
+use scenario::condition::{Condition, Fact};
 
 use super::Run;
 
@@ -41,6 +41,16 @@ impl RollingRestart {
         } else {
             Vec::new()
         }
+    }
+
+    /// What to wait for before the broker `next` stops: the other running brokers are in their ISRs. `None` if they are already, or if
+    /// no broker runs on `next`.
+    pub fn lagging_brokers(run: &Run, next: NodeId) -> Option<Condition> {
+        let brokers = run.setting().brokers.iter().copied();
+        let running: Vec<NodeId> = brokers.filter(|id| run.is_up(*id)).collect();
+        let others = Nodes::some(running.iter().copied().filter(|id| *id != next));
+        let in_sync = Condition::from(Fact::InIsr(others));
+        (running.contains(&next) && running.len() > 1 && !run.holds(&in_sync)).then_some(in_sync)
     }
 
     /// Runs the roll. `restart` returns whether it could stop the node, and `wait` whether the condition to go on came true. The result

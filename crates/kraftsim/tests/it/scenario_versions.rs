@@ -70,6 +70,9 @@ fn the_roll_of_a_cluster_keeps_partitions_online() {
             let mut cluster =
                 Cluster::described(&format!("seed {seed}\nrandom delays\n{nodes}")).unwrap();
             cluster.execute(TOPIC).unwrap();
+            cluster
+                .execute(&format!("restart {}", cluster.nodes()[2]))
+                .unwrap();
             assert_eq!(cluster.roll(Release::V4_4_0), Ok(true), "{nodes} {seed}");
         }
     }

@@ -82,6 +82,7 @@ const THREE_VALUED: &[&str] = &[
     "metadata-version on any of running",
     "committed C on any of G",
     "in-isr G",
+    "in-isr 11",
     "topic a",
     "topic a partitions C on G",
     "partition a 0",

@@ -155,7 +155,7 @@ impl<'a> Manual<'a> {
     fn content(&self, fact: &Fact) -> Value {
         match fact {
             Fact::InIsr(nodes) => self.each(nodes, |machine| {
-                Some(is_in_isrs(self.loaded()?, machine.id()))
+                Some(self.unfenced(machine)? && is_in_isrs(self.loaded()?, machine.id()))
             }),
             Fact::Exists(entity, None) => has_entity(self.loaded()?, entity),
             Fact::Exists(entity, on) => {

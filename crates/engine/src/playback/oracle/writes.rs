@@ -59,6 +59,8 @@ fn each_obstacle_prevents_a_commit() {
         "resolve 1 to nothing",
         "resolve 1 to 3",
         "disk 1 full",
+        "disk 1 slow 1h",
+        "disk 2 slow 1h",
         "disk 2 read-only",
         "cut 1 2;run 600ms;heal",
         "kill 2;format 2 no-initial-controllers again;start 2;run 1s",

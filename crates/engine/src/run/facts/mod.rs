@@ -88,7 +88,10 @@ impl Run {
             Fact::LeaderUnchanged => self.is_leader_unchanged(found),
             Fact::Exists(entity, on) => self.exists(entity, on, found),
             Fact::InIsr(nodes) => self.each(nodes, found, |machine, found| {
-                self.is_in_isr(machine.id(), found)
+                match self.is_unfenced(machine, found) {
+                    Truth::True => self.is_in_isr(machine.id(), found),
+                    other => other,
+                }
             }),
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found).into(),
             Fact::Working => self.works(found).into(),

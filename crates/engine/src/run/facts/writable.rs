@@ -13,7 +13,11 @@ use crate::run::Run;
 const WAKE_UP: Time = Time::from_millis(10);
 
 /// Why a process cannot append to its log; `None` if it can.
-fn cannot_append(machine: &Machine) -> Option<&'static str> {
+fn cannot_append(machine: &Machine, now: Time) -> Option<&'static str> {
+    let timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
+    let timeout = Time::from_millis(timeout_ms.unsigned_abs().into());
+    // A write takes an append and a sync.
+    let is_slow = matches!(machine.disk().disk_state(), DiskState::Slow(each) if each >= timeout || each + each >= timeout);
     if machine.is_paused() {
         Some("it is paused")
     } else if machine.is_halting()
@@ -25,6 +29,8 @@ fn cannot_append(machine: &Machine) -> Option<&'static str> {
         DiskState::Full | DiskState::ReadOnly
     ) {
         Some("its disk refuses writes")
+    } else if is_slow || machine.is_busy(now + timeout) {
+        Some("its disk takes longer than the fetch timeout")
     } else {
         None
     }
@@ -60,7 +66,7 @@ impl Run {
         if leader.role() != Role::Leader || leader.claim_epoch() != Some(leader.epoch()) {
             return Some("it no longer leads");
         }
-        cannot_append(self.world().machine(leader.id())?).or_else(|| {
+        cannot_append(self.world().machine(leader.id())?, self.now()).or_else(|| {
             (!self.has_majority(leader, |_| true))
                 .then_some("no majority of the voters can replicate its log")
         })
@@ -78,7 +84,7 @@ impl Run {
         let replicas = self
             .world()
             .machines()
-            .filter(|machine| cannot_append(machine).is_none())
+            .filter(|machine| cannot_append(machine, self.now()).is_none())
             .filter_map(Machine::process)
             .filter(|node| voters.is_voter(ReplicaKey::new(node.id(), node.directory_id())))
             .filter(|voter| voter.id() == leader.id() || follows(*voter));
