@@ -3,8 +3,8 @@
 use config::ProcessRole;
 use image::parts::configs::TOPIC;
 use records::NodeId;
-use releases::is_known_key;
 use releases::topic_configs::TopicConfig;
+use releases::{Release, is_known_key};
 use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
 use scenario::condition::{Entity, Fact, Quantifier, Sense};
 use scenario::verbs::time::Timing;
@@ -95,7 +95,9 @@ fn unknown_name(fact: &Fact, run: &Run) -> Option<String> {
         Entity::Config { resource, key, .. } => {
             let is_topic = resource.kind as i8 == TOPIC;
             let is_known = if is_topic {
-                TopicConfig::all().any(|config| config.name == key.as_str())
+                Release::ALL
+                    .iter()
+                    .any(|release| TopicConfig::named_in(*release, key).is_some())
             } else {
                 is_known_key(key)
             };
