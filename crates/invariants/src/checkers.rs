@@ -276,14 +276,13 @@ impl Invariants {
             }
         };
         notify(seen);
+        let mut is_pretended = false;
         for batch in &self.logs.committed()[known..] {
+            is_pretended |= only_pretends_an_upgrade(batch);
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
-        if self.logs.committed()[known..]
-            .iter()
-            .any(only_pretends_an_upgrade)
-        {
+        if is_pretended {
             self.circumstance_begins(now, Circumstance::KRaftVersionTooEarly);
         }
         self.reports.violations.len() - before
