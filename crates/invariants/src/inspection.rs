@@ -46,6 +46,8 @@ pub enum Inspection<'a> {
         /// Its epoch before that.
         epoch: i32,
         was_leader: bool,
+        /// The candidate for which it had voted in that epoch.
+        voted: Option<records::NodeId>,
     },
     /// The storage tool has run on an empty disk.
     Formatted {

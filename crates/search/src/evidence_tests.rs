@@ -11,7 +11,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::Scenario;
 
-use crate::explore::{Exploration, Profile, Quirks};
+use crate::explore::{Exploration, FaultContract, Profile, Quirks, Recipe};
 use crate::shrink::files_of;
 use crate::{Given, named_causes};
 
@@ -254,4 +254,34 @@ fn the_reference_model_accepts_what_kafka_does() {
         assert_eq!(run.observer().invariants().violations(), [], "{commands}");
         assert!(run.remarks().checked.contains("LIN-2"));
     }
+}
+
+/// In this seed, the loser of an election restarts as a candidate, and asks its voter again.
+#[test]
+fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
+    let recipe = Recipe {
+        voters: vec![5],
+        faults_for_ms: (90_000, 180_000),
+        longest_pause_ms: 20_000,
+        clients: true,
+        faults: ["crash", "stop", "isolation"]
+            .map(|kind| (kind.to_owned(), 1))
+            .into(),
+        most_observers: 0,
+        quorum: None,
+        small_checkpoints: 0,
+        disk_mishaps: 0,
+        at_activations: false,
+        changes: false,
+        contract: FaultContract::Kept,
+    };
+    let exploration = Exploration::of_recipe(recipe, &[Release::V4_4_0], Quirks::default());
+    let outcome = exploration.expect("the recipe is valid").seed(44);
+    assert!(
+        outcome
+            .scenario()
+            .to_string()
+            .contains("at 76.017357s start 2")
+    );
+    assert_eq!(outcome.violations, []);
 }

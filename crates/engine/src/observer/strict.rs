@@ -48,6 +48,10 @@ impl MachineObserver<'_> {
                 node,
                 epoch,
                 was_leader,
+                voted: seen
+                    .deep
+                    .election_states
+                    .and_then(|(_, files)| Some(files.voted?.id)),
             });
         }
     }

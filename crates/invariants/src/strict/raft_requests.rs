@@ -30,7 +30,7 @@ struct Receiver {
     key: ReplicaKey,
     epoch: i32,
     is_leader: bool,
-    /// The end of the log on its disk; `None` if that has no batch.
+    /// The end of the log on its disk; `None` if that has no batch, or if no new vote depends on it.
     log_end: Option<OffsetAndEpoch>,
 }
 
@@ -49,6 +49,7 @@ impl Checker for RequestsAreValidated {
             node,
             epoch,
             was_leader,
+            voted,
         } = *seen
         else {
             return Ok(());
@@ -56,10 +57,16 @@ impl Checker for RequestsAreValidated {
         let Some(request) = node.handled_request() else {
             return Ok(());
         };
-        let last = logs.of(id).filter(|_| request.is_granted).and_then(|log| {
-            let epoch = log.batch_at(log.end_offset() - 1)?.batch.leader_epoch();
-            Some(OffsetAndEpoch::new(log.end_offset(), epoch))
-        });
+        // A voter repeats a stored vote without looking at the logs again, and its own may have grown since.
+        let is_repeated =
+            voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
+        let last = logs
+            .of(id)
+            .filter(|_| request.is_granted && !is_repeated)
+            .and_then(|log| {
+                let epoch = log.batch_at(log.end_offset() - 1)?.batch.leader_epoch();
+                Some(OffsetAndEpoch::new(log.end_offset(), epoch))
+            });
         let receiver = Receiver {
             key: ReplicaKey::new(id, node.directory_id()),
             epoch,
