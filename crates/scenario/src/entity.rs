@@ -6,8 +6,8 @@ use winnow::prelude::*;
 
 use crate::condition::{Count, Entity};
 use crate::grammar::{Input, Parsed, after, keyword, number};
+use crate::metadata_words::{acl, broker, config_resource, mechanism, partition, word};
 use crate::nodes::node_numbers;
-use crate::verbs::metadata::{acl, broker, config_resource, mechanism, partition, word};
 
 pub(crate) fn entity(input: &mut Input<'_>) -> Parsed<Entity> {
     let partitions = opt(after("partitions", count));

@@ -33,6 +33,7 @@ pub mod group;
 mod invariant_ids;
 mod known;
 pub mod limits;
+mod metadata_words;
 pub mod moment;
 mod nearest;
 mod nodes;

@@ -247,12 +247,12 @@ fn lines_that_check_less_than_they_seem_to_get_a_warning() {
         ("never down all; crash 2", &[6][..]),
         ("never down all; run 1s", &[]),
         (
-            "crash 2; expect no down 1 2; expect no down 1 3; expect running 1 3",
+            "crash 2; expect no down 1 2; expect no down any of 1 3; expect running 1 3",
             &[7],
         ),
         ("expect same-log 1; expect same-log 1 2", &[6]),
         ("never fenced 1", &[6]),
-        ("never exited followers", &[6]),
+        ("never exited any of followers", &[6]),
         ("try at 1h expect down 1; try at 0s expect down 1", &[6, 7]),
         ("repeat 0; expect down 1; end", &[6]),
     ] {

@@ -214,6 +214,7 @@ fn a_converted_file_keeps_its_run_and_its_verdict() {
     for commands in [
         format!("{brokers};never fenced brokers;roll brokers"),
         format!("{brokers};never partitions offline at-least 1;roll brokers"),
+        format!("{VOTERS};upgrade 3 to 4.0.2;run 5s"),
         format!("{VOTERS};refused describe-quorum;run 1s"),
     ] {
         let old = text(2, &commands);

@@ -14,6 +14,7 @@ pub struct RollingRestart {
 }
 
 impl RollingRestart {
+    /// In exactly this order, wherever the leader is.
     pub fn in_order(order: Vec<NodeId>) -> Self {
         RollingRestart { order }
     }

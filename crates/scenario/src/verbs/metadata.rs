@@ -1,8 +1,8 @@
 //! Parses a [`MetadataRequest`].
 
 use protocol::controller::{
-    Acl, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
-    FactorChange, QuotaEntity, ResourceKind,
+    Acl, BrokerWish, ConfigChange, ConfigOperation, ElectionKind, Execution, FactorChange,
+    QuotaEntity,
 };
 use records::{Float64, NodeId};
 use winnow::combinator::{alt, opt, repeat};
@@ -10,43 +10,14 @@ use winnow::prelude::*;
 
 use crate::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
 use crate::grammar::{
-    Input, Parsed, after, keyword, node_number, number, one_of, ordinal, refuse, spanned, text,
-    word_of_kind,
+    Input, Parsed, after, keyword, number, one_of, ordinal, refuse, spanned, text, word_of_kind,
+};
+use crate::metadata_words::{
+    ANY, PATTERNS, acl, broker, config_resource, flag, mechanism, operation, partition, permission,
+    resource_type, word,
 };
 use crate::{Problem, Spanned};
 
-// The codes of `4.4:clients/…/common/acl` and `common/resource`.
-pub(super) const ANY: i8 = 1;
-pub(super) const LITERAL: i8 = 3;
-const PREFIXED: i8 = 4;
-pub(super) const PERMISSIONS: &[(&str, i8)] = &[("deny", 2), ("allow", 3)];
-pub(super) const PATTERNS: &[(&str, i8)] =
-    &[("match", 2), ("literal", LITERAL), ("prefixed", PREFIXED)];
-pub(super) const RESOURCES: &[(&str, i8)] = &[
-    ("topic", 2),
-    ("group", 3),
-    ("cluster", 4),
-    ("transactional-id", 5),
-    ("delegation-token", 6),
-    ("user", 7),
-];
-pub(super) const OPERATIONS: &[(&str, i8)] = &[
-    ("all", 2),
-    ("read", 3),
-    ("write", 4),
-    ("create", 5),
-    ("delete", 6),
-    ("alter", 7),
-    ("describe", 8),
-    ("cluster-action", 9),
-    ("describe-configs", 10),
-    ("alter-configs", 11),
-    ("idempotent-write", 12),
-    ("create-tokens", 13),
-    ("describe-tokens", 14),
-    ("two-phase-commit", 15),
-];
-pub(super) const MECHANISMS: &[(&str, i8)] = &[("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
 pub(super) const WRONG_EPOCHS: &[(&str, WrongEpoch)] = &[
     ("old-leader-epoch", WrongEpoch::OldLeader),
     ("new-leader-epoch", WrongEpoch::NewLeader),
@@ -74,28 +45,12 @@ pub(super) fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
     })
 }
 
-pub(crate) fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<String> {
-    move |input| Ok(text(kind).parse_next(input)?.value)
-}
-
-fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<bool> {
-    move |input| Ok(opt(keyword(name)).parse_next(input)?.is_some())
-}
-
-pub(crate) fn broker(input: &mut Input<'_>) -> Parsed<NodeId> {
-    Ok(node_number(input)?.value)
-}
-
 fn brokers(input: &mut Input<'_>) -> Parsed<Vec<NodeId>> {
     repeat(1.., broker).parse_next(input)
 }
 
 fn assignments(input: &mut Input<'_>) -> Parsed<Vec<Vec<NodeId>>> {
     repeat(0.., after("on", brokers)).parse_next(input)
-}
-
-pub(crate) fn partition(input: &mut Input<'_>) -> Parsed<(String, i32)> {
-    (word("a topic"), number("the number of a partition")).parse_next(input)
 }
 
 fn new_topic(input: &mut Input<'_>) -> Parsed<ClientAction> {
@@ -157,20 +112,6 @@ fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
         offline,
         cordoned,
     }))
-}
-
-pub(crate) fn config_resource(input: &mut Input<'_>) -> Parsed<ConfigResource> {
-    let resource = |kind| move |name| ConfigResource { kind, name };
-    alt((
-        after("topic", word("a topic")).map(resource(ResourceKind::Topic)),
-        after("broker", broker)
-            .map(|id| id.to_string())
-            .map(resource(ResourceKind::Broker)),
-        keyword("cluster")
-            .value(String::new())
-            .map(resource(ResourceKind::Broker)),
-    ))
-    .parse_next(input)
 }
 
 fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
@@ -252,35 +193,6 @@ fn config_change(input: &mut Input<'_>) -> Parsed<ConfigChange> {
             .map(|key| ConfigChange::new(key, ConfigOperation::Delete, None)),
     ))
     .parse_next(input)
-}
-
-fn permission(input: &mut Input<'_>) -> Parsed<i8> {
-    one_of("`allow` or `deny`", PERMISSIONS).parse_next(input)
-}
-
-fn operation(input: &mut Input<'_>) -> Parsed<i8> {
-    one_of("an operation such as read", OPERATIONS).parse_next(input)
-}
-
-fn resource_type(input: &mut Input<'_>) -> Parsed<i8> {
-    one_of("a resource type such as topic", RESOURCES).parse_next(input)
-}
-
-pub(crate) fn mechanism(input: &mut Input<'_>) -> Parsed<i8> {
-    one_of("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS).parse_next(input)
-}
-
-pub(crate) fn acl(input: &mut Input<'_>) -> Parsed<Acl<String>> {
-    let (permission, principal, operation) =
-        (permission, word("a principal"), operation).parse_next(input)?;
-    let (resource, name, is_prefixed) =
-        (resource_type, word("a name"), flag("prefixed")).parse_next(input)?;
-    let host = opt(after("host", word("a host"))).parse_next(input)?;
-    let host = host.unwrap_or_else(|| "*".to_owned());
-    Ok(Acl::new(
-        (resource, name, if is_prefixed { PREFIXED } else { LITERAL }),
-        (principal, host, operation, permission),
-    ))
 }
 
 fn of_acls(input: &mut Input<'_>) -> Parsed<MetadataRequest> {

@@ -8,11 +8,12 @@ use protocol::controller::{
 };
 use records::NodeId;
 
-use super::metadata::{
-    ANY, LITERAL, MECHANISMS, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCES, WRONG_EPOCHS,
-};
+use super::metadata::WRONG_EPOCHS;
 use crate::action::{Incarnation, MetadataRequest};
 use crate::condition::Entity;
+use crate::metadata_words::{
+    ANY, LITERAL, MECHANISMS, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCES,
+};
 use crate::token::word_or_quoted;
 
 /// The words of a command.

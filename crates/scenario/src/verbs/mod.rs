@@ -9,7 +9,7 @@ pub mod disk;
 pub mod judging;
 pub mod looking;
 pub mod machine;
-pub(crate) mod metadata;
+mod metadata;
 mod metadata_text;
 pub mod network;
 pub mod process;

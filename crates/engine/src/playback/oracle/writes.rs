@@ -47,7 +47,6 @@ fn each_obstacle_prevents_a_commit() {
     let obstacles = [
         "pause 1",
         "pause 2",
-        "pause 1;run 5s;resume 1",
         "kill 2",
         "cut 1 to 2",
         "cut 2 to 1",
@@ -82,7 +81,8 @@ fn each_obstacle_prevents_a_commit() {
 #[test]
 fn writable_predicts_a_commit_in_generated_runs() {
     let (writable, mut wrong, mut counts) = (Fact::Writable.into(), Vec::new(), [0; 2]);
-    for seed in 0..40 {
+    // In the last two, a leader resigns just after it resumes.
+    for seed in (0..40).chain([73, 212]) {
         let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
         // The condition does not see timers, and a jump of the clock ends them all at once.
         lines.retain(|line| !line.contains("forward"));

@@ -1,0 +1,100 @@
+//! The words for partitions, config resources, ACLs and credentials, which requests and conditions share.
+
+use protocol::controller::{Acl, ConfigResource, ResourceKind};
+use records::NodeId;
+use winnow::combinator::{alt, opt};
+use winnow::prelude::*;
+
+use crate::grammar::{Input, Parsed, after, keyword, node_number, number, one_of, text};
+
+// The codes of `4.4:clients/…/common/acl` and `common/resource`.
+pub(crate) const ANY: i8 = 1;
+pub(crate) const LITERAL: i8 = 3;
+const PREFIXED: i8 = 4;
+pub(crate) const PERMISSIONS: &[(&str, i8)] = &[("deny", 2), ("allow", 3)];
+pub(crate) const PATTERNS: &[(&str, i8)] =
+    &[("match", 2), ("literal", LITERAL), ("prefixed", PREFIXED)];
+pub(crate) const RESOURCES: &[(&str, i8)] = &[
+    ("topic", 2),
+    ("group", 3),
+    ("cluster", 4),
+    ("transactional-id", 5),
+    ("delegation-token", 6),
+    ("user", 7),
+];
+pub(crate) const OPERATIONS: &[(&str, i8)] = &[
+    ("all", 2),
+    ("read", 3),
+    ("write", 4),
+    ("create", 5),
+    ("delete", 6),
+    ("alter", 7),
+    ("describe", 8),
+    ("cluster-action", 9),
+    ("describe-configs", 10),
+    ("alter-configs", 11),
+    ("idempotent-write", 12),
+    ("create-tokens", 13),
+    ("describe-tokens", 14),
+    ("two-phase-commit", 15),
+];
+pub(crate) const MECHANISMS: &[(&str, i8)] = &[("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
+
+pub(crate) fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<String> {
+    move |input| Ok(text(kind).parse_next(input)?.value)
+}
+
+pub(crate) fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<bool> {
+    move |input| Ok(opt(keyword(name)).parse_next(input)?.is_some())
+}
+
+pub(crate) fn broker(input: &mut Input<'_>) -> Parsed<NodeId> {
+    Ok(node_number(input)?.value)
+}
+
+pub(crate) fn partition(input: &mut Input<'_>) -> Parsed<(String, i32)> {
+    (word("a topic"), number("the number of a partition")).parse_next(input)
+}
+
+pub(crate) fn config_resource(input: &mut Input<'_>) -> Parsed<ConfigResource> {
+    let resource = |kind| move |name| ConfigResource { kind, name };
+    alt((
+        after("topic", word("a topic")).map(resource(ResourceKind::Topic)),
+        after("broker", broker)
+            .map(|id| id.to_string())
+            .map(resource(ResourceKind::Broker)),
+        keyword("cluster")
+            .value(String::new())
+            .map(resource(ResourceKind::Broker)),
+    ))
+    .parse_next(input)
+}
+
+pub(crate) fn permission(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("`allow` or `deny`", PERMISSIONS).parse_next(input)
+}
+
+pub(crate) fn operation(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("an operation such as read", OPERATIONS).parse_next(input)
+}
+
+pub(crate) fn resource_type(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("a resource type such as topic", RESOURCES).parse_next(input)
+}
+
+pub(crate) fn mechanism(input: &mut Input<'_>) -> Parsed<i8> {
+    one_of("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS).parse_next(input)
+}
+
+pub(crate) fn acl(input: &mut Input<'_>) -> Parsed<Acl<String>> {
+    let (permission, principal, operation) =
+        (permission, word("a principal"), operation).parse_next(input)?;
+    let (resource, name, is_prefixed) =
+        (resource_type, word("a name"), flag("prefixed")).parse_next(input)?;
+    let host = opt(after("host", word("a host"))).parse_next(input)?;
+    let host = host.unwrap_or_else(|| "*".to_owned());
+    Ok(Acl::new(
+        (resource, name, if is_prefixed { PREFIXED } else { LITERAL }),
+        (principal, host, operation, permission),
+    ))
+}
