@@ -2,13 +2,13 @@
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
+use crate::command::rerun_args::RerunArgs;
 use crate::command::{
     bench, completions, diagnose, drive, examples, exhaust, explain, explore, feature_dependencies,
     format, info, inspect, live, man, matrix, migrate, playground, random_uuid, rehearse, replay,
     run, shrink, step, sweep, version_mapping,
 };
 use crate::help;
-use crate::rerun_args::RerunArgs;
 use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
 

@@ -58,7 +58,7 @@ where
         Ok((
             cli::Cli::from_arg_matches(&matches)?,
             secrets_arg::requested(&matches),
-            crate::rerun_args::RerunArgs::requested(&matches)?,
+            crate::command::rerun_args::RerunArgs::requested(&matches)?,
         ))
     };
     match matches.and_then(parsed) {

@@ -16,7 +16,6 @@ pub mod jars_args;
 pub mod log_args;
 pub mod output_args;
 pub mod release_args;
-mod rerun_args;
 mod secrets_arg;
 #[cfg(test)]
 mod standard_names;

@@ -12,4 +12,6 @@ pub mod run;
 
 // The facades export `playback` whole, and these are not a part of the library.
 pub use playback::continued::{Continuation, OpenLines, run_continued};
-pub use playback::trial_end::{TrialEnd, judge_attempt, trial_until};
+pub use playback::convert::{expecting, migrated};
+pub use playback::partial::{judge_attempt, trial_until};
+pub use playback::trial_end::TrialEnd;

@@ -1,8 +1,9 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use engine::{expecting, migrated};
 use kraftsim::recorded;
-use simulator::scenario::run::{Files, Options, Session, expecting, migrated, run};
+use simulator::scenario::run::{Files, Options, Session, run};
 use simulator::scenario::{VERSION, parse};
 
 use super::align::{Step, align, same};

@@ -5,7 +5,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 use engine::describe::visible;
-use engine::playback::{Options, expecting, migrated};
+use engine::playback::Options;
+use engine::{expecting, migrated};
 use scenario::action::Declaration;
 use scenario::{Command, Place, Statement, VERSION, versioned};
 

@@ -27,6 +27,7 @@ pub mod playground;
 pub mod random_uuid;
 pub mod rehearse;
 pub mod replay;
+pub(crate) mod rerun_args;
 pub mod run;
 pub mod shrink;
 pub mod step;

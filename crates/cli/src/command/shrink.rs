@@ -16,9 +16,9 @@ use search::{
 use serde_json::{Value, json};
 
 use super::run::{self, report::RunReport};
+use crate::command::rerun_args::RerunArgs;
 use crate::jars_args::{self, JarsArgs, JarsInUse};
 use crate::output_args::{OutputArgs, OutputForm};
-use crate::rerun_args::RerunArgs;
 use campaign::jobs::{Jobs, MAX_JOBS};
 use files::json::Secrets;
 use files::new_folder::{Access, check_new_file};
@@ -202,19 +202,7 @@ pub(crate) fn run_with(
     };
     match args.output.form() {
         OutputForm::Json => {
-            let document = json!({
-                "file": source.name,
-                "violation": shrunk.violation,
-                "commands_before": shrunk.commands_before,
-                "commands": shrunk.commands,
-                "runs": shrunk.runs,
-                "is_given": shrunk.is_given,
-                "interrupted": interrupted,
-                "scenario": text,
-                "expectation": shrunk.expectation,
-                "known_bugs": shrunk.bugs,
-                "checks": super::checks::document(&shrunk.checks),
-            });
+            let document = document(source, &shrunk, &text, interrupted);
             files::json::print(console, &document)?;
         }
         OutputForm::Text => {
@@ -232,6 +220,22 @@ pub(crate) fn run_with(
     }
     written?;
     Ok(Exit::interrupted_if(interrupted))
+}
+
+fn document(source: &ScenarioText, shrunk: &Shortest, text: &str, interrupted: bool) -> Value {
+    json!({
+        "file": source.name,
+        "violation": shrunk.violation,
+        "commands_before": shrunk.commands_before,
+        "commands": shrunk.commands,
+        "runs": shrunk.runs,
+        "is_given": shrunk.is_given,
+        "interrupted": interrupted,
+        "scenario": text,
+        "expectation": shrunk.expectation,
+        "known_bugs": shrunk.bugs,
+        "checks": super::checks::document(&shrunk.checks),
+    })
 }
 
 fn nothing_to_shrink(

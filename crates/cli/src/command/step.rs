@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use crate::rerun_args::RerunArgs;
+use crate::command::rerun_args::RerunArgs;
 use clap::Args;
 use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};

@@ -1,19 +1,19 @@
 //! `kraftsim sweep`: reruns a scenario with one fault, once for each disk operation and once for each message.
 
 mod page;
+mod results;
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use engine::describe::visible;
-use engine::judge::{AddedFaults, Checks, Status};
+use engine::judge::AddedFaults;
 use engine::playback::{Options, Refusals};
 use scenario::action::Declaration;
-use scenario::{Place, Problem, Scenario};
-use search::{Sweep, SweepEnding, SweepPoint, SweepTrial};
+use search::{Sweep, SweepEnding, SweepPoint};
 
-use super::outcomes::{self, Tally};
+use self::results::{Group, Results};
+use super::outcomes;
 use super::run::report::RunReport;
 use super::run::{self, viewed};
 use crate::output_args::{OutputArgs, OutputForm};
@@ -25,8 +25,8 @@ use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, moved};
+use terminal::until_interrupted;
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use terminal::{progress_bar, until_interrupted};
 
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \
@@ -75,153 +75,6 @@ pub struct SweepArgs {
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
-}
-
-/// How many runs each job gets at a time.
-const RUNS_PER_JOB: usize = 8;
-
-/// The runs with the same result and the same known causes.
-struct Group<'a> {
-    count: usize,
-    first: &'a SweepPoint,
-    /// The first run, without its outcome.
-    trial: SweepTrial,
-    causes: Vec<&'static str>,
-    /// Whether a process exits in them, and only version 3 would fail that.
-    has_exit_warning: bool,
-}
-
-impl Group<'_> {
-    fn has_failed(&self) -> bool {
-        self.trial.run.ending.is_failure()
-    }
-
-    /// The result in human output. The JSON key `ending` has the unchanged text of the run.
-    fn description(&self) -> &str {
-        if self.has_failed() {
-            &self.trial.run.text
-        } else {
-            "passed"
-        }
-    }
-}
-
-/// What all runs of a sweep have shown.
-struct Results<'a> {
-    source: &'a ScenarioText,
-    scenario: &'a Scenario,
-    sweep: &'a Sweep<'a>,
-    /// The runs that passed, and then the failures with the rarest last.
-    groups: Vec<Group<'a>>,
-    outcomes: Tally<SweepTrial>,
-    checks: Checks,
-    /// The first warning of each line in any run, by its position.
-    warnings: BTreeMap<usize, Problem>,
-    /// The number of runs if none is interrupted.
-    planned: usize,
-}
-
-impl<'a> Results<'a> {
-    /// Runs the scenario with a fault at each point, until Ctrl-C.
-    fn of(
-        (source, scenario): (&'a ScenarioText, &'a Scenario),
-        sweep: &'a Sweep<'a>,
-        points: &[&'a SweepPoint],
-        jobs: &Jobs,
-    ) -> Self {
-        let mut results = Results {
-            source,
-            scenario,
-            sweep,
-            groups: Vec::new(),
-            outcomes: Tally::default(),
-            checks: sweep.judgement.checks(),
-            warnings: BTreeMap::new(),
-            planned: points.len(),
-        };
-        let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
-        let progress = progress_bar(points.len() as u64, template);
-        let mut groups = BTreeMap::new();
-        for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
-            let trials = jobs.each(chunk.to_vec(), |point| sweep.judge(point));
-            for (point, trial) in chunk.iter().zip(trials) {
-                let Some(trial) = trial else { continue };
-                let group = results.add(point, trial);
-                let key = (
-                    group.trial.run.ending.clone(),
-                    group.causes.clone(),
-                    group.has_exit_warning,
-                );
-                groups.entry(key).or_insert(group).count += 1;
-            }
-            progress.inc(chunk.len() as u64);
-        }
-        progress.finish_and_clear();
-        results.groups = groups.into_values().collect();
-        results
-            .groups
-            .sort_by_key(|group| (group.has_failed(), std::cmp::Reverse(group.count)));
-        results
-    }
-
-    /// Counts the outcome and the checks of a run, and returns an empty group for the runs like it.
-    fn add(&mut self, first: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
-        let (mut causes, mut has_exit_warning) = (Vec::new(), false);
-        if let Some(outcome) = trial.outcome.take() {
-            let judgement = outcome.judgement;
-            self.outcomes.add(outcome.bootstrap, trial.clone());
-            self.checks.merge(judgement.checks());
-            for warning in judgement.warnings() {
-                self.warnings
-                    .entry(warning.span.start)
-                    .or_insert_with(|| warning.clone());
-            }
-            causes.extend(judgement.causes());
-            has_exit_warning =
-                judgement.passed() && judgement.with_status(Status::Warning).next().is_some();
-        }
-        Group {
-            count: 0,
-            first,
-            trial,
-            causes,
-            has_exit_warning,
-        }
-    }
-
-    fn outcome_rows(&self) -> Vec<outcomes::Row> {
-        self.outcomes.rows(|trial| self.again(trial))
-    }
-
-    fn ran(&self) -> usize {
-        self.groups.iter().map(|group| group.count).sum()
-    }
-
-    /// The command that repeats a run.
-    fn again(&self, trial: &SweepTrial) -> String {
-        let text = &self.source.text;
-        let line = |position| Place::of(text, position).line;
-        let end = trial
-            .recovery_position
-            .map_or(text.lines().count() + 1, line);
-        let insertions = [
-            (Some(line(self.sweep.position())), &trial.fault[..]),
-            (Some(end), &trial.recovery),
-        ];
-        outcomes::with_inserted(
-            (self.source, self.scenario),
-            self.sweep.options(),
-            &insertions,
-        )
-    }
-
-    fn failure_without_fault(&self) -> Option<String> {
-        let without = &self.sweep.without;
-        without
-            .ending
-            .is_failure()
-            .then(|| format!("without a fault: {}", visible(&without.text)))
-    }
 }
 
 /// Runs the command.

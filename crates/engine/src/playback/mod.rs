@@ -9,11 +9,12 @@
 
 mod broker_sessions;
 pub(crate) mod continued;
-mod convert;
+pub(crate) mod convert;
 mod demands;
 #[cfg(test)]
 mod effect_tests;
 mod executor;
+mod expected;
 mod external;
 mod finish;
 mod history;
@@ -25,6 +26,7 @@ mod never;
 #[cfg(test)]
 mod oracle;
 mod outcome;
+pub(crate) mod partial;
 mod pitfalls;
 mod real_output;
 mod recorder;
@@ -42,7 +44,7 @@ pub(crate) mod trial_end;
 mod version_tests;
 mod write;
 
-pub use convert::{Refusals, converted, expecting, migrated};
+pub use convert::{Refusals, converted};
 pub use demands::Ineffective;
 pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
 pub use external::ExternalRun;

@@ -13,10 +13,9 @@ use crate::describe::visible;
 use crate::judge::{Expected, Policy};
 use crate::observer::{CommandKind, Weight};
 use crate::run::{Agent, Effect, Refusal, Run, Said, Truth};
-use invariants::{Invariants, Violation};
-use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, Nodes, RELEASE_VERSION};
+use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
-use scenario::condition::{Fact, Sense};
+use scenario::condition::Sense;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
 use scenario::verbs::judging::Judging;
 use scenario::{Condition, Problem, Span};
@@ -339,37 +338,6 @@ impl ScenarioAgent {
         self.expect_exits(run, condition);
     }
 
-    /// Expects the exits that a satisfied condition refers to.
-    fn expect_exits(&mut self, run: &Run, condition: &Condition) {
-        for clause in &condition.clauses {
-            if let (Sense::Holds, Fact::Exited(nodes, words)) =
-                (clause.sense, clause.fact.unquantified())
-            {
-                for id in run.select_all(nodes) {
-                    if run.holds(&Fact::Exited(Nodes::one(id), words.clone()).into()) {
-                        self.expect_last_exit(run, id);
-                    }
-                }
-            }
-        }
-    }
-
-    fn expect_last_exit(&mut self, run: &Run, id: NodeId) {
-        let exits = run.observer().invariants().process_exits();
-        if let Some(exit) = exits.iter().rfind(|exit| exit.violation.node == Some(id)) {
-            self.expected.add_exit(&exit.violation);
-        }
-    }
-
-    /// The violations so far, each with whether it fails the scenario.
-    pub(super) fn violations<'a>(
-        &'a self,
-        run: &'a Run,
-    ) -> impl Iterator<Item = (&'a Violation, bool)> {
-        self.policy
-            .violations(run.observer().invariants(), &self.expected)
-    }
-
     pub(super) fn take_effects(&mut self, run: &mut Run) {
         let exits = run.observer().invariants().process_exits().len();
         self.exit_lines.resize(exits, self.demands.current.clone());
@@ -411,28 +379,8 @@ impl ScenarioAgent {
                 }
             }
             Judging::Audit => run.audit(),
-            Judging::Violation(id) => self.violation(run, &id.value, span),
+            Judging::Violation(id) => self.expect_violation(run, &id.value, span),
         }
-    }
-
-    /// Expects the violation of an invariant, or of one of the invariants that a bug violates.
-    fn violation(&mut self, run: &Run, id: &str, span: &Span) {
-        let meant = Invariants::named(id);
-        if !self
-            .violations(run)
-            .any(|(violation, _)| meant.contains(&violation.id))
-        {
-            let what = format!("expected a violation of {id}; there was none");
-            self.fail(run, span, &what);
-        }
-        for exit in run.observer().invariants().process_exits() {
-            if meant.contains(&exit.violation.id) {
-                self.expected.add_exit(&exit.violation);
-            }
-        }
-        self.expected
-            .invariants
-            .extend(meant.into_iter().map(str::to_owned));
     }
 
     // ── Printing ────────────────────────────────────────────────────────────────────────────────────────────────────

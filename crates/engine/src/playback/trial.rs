@@ -1,28 +1,15 @@
 //! Runs a scenario up to its first violation.
 
-use determinism::Time;
-
 use super::continued::OpenLines;
 use super::executor::{Executor, LoadFiles, Options};
-use super::trial_end::{TrialEnd, trial_until};
-use crate::judge::{AddedFaults, Judgement};
+pub use super::partial::Trial;
+use super::partial::trial_until;
+use super::trial_end::TrialEnd;
+use crate::judge::AddedFaults;
 use crate::run::Run;
 use scenario::Problem;
 use scenario::check::check;
 use scenario::document::Scenario;
-
-/// A run that ended with its first violation, or at the end of the scenario.
-#[derive(Debug)]
-#[non_exhaustive]
-pub struct Trial {
-    pub run: Run,
-    /// Commands and expectations that failed before that.
-    pub failures: Vec<Problem>,
-    /// The time at which each command began.
-    pub began: Vec<Time>,
-    /// The verdict on the run up to there.
-    pub judgement: Judgement,
-}
 
 /// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `max_events` events.
 ///

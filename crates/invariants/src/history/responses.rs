@@ -148,7 +148,7 @@ impl Responses {
                 ..
             } => match request {
                 ControllerRequest::UnregisterBroker(id) => {
-                    _ = self.replaced_brokers.insert(number, *id)
+                    _ = self.replaced_brokers.insert(number, *id);
                 }
                 ControllerRequest::RegisterBroker(broker) => {
                     self.replaced_brokers.insert(number, broker.broker_id);

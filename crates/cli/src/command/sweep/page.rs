@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use terminal::Console;
 use terminal::console::Tone;
 
-use super::{Group, Results};
+use super::results::{Group, Results};
 use crate::command::{checks, outcomes};
 
 pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<()> {

@@ -1,0 +1,160 @@
+//! Runs the points of a sweep, and groups their results.
+
+use std::collections::BTreeMap;
+
+use campaign::jobs::Jobs;
+use engine::describe::visible;
+use engine::judge::{Checks, Status};
+use files::scenarios::ScenarioText;
+use scenario::{Place, Problem, Scenario};
+use search::{Sweep, SweepPoint, SweepTrial};
+use terminal::progress_bar;
+
+use crate::command::outcomes::{self, Tally};
+
+/// How many runs each job gets at a time.
+const RUNS_PER_JOB: usize = 8;
+
+/// The runs with the same result and the same known causes.
+pub(super) struct Group<'a> {
+    pub(super) count: usize,
+    pub(super) first: &'a SweepPoint,
+    /// The first run, without its outcome.
+    pub(super) trial: SweepTrial,
+    pub(super) causes: Vec<&'static str>,
+    /// Whether a process exits in them, and only version 3 would fail that.
+    pub(super) has_exit_warning: bool,
+}
+
+impl Group<'_> {
+    pub(super) fn has_failed(&self) -> bool {
+        self.trial.run.ending.is_failure()
+    }
+
+    /// The result in human output. The JSON key `ending` has the unchanged text of the run.
+    pub(super) fn description(&self) -> &str {
+        if self.has_failed() {
+            &self.trial.run.text
+        } else {
+            "passed"
+        }
+    }
+}
+
+/// What all runs of a sweep have shown.
+pub(super) struct Results<'a> {
+    pub(super) source: &'a ScenarioText,
+    pub(super) scenario: &'a Scenario,
+    pub(super) sweep: &'a Sweep<'a>,
+    /// The runs that passed, and then the failures with the rarest last.
+    pub(super) groups: Vec<Group<'a>>,
+    outcomes: Tally<SweepTrial>,
+    pub(super) checks: Checks,
+    /// The first warning of each line in any run, by its position.
+    pub(super) warnings: BTreeMap<usize, Problem>,
+    /// The number of runs if none is interrupted.
+    pub(super) planned: usize,
+}
+
+impl<'a> Results<'a> {
+    /// Runs the scenario with a fault at each point, until Ctrl-C.
+    pub(super) fn of(
+        (source, scenario): (&'a ScenarioText, &'a Scenario),
+        sweep: &'a Sweep<'a>,
+        points: &[&'a SweepPoint],
+        jobs: &Jobs,
+    ) -> Self {
+        let mut results = Results {
+            source,
+            scenario,
+            sweep,
+            groups: Vec::new(),
+            outcomes: Tally::default(),
+            checks: sweep.judgement.checks(),
+            warnings: BTreeMap::new(),
+            planned: points.len(),
+        };
+        let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
+        let progress = progress_bar(points.len() as u64, template);
+        let mut groups = BTreeMap::new();
+        for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
+            let trials = jobs.each(chunk.to_vec(), |point| sweep.judge(point));
+            for (point, trial) in chunk.iter().zip(trials) {
+                let Some(trial) = trial else { continue };
+                let group = results.add(point, trial);
+                let key = (
+                    group.trial.run.ending.clone(),
+                    group.causes.clone(),
+                    group.has_exit_warning,
+                );
+                groups.entry(key).or_insert(group).count += 1;
+            }
+            progress.inc(chunk.len() as u64);
+        }
+        progress.finish_and_clear();
+        results.groups = groups.into_values().collect();
+        results
+            .groups
+            .sort_by_key(|group| (group.has_failed(), std::cmp::Reverse(group.count)));
+        results
+    }
+
+    /// Counts the outcome and the checks of a run, and returns an empty group for the runs like it.
+    fn add(&mut self, first: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
+        let (mut causes, mut has_exit_warning) = (Vec::new(), false);
+        if let Some(outcome) = trial.outcome.take() {
+            let judgement = outcome.judgement;
+            self.outcomes.add(outcome.bootstrap, trial.clone());
+            self.checks.merge(judgement.checks());
+            for warning in judgement.warnings() {
+                self.warnings
+                    .entry(warning.span.start)
+                    .or_insert_with(|| warning.clone());
+            }
+            causes.extend(judgement.causes());
+            has_exit_warning =
+                judgement.passed() && judgement.with_status(Status::Warning).next().is_some();
+        }
+        Group {
+            count: 0,
+            first,
+            trial,
+            causes,
+            has_exit_warning,
+        }
+    }
+
+    pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {
+        self.outcomes.rows(|trial| self.again(trial))
+    }
+
+    pub(super) fn ran(&self) -> usize {
+        self.groups.iter().map(|group| group.count).sum()
+    }
+
+    /// The command that repeats a run.
+    pub(super) fn again(&self, trial: &SweepTrial) -> String {
+        let text = &self.source.text;
+        let line = |position| Place::of(text, position).line;
+        let end = trial
+            .recovery_position
+            .map_or(text.lines().count() + 1, line);
+        let insertions = [
+            (Some(line(self.sweep.position())), &trial.fault[..]),
+            (Some(end), &trial.recovery),
+        ];
+        outcomes::with_inserted(
+            (self.source, self.scenario),
+            self.sweep.options(),
+            &insertions,
+        )
+    }
+
+    pub(super) fn failure_without_fault(&self) -> Option<String> {
+        let without = &self.sweep.without;
+        without
+            .ending
+            .is_failure()
+            .then(|| format!("without a fault: {}", visible(&without.text)))
+    }
+}

@@ -1,0 +1,69 @@
+//! The lines of a scenario that expect a violation or an exit.
+
+use invariants::{Invariants, Violation};
+use records::NodeId;
+use scenario::action::Nodes;
+use scenario::condition::{Fact, Sense};
+use scenario::{Condition, Span};
+
+use super::scenario_agent::ScenarioAgent;
+use super::trial_end::TrialEnd;
+use crate::run::Run;
+
+impl ScenarioAgent {
+    /// Expects the exits that a satisfied condition refers to.
+    pub(super) fn expect_exits(&mut self, run: &Run, condition: &Condition) {
+        for clause in &condition.clauses {
+            if let (Sense::Holds, Fact::Exited(nodes, words)) =
+                (clause.sense, clause.fact.unquantified())
+            {
+                for id in run.select_all(nodes) {
+                    if run.holds(&Fact::Exited(Nodes::one(id), words.clone()).into()) {
+                        self.expect_last_exit(run, id);
+                    }
+                }
+            }
+        }
+    }
+
+    pub(super) fn expect_last_exit(&mut self, run: &Run, id: NodeId) {
+        let exits = run.observer().invariants().process_exits();
+        if let Some(exit) = exits.iter().rfind(|exit| exit.violation.node == Some(id)) {
+            self.expected.add_exit(&exit.violation);
+        }
+    }
+
+    pub(super) fn has_reached(&self, end: TrialEnd, run: &Run) -> bool {
+        self.violations(run)
+            .any(|(violation, _)| end.matches(violation))
+    }
+
+    /// The violations so far, each with whether it fails the scenario.
+    pub(super) fn violations<'a>(
+        &'a self,
+        run: &'a Run,
+    ) -> impl Iterator<Item = (&'a Violation, bool)> {
+        self.policy
+            .violations(run.observer().invariants(), &self.expected)
+    }
+
+    /// Expects the violation of an invariant, or of one of the invariants that a bug violates.
+    pub(super) fn expect_violation(&mut self, run: &Run, id: &str, span: &Span) {
+        let meant = Invariants::named(id);
+        if !self
+            .violations(run)
+            .any(|(violation, _)| meant.contains(&violation.id))
+        {
+            let what = format!("expected a violation of {id}; there was none");
+            self.fail(run, span, &what);
+        }
+        for exit in run.observer().invariants().process_exits() {
+            if meant.contains(&exit.violation.id) {
+                self.expected.add_exit(&exit.violation);
+            }
+        }
+        self.expected
+            .invariants
+            .extend(meant.into_iter().map(str::to_owned));
+    }
+}

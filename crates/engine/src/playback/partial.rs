@@ -1,0 +1,67 @@
+//! Runs that stop before the end of their scenario.
+
+use determinism::Time;
+use scenario::check::check;
+use scenario::{Problem, Scenario};
+
+use super::executor::{Executor, LoadFiles, Options};
+use super::trial_end::TrialEnd;
+use crate::judge::Judgement;
+use crate::run::Run;
+
+/// A run that ended with its first violation, or at the end of the scenario.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Trial {
+    pub run: Run,
+    /// Commands and expectations that failed before that.
+    pub failures: Vec<Problem>,
+    /// The time at which each command began.
+    pub began: Vec<Time>,
+    /// The verdict on the run up to there.
+    pub judgement: Judgement,
+}
+
+/// Runs a scenario up to `end`. It is an error if that takes more than `max_events` events.
+pub fn trial_until(
+    scenario: &Scenario,
+    options: &Options,
+    (end, max_events): (TrialEnd, u64),
+    load: &mut LoadFiles<'_>,
+) -> Result<Trial, Problem> {
+    check(scenario)?;
+    let mut executor = Executor::new(scenario, options, load)?;
+    executor.agent.trial = Some((end, max_events));
+    let mut began = Vec::new();
+    for statement in scenario.statements() {
+        began.push(executor.run.now());
+        let done = executor.statement(statement);
+        if executor.agent.has_reached(end, &executor.run) {
+            break;
+        }
+        done?;
+        executor.agent.take_printed();
+    }
+    Ok(Trial {
+        judgement: executor.agent.judge(&executor.run, &[]),
+        run: executor.run,
+        failures: executor.agent.failures,
+        began,
+    })
+}
+
+/// Judges the violations and assertions of a scenario up to its first impossible command. Also returns the number of events.
+pub fn judge_attempt(
+    scenario: &Scenario,
+    options: &Options,
+    load: &mut LoadFiles<'_>,
+) -> Result<(Judgement, u64), Problem> {
+    check(scenario)?;
+    let mut executor = Executor::new(scenario, options, load)?;
+    // A violation can be the reason why a later command is impossible.
+    let _ = executor.body(&scenario.lines);
+    Ok((
+        executor.agent.judge(&executor.run, &[]),
+        executor.run.world().events(),
+    ))
+}
