@@ -9,7 +9,7 @@ use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
 use crate::checker_groups::Definition;
-use crate::inspection::Exit;
+use crate::inspection::{Damage, Exit};
 use crate::known_failures::{Circumstance, is_outside_version_1};
 use crate::remarks::{Remarks, Skip};
 use crate::strict::exits::excuse;
@@ -143,7 +143,8 @@ impl Reports {
 /// Whether the run hashes of 0.1.2 leave out such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
     is_outside_version_1(exit.reason, &exit.circumstances)
-        || !exit.damage.is_empty()
+        // Only an ignored sync does this damage to a node that is hashed.
+        || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)
 }
