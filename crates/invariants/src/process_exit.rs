@@ -22,8 +22,10 @@ pub struct ProcessExit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum ExitExcuse {
-    /// A disk error, a change of its files from outside or a mismatch of cluster ids, of a kind that can cause this exit.
+    /// A disk error or a change of its files from outside, of a kind that can cause this exit.
     DiskFault,
+    /// A broker could not register, because it was formatted for another cluster.
+    OtherCluster,
     /// A broker could not register while the quorum was unavailable to it.
     Outage,
     /// The log has a feature level that is too new for the release.

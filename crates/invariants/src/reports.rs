@@ -109,7 +109,7 @@ impl Reports {
         let (last, earlier) = self.remarks.process_exits.split_last()?;
         if let Some(excuse) = last.excuse {
             self.remarks.skipped.extend(match excuse {
-                ExitExcuse::DiskFault => Some(Skip::DiskFault),
+                ExitExcuse::DiskFault | ExitExcuse::OtherCluster => Some(Skip::DiskFault),
                 ExitExcuse::Outage => Some(Skip::Outage),
                 ExitExcuse::UnsupportedLevel => None,
             });

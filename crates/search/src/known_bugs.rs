@@ -195,11 +195,10 @@ impl<'a> Rerun<'a> {
 
     fn is_excused(&self, violation: &Violation) -> bool {
         violation.breach.exit_reason().is_some()
-            && self
-                .remarks()
-                .process_exits
-                .iter()
-                .any(|exit| exit.excuse.is_some() && exit.violation == *violation)
+            && self.remarks().process_exits.iter().any(|exit| {
+                exit.excuse.is_some()
+                    && (exit.violation.node, exit.violation.at) == (violation.node, violation.at)
+            })
     }
 
     /// The bugs and mutants that the options or the scenario add.

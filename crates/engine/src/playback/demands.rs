@@ -27,6 +27,8 @@ impl Ineffective {
     pub(super) fn failure(&self) -> Problem {
         let Problem { span, message, .. } = self.problem.clone();
         match self.effect {
+            // In a strict run, `try` does not excuse the exit.
+            Effect::Refused(Refusal::Start(_)) => Problem::new(span, message).suggesting("if it must be refused, write `refused` before it"),
             Effect::Refused(_) => Problem::new(span, message).suggesting(
                 "if it must be refused, write `refused` before it; if it may be, `try`",
             ),

@@ -34,6 +34,9 @@ pub(crate) fn excuse(exit: &Exit) -> Option<ExitExcuse> {
         ExitReason::LevelTooNew | ExitReason::BrokerRegistration if exit.has_too_new_level => {
             Some(ExitExcuse::UnsupportedLevel)
         }
+        ExitReason::BrokerRegistration if exit.damage.contains(&Damage::OtherCluster) => {
+            Some(ExitExcuse::OtherCluster)
+        }
         _ if exit.damage.iter().any(|damage| can_cause(*damage, exit)) => {
             Some(ExitExcuse::DiskFault)
         }
@@ -43,13 +46,12 @@ pub(crate) fn excuse(exit: &Exit) -> Option<ExitExcuse> {
 }
 
 fn can_cause(damage: Damage, exit: &Exit) -> bool {
-    use Damage::{Content, Election, Identity, Imported, IoError, OtherCluster, Rewound};
+    use Damage::{Content, Election, Identity, Imported, IoError, Rewound};
     let causes: &[Damage] = match exit.reason {
         ExitReason::DiskError => &[IoError, Content],
         ExitReason::Directories => &[IoError, Identity, Imported],
         ExitReason::DamagedFile => &[IoError, Election, Content, Imported],
         ExitReason::PartitionFolders => &[Content, Imported],
-        ExitReason::BrokerRegistration => &[OtherCluster],
         ExitReason::LevelTooOld
         | ExitReason::LevelTooNew
         | ExitReason::NoMetadataVersion

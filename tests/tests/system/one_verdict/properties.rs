@@ -17,7 +17,7 @@ use simulator::search::{Given, Sweep};
 use super::entry_points::{File, assert_same, command, printed, results};
 use super::generator::{Generated, scenarios};
 
-const ANY_SIZE: &[&str] = &["1", "1 2 3"];
+const ANY_SIZE: &[&str] = &["1", "1 2 3", "1\nbrokers 11"];
 
 /// The last lines of a scenario for `exhaust`, and whether they hold on the path without faults.
 const ENDS: [(&str, bool); 4] = [
@@ -129,8 +129,21 @@ fn written_scenarios_have_one_verdict() {
         assert_eq!(seeds["failed"][0].is_null(), judgement.passed(), "{text}");
         assert_same(&printed(seeds), &results(&judgement.checks()), &text);
 
+        // A known bug is a cause only if its fix changes the run.
+        let outcome = kraftsim::play(&text).unwrap();
+        for bug in judgement
+            .causes()
+            .into_iter()
+            .filter(|cause| releases::Quirk::named(cause).is_ok())
+        {
+            let fixed =
+                kraftsim::play(&text.replace("format all", &format!("without {bug}\nformat all")))
+                    .unwrap();
+            assert_ne!(fixed.hash, outcome.hash, "{bug}\n{text}");
+        }
+
         // The journal is independent of the judge.
-        let journal = kraftsim::play(&text).unwrap().journal;
+        let journal = outcome.journal;
         let has_exit = journal
             .iter()
             .any(|entry| matches!(entry.data, EventData::Exit(Some(_))));
