@@ -42,6 +42,7 @@ mod signature;
 mod sweep;
 #[cfg(test)]
 mod tests;
+mod timeouts;
 
 pub use attribution::{
     Evidence, Subject, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,

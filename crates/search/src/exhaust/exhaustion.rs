@@ -9,10 +9,11 @@ use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
 
 use super::bounds::{Bounds, Budget};
 use super::deviation::look_ahead;
-use super::walk::{NOTICE_TIME, Reductions, Searched, State, Walk};
+use super::walk::{Reductions, Searched, State, Walk};
 use crate::Given;
 use crate::cluster::{Cluster, Supervision};
 use crate::shrink::files_of;
+use crate::timeouts::NOTICE_TIME;
 
 /// Why a search cannot begin at the end of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

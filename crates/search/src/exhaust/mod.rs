@@ -15,5 +15,4 @@ mod walk;
 
 pub use bounds::Bounds;
 pub use exhaustion::{Exhaustion, NoStart};
-pub(crate) use walk::NOTICE_TIME;
 pub use walk::{Counterexample, PathEnd, Reductions, Searched};

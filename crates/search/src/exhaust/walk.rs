@@ -18,9 +18,7 @@ use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
 use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
-
-/// Longer than the default timeouts of raft and of a broker's session.
-pub(crate) const NOTICE_TIME: Time = Time::from_secs(20);
+use crate::timeouts::{NOTICE_TIME, time_to_show};
 
 /// Whether the search leaves out paths that lead to the same states as others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -359,7 +357,23 @@ impl Walk<'_> {
             state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
             deadline = self.settle(&mut state);
         }
+        let brokers = state.cluster.run.setting().brokers.clone();
+        let unfenced =
+            (!brokers.is_empty()).then(|| Condition::from(Fact::Unfenced(Nodes::some(brokers))));
+        if let Some(unfenced) = &unfenced
+            && !state.is_violated()
+            && self.has_settled(&state)
+        {
+            // A broker that has stopped its heartbeats stays unfenced until its session expires.
+            let expired = state.cluster.run.now() + time_to_show(&state.cluster.run);
+            state.advance(expired, |_| false);
+            state.advance(expired + LIVENESS_BOUND, |run| run.holds(unfenced));
+            deadline = self.settle(&mut state);
+        }
         self.require_settled(&mut state, deadline);
+        if let Some(unfenced) = unfenced {
+            state.require(unfenced, "LIVE-2");
+        }
         state.lines.close(&mut state.cluster.run, self.expectations);
         let settled_after = state.cluster.commands();
         // A path that has not used up its budget was checked at a smaller depth.

@@ -16,12 +16,9 @@ use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
 use world::{Direction, LinkState, Machine};
 
-use crate::exhaust::NOTICE_TIME;
 use crate::explore::LIVENESS_BOUND;
 use crate::shrink::files_of;
-
-/// How long a restarted process is watched if there is nothing to wait for. It is longer than an election.
-const WATCH_TIME: Time = Time::from_secs(5);
+use crate::timeouts::{NOTICE_TIME, time_to_show};
 
 /// A stage of the recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -110,7 +107,7 @@ impl Recovery {
         let mut recovery = Recovery::default();
         let observe = |cluster: &mut Continuation<'_, '_, '_>| {
             // The scenario may leave a fault in force that no timer has noticed yet.
-            cluster.execute(Timing::RunFor(NOTICE_TIME).into())?;
+            cluster.execute(Timing::RunFor(NOTICE_TIME + time_to_show(cluster.run())).into())?;
             for stage in Stage::ALL {
                 if !wait_for(stage, cluster)? {
                     break;
@@ -157,11 +154,7 @@ impl Recovery {
         restart: Time,
     ) -> Result<(), Problem> {
         cluster.stop_watching(&self.bounded);
-        let earliest = if self.stages.contains(&Stage::Nodes) {
-            restart
-        } else {
-            restart + WATCH_TIME
-        };
+        let earliest = restart + time_to_show(cluster.run());
         if cluster.run().now() <= earliest {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
         }

@@ -287,3 +287,30 @@ fn the_spelling_does_not_change_the_verdict() {
     }
     assert!(exits > 20, "{exits}");
 }
+
+#[test]
+fn no_search_passes_a_broker_that_a_fault_has_stalled() {
+    let mut stalled = 0;
+    for Generated { text, .. } in scenarios(size(3), &["1\nbrokers 11"], 0) {
+        let start = text.split("run until").next().unwrap();
+        let healthy = format!("{start}run until unfenced 11 within 60s\nrun 3s\n");
+        let text = healthy.replace(
+            "format all",
+            "with MUTANT-HEARTBEAT-NOT-REPEATED\nformat all",
+        );
+        let (scenario, given) = (parse(&text).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &given).unwrap();
+        for point in sweep.points.iter().rev().take(40) {
+            let later = format!(
+                "{}run 40s\nexpect unfenced 11\n",
+                sweep.with(point).without_demands()
+            );
+            let is_stalled = kraftsim::verify(&later).is_err();
+            assert_eq!(sweep.run(point).ending.is_failure(), is_stalled, "{later}");
+            stalled += u32::from(is_stalled);
+        }
+        let status = |text| File::new(text).ask("exhaust --crashes 0 --window 3s").0;
+        assert_eq!([status(&healthy), status(&text)], [0, 1], "{text}");
+    }
+    assert!(stalled > 0);
+}

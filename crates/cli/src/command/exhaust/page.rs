@@ -194,7 +194,12 @@ pub(super) fn print(
             "These commands at the end of the scenario repeat it:"
         )?;
         for command in &found.commands {
-            writeln!(console.out, "  {command}")?;
+            let line = command.to_string();
+            writeln!(
+                console.out,
+                "  {}",
+                scenario::respelled(&line).unwrap_or(line)
+            )?;
         }
         again
             .iter()
