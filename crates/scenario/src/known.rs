@@ -4,7 +4,7 @@
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::feature::{FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION};
 use records::metadata::RecordKind;
-use releases::{QUIRKS, is_known_key};
+use releases::is_known_key;
 
 use crate::action::RELEASE_VERSION;
 use crate::invariant_ids::{BUGS, INVARIANTS};
@@ -70,8 +70,7 @@ pub(super) fn violation(id: &Spanned<String>) -> Result<(), Problem> {
     {
         return Ok(());
     }
-    let bugs = QUIRKS.iter().map(|quirk| quirk.id);
-    let ids = INVARIANTS.iter().copied().chain(bugs);
+    let ids = INVARIANTS.iter().chain(BUGS).copied();
     let what = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
     Err(suggesting(
         Problem::new(id.span.clone(), what),

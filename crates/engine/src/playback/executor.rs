@@ -9,7 +9,9 @@ use super::outcome::ScenarioOutcome;
 use super::recorder::Recorder;
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{Echo, Files, Quirks, Run, Setting};
-use scenario::action::{Action, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind};
+use scenario::action::{
+    Action, ClientAction, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind,
+};
 use scenario::check::check;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
@@ -265,6 +267,7 @@ fn setting(scenario: &Scenario, options: &Options) -> Setting {
         };
         setting.take(declaration, &statement.command.span);
     }
+    setting.may_start_brokers = may_start_brokers(scenario);
     setting.version = scenario.version().unwrap_or(1);
     if scenario.has_default(VersionDefault::Strict) {
         setting.take(&Declaration::Strict, &(0..0));
@@ -276,6 +279,21 @@ fn setting(scenario: &Scenario, options: &Options) -> Setting {
     setting.force_quirks(&options.quirks);
     setting.variation = options.variation.clone();
     setting
+}
+
+/// Whether the scenario has `start-broker`, or is only the header of a session, whose commands come later.
+fn may_start_brokers(scenario: &Scenario) -> bool {
+    let statements = scenario.all_statements().into_iter();
+    let mut commands = statements.map(|statement| &statement.command.value);
+    commands
+        .clone()
+        .all(|command| matches!(command, Command::Declaration(_)))
+        || commands.any(|command| {
+            matches!(
+                command.deferred().unwrap_or(command),
+                Command::Action(Action::Client(ClientAction::StartBroker(..)))
+            )
+        })
 }
 
 /// Without `quorum`, the quorum is dynamic if some directory is formatted for a dynamic quorum.

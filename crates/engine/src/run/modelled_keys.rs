@@ -92,7 +92,8 @@ pub(super) fn is_modelled(
     }
     let is_controller = config.has_role(ProcessRole::Controller);
     // A broker without a node borrows the configuration of a controller.
-    let is_broker = config.has_role(ProcessRole::Broker) || setting.brokers.is_empty();
+    let is_broker = config.has_role(ProcessRole::Broker)
+        || setting.may_start_brokers && setting.brokers.is_empty();
     if OF_CONTROLLERS.contains(&key) && !is_controller || OF_BROKERS.contains(&key) && !is_broker {
         return false;
     }

@@ -46,6 +46,8 @@ pub struct Setting {
     pub(crate) echo: Echo,
     /// The version of the scenario; 1 if the run has none.
     pub(crate) version: u32,
+    /// Whether the run may start a broker that has no node.
+    pub(crate) may_start_brokers: bool,
     pub(super) connection_errors: bool,
     pub(super) is_strict: bool,
     pub(super) format_seed: Option<u64>,
@@ -114,6 +116,7 @@ impl Default for Setting {
             variation: Variation::default(),
             echo: Echo::Masked,
             version: 1,
+            may_start_brokers: true,
             connection_errors: false,
             is_strict: false,
             format_seed: None,
