@@ -169,7 +169,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     // committed records, and its followers exit when it tells them to truncate.
     bugs(&["VOTERS-AFTER-TRUNCATION"]).symptoms(&[WRONG_VOTERS, LOST, &[NodeBehind, NoActiveController]])
         .exits(&[Exit::Raft]),
-    bugs(&["KAFKA-17973"]).symptoms(&[WRONG_VOTERS]),
+    bugs(&["KAFKA-17973"]).symptoms(&[WRONG_VOTERS]).exits(&[Exit::Raft]),
     bugs(&["KAFKA-3968", "KAFKA-17332"]).symptoms(&[&[NotDurable], LOST, DIVERGED]),
     bugs(&["KAFKA-12181"]).symptoms(&[&[NoProgress, NoActiveController]]),
     bugs(&["KAFKA-13104"]).symptoms(&[&[Contract, NoActiveController, UnexpectedError]]),

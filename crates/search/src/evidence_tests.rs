@@ -193,7 +193,7 @@ fn a_failed_registration_needs_an_outage_or_another_cluster() {
         ("cut 1 11", Some(ExitExcuse::Outage), Some(Skip::Outage)),
         (
             "format 11 cluster-id AAECAwQFBgcICQoLDA0ODw again",
-            Some(ExitExcuse::DiskFault),
+            Some(ExitExcuse::OtherCluster),
             Some(Skip::DiskFault),
         ),
         // The session of the first process outlasts the timeout of the second.

@@ -42,7 +42,7 @@ fn a_shrunk_expectation_keeps_its_cause() {
     for ending in [
         "crash 1\ncrash 2\nrun 10s\nexpect active",
         "crash 1\ncrash 2\nrun 10s\nrun until active within 5s",
-        "never down 1 2\ncrash 1\ncrash 2\nrun 10s",
+        "never down all of 1 2\ncrash 1\ncrash 2\nrun 10s",
     ] {
         let left = shrunk(&format!("{STARTED}{NOISE}{ending}\nstart 1\nrun 1s\n"));
         let has = |line: &str| left.iter().any(|one| one == line);
@@ -70,26 +70,20 @@ fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
 }
 
 #[test]
-fn a_sweep_lists_runs_that_end_before_their_restart_apart() {
+fn a_sweep_continues_runs_that_end_before_their_restart() {
     let endings = |scenario: &str| {
         let (code, document) = json(&["sweep", "--only", "crashes"], scenario);
         let rows = document["endings"].as_array().unwrap().iter();
         let rows = rows.map(|row| (row["held"] == true, row["failed"] == true));
         (code, rows.collect::<Vec<_>>())
     };
-    let (held, undecided, failed) = ((true, false), (false, false), (false, true));
+    let (held, failed) = ((true, false), (false, true));
     let start = "controllers 1\nformat 1 with 4.3.1 scram alice\nstart 1 on 4.4.0\n";
     let quiet = format!("{start}run until quiet within 20s\nrun 2s\n");
     for ending in ["expect records FeatureLevelRecord 6\n", ""] {
-        assert_eq!(
-            endings(&format!("{quiet}{ending}")),
-            (0, vec![held, undecided])
-        );
+        assert_eq!(endings(&format!("{quiet}{ending}")), (0, vec![held]));
     }
-    assert_eq!(
-        endings(&format!("{start}run 500ms\n")),
-        (1, vec![undecided])
-    );
+    assert_eq!(endings(&format!("{start}run 500ms\n")), (0, vec![held]));
     // The scenario restarts the node itself, so what follows counts.
     let (code, rows) = endings(&format!(
         "{start}run 300ms\nstop 1\nstart 1\nrun 300ms\nexpect epoch 2\n"

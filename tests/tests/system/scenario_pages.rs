@@ -92,7 +92,7 @@ const COMMANDS: [&str; 84] = [
     "expect ",
     "never ",
     "expect source ",
-    "expect answered",
+    "expect requests-completed",
     "expect records ",
     "expect file ",
     "expect same-log ",

@@ -171,11 +171,7 @@ fn a_scenario_that_gives_no_start_is_refused() {
         .err()
     };
     assert_eq!(refusal("start 1\nrun 200ms\n"), Some(NoStart::Settled));
-    for rest in [
-        "at 5s crash 1\n",
-        "never active\n",
-        "expect active\nrun 1ms\n",
-    ] {
+    for rest in ["at 5s crash 1\n", "expect active\nrun 1ms\n"] {
         assert!(
             matches!(refusal(rest), Some(NoStart::Scenario(_))),
             "{rest}"

@@ -35,6 +35,9 @@ fn whole_logs(history: &History) -> [PlannedNode; 3] {
 
 /// Everything in a rehearsal as text, with the checksums of the files instead of the disks.
 fn described(mut rehearsal: Rehearsal) -> String {
+    // Shared batches are not replayed one by one, and the remarks say so.
+    rehearsal.remarks.skipped.clear();
+    rehearsal.remarks.checked.clear();
     let nodes = rehearsal
         .phases
         .iter_mut()

@@ -165,7 +165,13 @@ fn the_loss_of_every_disk_leaves_log_1_partly_checked() {
 
 #[test]
 fn a_setting_of_brokers_needs_a_broker() {
-    for (end, passes) in [("", false), ("start-broker 11\nrun 1s\n", true)] {
+    for (end, passes) in [
+        ("", false),
+        (
+            "register-broker 11\nrun 1s\nstart-broker 11\nrun 1s\n",
+            true,
+        ),
+    ] {
         let text = format!("version 3\nset broker.heartbeat.interval.ms 100\n{THREE}{end}");
         assert_eq!(kraftsim::judge(&text).unwrap().passed(), passes, "{text}");
     }

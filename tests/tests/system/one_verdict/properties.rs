@@ -154,7 +154,7 @@ fn written_scenarios_have_one_verdict() {
         {
             let has_warning = judgement.with_status(Status::Warning).next().is_some();
             assert!(
-                !judgement.passed() || has_warning && !text.contains("version 3"),
+                !judgement.passed() || has_warning && !text.starts_with("version 3"),
                 "{text}"
             );
         }

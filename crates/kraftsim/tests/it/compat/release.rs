@@ -87,7 +87,11 @@ pub(crate) static RELEASES: [Release; 3] = [
             "c74f8a573d4bc50434c5879212dfecbb2584046a6c2cf18374cfdd39b039d06f",
         ],
         corrected_scenarios: &[],
-        corrected_commands: &[],
+        // The release listed only the first exit of these runs, although their transcripts show more. The runs are the same.
+        corrected_commands: &[(
+            "run failures --json",
+            &["1ec6f7ec0377d025", "0dbc799824344b99", "15625362"],
+        )],
         programs: frozen_code!("0.1.2"),
         superseded_programs: &[],
         tar: OnceLock::new(),

@@ -141,7 +141,7 @@ fn a_newer_version_is_refused_and_left_alone() {
     ] {
         let files = Files::of(&RELEASES[0]);
         let old = files.read(file);
-        let version = 2 + u32::from(file == "small.scenario");
+        let version = if file == "small.scenario" { 4 } else { 2 };
         let newer = match file.rsplit('.').next() {
             Some("json") => old.replacen('{', "{\"version\": 2,", 1),
             Some("toml") => format!("version = 2\n{old}"),
