@@ -4,7 +4,7 @@ use disk::{Disk, DiskError};
 use image::{Dialect, Publication, SnapshotDecision, SnapshotGenerator, SnapshotTriggers};
 use raft::{CreateSnapshotError, Replica};
 use raft_log::checkpoint::SnapshotWriterError;
-use records::feature::METADATA_VERSION;
+use records::feature::{METADATA_VERSION, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::{Mutants, Rules, Safeguard, mutant};
 
@@ -21,6 +21,8 @@ pub(crate) struct Snapshots {
     /// KAFKA-14300
     bytes_survive_renounce: Safeguard,
     mutants: Mutants,
+    /// The first published metadata.version. Only a mutant sets it.
+    cached_version: Option<MetadataVersion>,
     /// The publication that must be written, and the time since which it waits.
     waiting: Option<(Time, Box<Publication>)>,
     written: u64,
@@ -54,6 +56,7 @@ impl Snapshots {
             id_is_exclusive: rules.safeguards.snapshot_id_is_exclusive,
             bytes_survive_renounce: rules.safeguards.snapshot_bytes_survive_renounce,
             mutants: rules.mutants,
+            cached_version: None,
             waiting: None,
             written: 0,
             faults: Vec::new(),
@@ -62,6 +65,9 @@ impl Snapshots {
 
     /// Handles a new image from the metadata loader.
     pub(crate) fn image_published(&mut self, now: Time, publication: &Publication) {
+        if mutant!(self.mutants, SnapshotAtFirstVersion) && self.cached_version.is_none() {
+            self.cached_version = publication.image.features().metadata_version();
+        }
         match self.generator.on_publication(now, publication) {
             SnapshotDecision::Schedule(_) => {
                 self.waiting = Some((now, Box::new(publication.clone())));
@@ -129,6 +135,7 @@ impl Snapshots {
             return Ok(());
         };
         let version = publication.image.features().metadata_version();
+        let version = self.cached_version.or(version);
         let version = version.unwrap_or(self.dialect.features.minimum_supported);
         let mut records = publication.image.snapshot_records(version, &self.dialect)?;
         if mutant!(self.mutants, LastFeatureNotInCheckpoint)

@@ -5,11 +5,12 @@ use determinism::Time;
 use image::MetadataImage;
 use image::parts::configs::BROKER;
 use records::feature::{
-    Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, FeatureTable, MetadataVersion,
+    Capability, ELIGIBLE_LEADER_REPLICAS_VERSION, FeatureTable, KRAFT_VERSION, METADATA_VERSION,
+    MetadataVersion,
 };
 use records::metadata::{
     AbortTransactionRecord, BeginTransactionRecord, ConfigRecord, EndTransactionRecord,
-    VersionedRecord, ZkMigrationStateRecord,
+    MetadataRecord, VersionedRecord, ZkMigrationStateRecord,
 };
 use releases::bootstrap::MissingFile;
 use releases::controller::{ElrConfigRecord, ZkMigration, ZkStateRecord};
@@ -271,6 +272,16 @@ fn push_elr_config(input: &ActivationInput<'_>, records: &mut Vec<VersionedRecor
     }
 }
 
+/// Whether a record enables a feature that is disabled in the image.
+fn enables_feature(record: &VersionedRecord, image: &MetadataImage) -> bool {
+    let MetadataRecord::FeatureLevel(feature) = &record.record else {
+        return false;
+    };
+    ![METADATA_VERSION, KRAFT_VERSION].contains(&feature.name.as_str())
+        && feature.feature_level > 0
+        && image.features().level(&feature.name) == 0
+}
+
 fn for_log_with_content(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
     let supports = |capability| {
         input
@@ -295,6 +306,14 @@ fn for_log_with_content(input: &ActivationInput<'_>) -> Result<Activation, Activ
         records.push(abort_record());
     } else {
         message.push("the log is not empty: no bootstrap records are written".to_owned());
+    }
+    if mutant!(input.mutants, DisabledFeatureReturns) {
+        let bootstrap = input.bootstrap.records().iter();
+        records.extend(
+            bootstrap
+                .filter(|record| enables_feature(record, input.image))
+                .cloned(),
+        );
     }
     match input.rules.zk_migration {
         ZkMigration::Gone => {}

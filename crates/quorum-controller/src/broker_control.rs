@@ -10,6 +10,7 @@ use records::metadata::{
     RegisterBrokerRecord, VersionedRecord,
 };
 use records::{NodeId, Uuid};
+use releases::mutant;
 use releases::replication::BrokerRegistration as RegistrationRule;
 
 use crate::api_error::ErrorCode;
@@ -150,6 +151,14 @@ fn check_features(
     ];
     let rule = view.rules.replication.broker_registration;
     let named = registration.features.iter().map(|(name, _)| name.as_str());
+    if mutant!(view.rules, NewerBrokerRefused)
+        && let Some(name) = named
+            .clone()
+            .find(|name| *name != METADATA_VERSION && view.rules.features.feature(name).is_none())
+    {
+        let reason = format!("the feature {name} is not known");
+        return Err(RequestError::InvalidRegistration { reason });
+    }
     let unfinalized = named
         .filter(|name| rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION)
         .map(|name| (name, view.image().features().level(name)));

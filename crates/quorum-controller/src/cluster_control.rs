@@ -8,6 +8,7 @@ use records::metadata::{
     VersionedRecord,
 };
 use releases::controller::ZkMigration;
+use releases::mutant;
 
 use crate::bootstrap::version_name;
 use crate::request::{ControllerRegistration, RequestError};
@@ -32,7 +33,7 @@ pub(crate) fn register_controller(
         ZkMigration::Supported => registration.zk_migration_ready,
         ZkMigration::Gone => false,
     };
-    let record = RegisterControllerRecord {
+    let mut record = RegisterControllerRecord {
         controller_id: registration.controller_id.0,
         incarnation_id: registration.incarnation_id,
         zk_migration_ready,
@@ -59,6 +60,14 @@ pub(crate) fn register_controller(
             .collect(),
         ..Default::default()
     };
+    if mutant!(view.rules, RegistrationKeepsFeatures)
+        && let Some(previous) = view
+            .image()
+            .cluster()
+            .controller(registration.controller_id)
+    {
+        record.features.clone_from(&previous.features);
+    }
     Ok(ControllerResult::atomic(vec![VersionedRecord::new(
         0, record,
     )]))

@@ -381,7 +381,9 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
     };
     let configs = view.image().configs();
     let mut records = Vec::new();
-    if configs.get(node, "", MIN_ISR).is_none()
+    let overwrites =
+        releases::mutant!(view.rules, UpgradeResetsMinIsr) && !view.has_eligible_leaders();
+    if (overwrites || configs.get(node, "", MIN_ISR).is_none())
         && !releases::mutant!(view.rules, UpgradeWithoutMinIsr)
     {
         records.push(config(

@@ -288,6 +288,7 @@ fn update_metadata_version(
         .metadata_versions
         .iter()
         .filter(|info| info.version > wanted && info.version <= current)
+        .filter(|info| !(mutant!(view.rules, LossyDowngradeAllowed) && info.version == current))
         .any(|info| info.changes_metadata == MetadataChange::Changed);
     if loses_metadata {
         let reason = match change.upgrade_type {

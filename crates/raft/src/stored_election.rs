@@ -98,15 +98,18 @@ impl Replica {
             Some(_) => self.remembered_vote(state.voted_key()),
             None => state.voted_key(),
         };
-        let file = if is_reconfig_supported(self.shared.partition.last_kraft_version()) {
-            QuorumStateFile::v1(epoch, leader, voted_key)
-        } else {
-            let voters = state.voters().unwrap_or_else(|| {
-                let voters = self.shared.partition.last_voter_set().in_map_order();
-                voters.map(|node| node.voter_key.id).collect()
-            });
-            QuorumStateFile::v0(epoch, leader, voted_key.map(|key| key.id), voters)
-        };
+        let is_too_new = mutant!(self.shared.rules, QuorumStateTooNew)
+            && self.shared.rules.raft.stored_election == StoredElection::Readable;
+        let file =
+            if is_too_new || is_reconfig_supported(self.shared.partition.last_kraft_version()) {
+                QuorumStateFile::v1(epoch, leader, voted_key)
+            } else {
+                let voters = state.voters().unwrap_or_else(|| {
+                    let voters = self.shared.partition.last_voter_set().in_map_order();
+                    voters.map(|node| node.voter_key.id).collect()
+                });
+                QuorumStateFile::v0(epoch, leader, voted_key.map(|key| key.id), voters)
+            };
         let path = self.quorum_state_path();
         if mutant!(self.shared.rules, VoteWrittenInPlace) {
             cx.disk.create(&path)?;

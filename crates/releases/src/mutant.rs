@@ -38,11 +38,13 @@ pub enum Damage {
     Quorum,
     /// The lifecycle of brokers, and the leaders and ISRs of partitions.
     Brokers,
+    /// Clusters that change their release or their feature levels.
+    Upgrades,
 }
 
 impl Damage {
     /// All kinds, in the order of the page.
-    pub const ALL: [Damage; 10] = [
+    pub const ALL: [Damage; 11] = [
         Damage::Memory,
         Damage::Transactions,
         Damage::PowerLoss,
@@ -53,6 +55,7 @@ impl Damage {
         Damage::Images,
         Damage::Quorum,
         Damage::Brokers,
+        Damage::Upgrades,
     ];
 
     /// The heading on the page.
@@ -68,6 +71,7 @@ impl Damage {
             Damage::Images => "Images",
             Damage::Quorum => "Elections, replication and bootstrap",
             Damage::Brokers => "Brokers and partitions",
+            Damage::Upgrades => "Upgrades and rollbacks",
         }
     }
 }
@@ -293,6 +297,28 @@ mutants! {
             "A controller fences a broker, and leaves it in its ISRs and its leaderships.";
         UpgradeWithoutMinIsr "UPGRADE-WITHOUT-MIN-ISR" in "quorum-controller/src/config_control.rs":
             "An upgrade that enables eligible leader replicas does not write min.insync.replicas.";
+    }
+    Upgrades {
+        OldFetchRefused "OLD-FETCH-REFUSED" in "raft/src/replica/fetch.rs":
+            "A leader that knows directory ids refuses the versions of Fetch that have none.";
+        QuorumStateTooNew "QUORUM-STATE-TOO-NEW" in "raft/src/stored_election.rs":
+            "A release that supports kraft.version 1 writes version 1 of quorum-state in a static quorum too.";
+        VersionWithoutVoters "VERSION-WITHOUT-VOTERS" in "raft/src/replica/upgrade.rs":
+            "An upgrade of kraft.version does not write the voters, because their node ids have not changed.";
+        SnapshotAtFirstVersion "SNAPSHOT-AT-FIRST-VERSION" in "node/src/snapshots.rs":
+            "A process writes every snapshot at the first metadata.version that it loaded.";
+        VersionChangeDropsUsers "VERSION-CHANGE-DROPS-USERS" in "image/src/loader/batch_loader.rs":
+            "The metadata loader does not carry SCRAM credentials over a change of metadata.version.";
+        DisabledFeatureReturns "DISABLED-FEATURE-RETURNS" in "quorum-controller/src/activation.rs":
+            "An activation takes a disabled feature for a missing one, and writes its bootstrap record again.";
+        LossyDowngradeAllowed "LOSSY-DOWNGRADE-ALLOWED" in "quorum-controller/src/feature_control.rs":
+            "The check whether a downgrade of metadata.version loses metadata leaves out the current level.";
+        UpgradeResetsMinIsr "UPGRADE-RESETS-MIN-ISR" in "quorum-controller/src/config_control.rs":
+            "An upgrade that enables eligible leader replicas overwrites the cluster's min.insync.replicas with the static value.";
+        RegistrationKeepsFeatures "REGISTRATION-KEEPS-FEATURES" in "quorum-controller/src/cluster_control.rs":
+            "A controller that registers again keeps the supported features of its previous registration.";
+        NewerBrokerRefused "NEWER-BROKER-REFUSED" in "quorum-controller/src/broker_control.rs":
+            "A controller refuses a broker that supports a feature which the controller does not know.";
     }
 }
 

@@ -2,7 +2,7 @@
 //! (`4.4:metadata/…/image/loader/MetadataBatchLoader.java`).
 
 use raft_log::batch::Batch;
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, VersionedRecord};
 use releases::loader::{AbortedRecords, RecordSeen};
 use releases::{Mutants, Rules, mutant};
 
@@ -227,9 +227,30 @@ impl BatchLoader {
                     same @ (TransactionState::Continued | TransactionState::None) => same,
                 };
                 self.has_seen_record = true;
+                if mutant!(self.mutants, VersionChangeDropsUsers)
+                    && let Some(next) = record.record.metadata_version()
+                    && let Some(current) = self.accumulated.features().metadata_version()
+                    && next != current
+                {
+                    self.drop_credentials(dialect)?;
+                }
                 Ok(self.accumulated.apply(record, dialect, &mut self.delta)?)
             }
         }
+    }
+
+    /// Removes all SCRAM credentials, for a mutant.
+    fn drop_credentials(&mut self, dialect: &Dialect) -> Result<(), RecordFault> {
+        for credential in self.accumulated.scram().clone().iter() {
+            let removal = RemoveUserScramCredentialRecord {
+                name: credential.name.clone(),
+                mechanism: credential.mechanism,
+                ..Default::default()
+            };
+            let removal = VersionedRecord::new(0, removal);
+            self.accumulated.apply(&removal, dialect, &mut self.delta)?;
+        }
+        Ok(())
     }
 
     fn close(

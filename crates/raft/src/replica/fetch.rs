@@ -37,7 +37,9 @@ impl Replica {
         let makes_sense = request.max_wait_ms >= 0
             && request.fetch_offset >= 0
             && (0..=request.current_leader_epoch).contains(&request.last_fetched_epoch);
-        let leader = if makes_sense {
+        let is_too_old = mutant!(self.shared.rules, OldFetchRefused)
+            && super::mutants::fetch_lacks_directory_id(self, asker.api_version);
+        let leader = if makes_sense && !is_too_old {
             self.leader_of(request.current_leader_epoch)
         } else {
             Err(Errors::INVALID_REQUEST)

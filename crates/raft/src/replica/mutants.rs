@@ -3,6 +3,7 @@
 use raft_log::batch::BatchBuilder;
 use raft_log::log::MetadataLog;
 use releases::mutant;
+use releases::raft::RaftApiVersions;
 
 use super::{Cx, Replica};
 use crate::role::{LogComparison, VoteKind};
@@ -28,6 +29,13 @@ pub(super) fn grants_vote(replica: &Replica, log: LogComparison, kind: VoteKind)
         }
         _ => false,
     }
+}
+
+/// Whether the replica supports directory ids in Fetch requests, but this version of the request has none.
+pub(super) fn fetch_lacks_directory_id(replica: &Replica, api_version: i16) -> bool {
+    const FIRST_WITH_DIRECTORY_ID: i16 = 17;
+    replica.shared.rules.raft.api_versions != RaftApiVersions::StaticVoters
+        && api_version < FIRST_WITH_DIRECTORY_ID
 }
 
 /// The last batch gets the current time.

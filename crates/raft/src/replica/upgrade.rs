@@ -54,12 +54,13 @@ impl Leader {
         }
         self.kraft_version_upgrade = KRaftVersionUpgrade::Requested(version);
         let forgets_version = mutant!(shared.rules, VotersWithoutVersion);
+        let voters_changed = voters != *persisted && !mutant!(shared.rules, VersionWithoutVoters);
         self.accumulator
             .append_control(now_ms, &mut shared.buffers, |builder| {
                 if !forgets_version {
                     control_batch::append(builder, &control_batch::kraft_version(version));
                 }
-                if voters != *persisted || forgets_version {
+                if voters_changed || forgets_version {
                     control_batch::append(builder, &control_batch::voters(&voters));
                 }
             });
