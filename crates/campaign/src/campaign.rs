@@ -2,21 +2,19 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use engine::judge::{Accepted, Checks, Judgement, Policy, Status};
+use engine::judge::{Accepted, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
 use engine::run::Quirks;
-use invariants::Skip;
-use invariants::Violation;
-use rehearse::upgrade::{BrokerPath, Outcome, Path, Scope, Topology, run_with};
+use rehearse::upgrade::Scope;
 use releases::{Release, RuleInForce};
-use scenario::Scenario;
 use search::Failure;
 use search::explore::{Exploration, Reached, SeedOutcome};
+use search::upgrade::{Checker, Generator};
 
-use crate::result::{
-    PathEnd, PathFailure, PathResult, Point, SeedResult, Transition, ViolationRecord,
-};
+use crate::profile_paths::ProfilePaths;
+use crate::result::{Point, Replay, SeedResult, ViolationRecord, owned};
 use crate::stored_checks::StoredChecks;
+use crate::upgrades::Upgrades;
 
 /// What each seed runs.
 #[derive(Clone, Debug)]
@@ -26,7 +24,8 @@ pub struct Campaign(Kind, Policy);
 enum Kind {
     /// A round-robin of profiles. The seed selects one slot.
     Faults(Vec<Slot>),
-    Paths(Paths),
+    Paths(ProfilePaths),
+    Upgrades(Upgrades),
 }
 
 #[derive(Clone, Debug)]
@@ -40,38 +39,6 @@ struct Slot {
 
 fn slot_of(slots: &[Slot], seed: u64) -> &Slot {
     &slots[(seed % slots.len() as u64) as usize]
-}
-
-#[derive(Clone, Debug)]
-struct Paths {
-    releases: Vec<Release>,
-    scope: Scope,
-    quirks: Quirks,
-    with_brokers: bool,
-}
-
-impl Paths {
-    fn run(&self, seed: u64) -> Outcome {
-        let path = Path::drawn_among(seed, self.scope, &self.releases);
-        if self.with_brokers {
-            BrokerPath::new(path, Topology::drawn(seed)).run(seed, &self.quirks)
-        } else {
-            run_with(&path, seed, &self.quirks)
-        }
-    }
-}
-
-/// The complete run of a seed.
-#[derive(Clone, Debug)]
-#[non_exhaustive]
-pub struct Replay {
-    pub seed: u64,
-    pub hash: u64,
-    /// A scenario that reproduces the run, with the same events and the same hash.
-    pub scenario: Scenario,
-    pub violations: Vec<Violation>,
-    /// A multi-line description of the run.
-    pub description: String,
 }
 
 impl Campaign {
@@ -149,7 +116,7 @@ impl Campaign {
     /// Upgrade paths through these releases.
     pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: Quirks) -> Self {
         Campaign(
-            Kind::Paths(Paths {
+            Kind::Paths(ProfilePaths {
                 releases,
                 scope,
                 quirks,
@@ -157,6 +124,23 @@ impl Campaign {
             }),
             Policy::of_random_runs(Accepted::Usual),
         )
+    }
+
+    /// The upgrade paths of a generator.
+    pub fn of_upgrades(
+        generator: Generator,
+        quirks: Quirks,
+    ) -> Result<Self, search::upgrade::Error> {
+        let releases: BTreeSet<Release> = generator
+            .pairs()?
+            .into_iter()
+            .flat_map(<[Release; 2]>::from)
+            .collect();
+        Checker::of(Accepted::Usual, quirks.clone()).validate(releases)?;
+        Ok(Campaign(
+            Kind::Upgrades(Upgrades { generator, quirks }),
+            Policy::of_random_runs(Accepted::Usual),
+        ))
     }
 
     /// Runs the upgrade paths in clusters with brokers or combined nodes. Other kinds of campaign are unchanged.
@@ -177,7 +161,7 @@ impl Campaign {
                 .into_iter()
                 .map(Point::from)
                 .collect(),
-            Kind::Paths(_) => BTreeSet::new(),
+            Kind::Paths(_) | Kind::Upgrades(_) => BTreeSet::new(),
         }
     }
 
@@ -185,7 +169,7 @@ impl Campaign {
     pub fn rules(&self) -> Vec<RuleInForce> {
         match &self.0 {
             Kind::Faults(slots) => slots[0].exploration.rules_in_force(),
-            Kind::Paths(_) => Vec::new(),
+            Kind::Paths(_) | Kind::Upgrades(_) => Vec::new(),
         }
     }
 
@@ -193,7 +177,8 @@ impl Campaign {
     pub fn seed(&self, seed: u64, rules: &[RuleInForce]) -> SeedResult {
         match &self.0 {
             Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
-            Kind::Paths(paths) => self.path_result(&paths.run(seed)),
+            Kind::Paths(paths) => paths.result(seed, &self.1.accepted),
+            Kind::Upgrades(paths) => paths.result(seed, &self.1.accepted),
         }
     }
 
@@ -268,7 +253,18 @@ impl Campaign {
     pub(crate) fn hash_of(&self, seed: u64) -> u64 {
         match &self.0 {
             Kind::Faults(slots) => slot_of(slots, seed).exploration.seed(seed).hash,
-            Kind::Paths(paths) => paths.run(seed).rehearsal.hash,
+            Kind::Paths(paths) => paths.hash_of(seed),
+            Kind::Upgrades(paths) => paths.verdict(seed, &self.1.accepted).hash,
+        }
+    }
+
+    /// The simplest upgrade path that fails like that of a seed, after a search of about `effort` events. Other runs stay as they are.
+    #[doc(hidden)]
+    pub fn shrunk_path(&self, seed: u64, effort: u64, is_over: &dyn Fn() -> bool) -> Replay {
+        match &self.0 {
+            Kind::Faults(_) => self.replay(seed),
+            Kind::Paths(paths) => paths.shrunk(seed, effort, is_over),
+            Kind::Upgrades(paths) => paths.shrunk(seed, &self.1.accepted, effort, is_over),
         }
     }
 
@@ -317,17 +313,7 @@ impl Campaign {
                     )
                 }
             }
-            Kind::Paths(paths) => {
-                let outcome = paths.run(seed);
-                let failed = outcome.audited().filter(|audited| !audited.is_stated());
-                let outcome = failed.unwrap_or(outcome);
-                (
-                    outcome.rehearsal.hash,
-                    outcome.scenario(),
-                    outcome.to_string(),
-                    outcome.rehearsal.violations,
-                )
-            }
+            Kind::Paths(_) | Kind::Upgrades(_) => return self.shrunk_path(seed, 0, &|| true),
         };
         Replay {
             seed,
@@ -335,6 +321,7 @@ impl Campaign {
             scenario,
             violations,
             description,
+            steps: Vec::new(),
         }
     }
 }
@@ -348,77 +335,4 @@ fn label_of(failure: &Failure) -> String {
         failure.symptom.name(),
         exit.unwrap_or_default()
     )
-}
-
-fn owned<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {
-    names.into_iter().map(str::to_owned).collect()
-}
-
-impl Campaign {
-    /// The hash, the outcome and the transitions come from the run without an audit, even if only the audited run
-    /// fails.
-    fn path_result(&self, outcome: &Outcome) -> SeedResult {
-        let audited = outcome.audited();
-        let skipped = owned(audited.is_none().then_some(Skip::Audit.name()));
-        let decisive = audited
-            .as_ref()
-            .filter(|it| !it.is_stated())
-            .unwrap_or(outcome);
-        let is_stated = decisive.is_stated();
-        let causes = if is_stated {
-            Vec::new()
-        } else {
-            decisive.causes()
-        };
-        let end = match is_stated {
-            true if outcome.is_as_asked() => PathEnd::AsAsked,
-            true => PathEnd::Stated,
-            false if causes.is_empty() => PathEnd::Unknown,
-            false => PathEnd::KnownCause,
-        };
-        let is_excused = self.1.accepts_path(&causes, &outcome.quirks.with);
-        let audited_run = &audited.as_ref().unwrap_or(outcome).rehearsal;
-        let mut checks = Checks::of(&audited_run.remarks);
-        for violation in decisive.violations() {
-            let status = if is_excused {
-                Status::Accepted
-            } else {
-                Status::Failed
-            };
-            checks.add_violated(violation.id, status, [causes.clone()].into());
-        }
-        let transitions = outcome.passages().into_iter().map(|it| Transition {
-            from: it.from.to_string(),
-            to: it.to.to_string(),
-            step: it.step.to_owned(),
-            fault: it.trouble,
-        });
-        let transitions: Vec<Transition> = transitions.collect();
-        // Coverage points omit the releases, because thousands of combinations would never saturate.
-        let points = transitions.iter().map(|it| Point {
-            kind: "step".to_owned(),
-            what: format!("{}: {}", it.step, it.fault.as_deref().unwrap_or("no fault")),
-        });
-        let unsupported = outcome.beyond.map(|step| step.words().to_owned());
-        SeedResult {
-            seed: outcome.rehearsal.seed,
-            hash: outcome.rehearsal.hash,
-            drawn: format!("{}{}", outcome.topology, outcome.path),
-            reached: points.collect::<BTreeSet<_>>().into_iter().collect(),
-            path: Some(PathResult {
-                end,
-                is_rejected: end == PathEnd::KnownCause && !is_excused,
-                new_failure: (end == PathEnd::Unknown).then(|| PathFailure::of(decisive)),
-                causes: owned(causes.iter().copied()),
-                ending: (unsupported.is_none() || is_stated)
-                    .then(|| (unsupported, outcome.ending.name().to_owned())),
-                transitions,
-                outcome: decisive.to_string(),
-            }),
-            excused: owned(causes.into_iter().filter(|_| is_excused)),
-            skipped,
-            checks: StoredChecks::of(&checks),
-            ..SeedResult::default()
-        }
-    }
 }

@@ -23,6 +23,7 @@ pub mod jobs;
 mod ledger;
 mod profile;
 mod profile_file;
+mod profile_paths;
 mod result;
 mod resume;
 mod runner;
@@ -33,15 +34,17 @@ mod stored_checks;
 mod summary;
 #[cfg(test)]
 mod tests;
+mod upgrades;
 mod wording;
 
-pub use self::campaign::{Campaign, Replay};
+pub use self::campaign::Campaign;
 pub use counts::{Count, Counts};
 pub use engine::judge::Accepted;
 pub use ledger::{Ledger, LedgerFiles};
 pub use profile::{SeedKind, shipped};
 pub use result::{
-    PathEnd, PathFailure, PathResult, Point, SeedResult, Transition, ViolationRecord,
+    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, Transition,
+    ViolationRecord,
 };
 pub use runner::{Ended, Runner};
 pub use seeds::{NoSeeds, Seeds, WITHOUT_END};

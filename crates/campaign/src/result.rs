@@ -5,9 +5,11 @@ use std::fmt;
 
 use invariants::Violation;
 use node::ExitReason;
-use rehearse::upgrade::Outcome;
+use rehearse::upgrade::{Ending, Outcome};
+use scenario::Scenario;
 use search::Failure;
 use search::explore::Reached;
+use search::upgrade::{self, Stage};
 use serde::{Deserialize, Serialize};
 
 /// The result of one seed of any profile.
@@ -130,6 +132,16 @@ pub struct Point {
     pub what: String,
 }
 
+impl Point {
+    /// It omits the releases, because thousands of combinations would never saturate.
+    pub(crate) fn of_step(step: &str, fault: Option<&str>) -> Self {
+        Point {
+            kind: "step".to_owned(),
+            what: format!("{step}: {}", fault.unwrap_or("no fault")),
+        }
+    }
+}
+
 impl From<Reached> for Point {
     fn from(Reached { kind, what }: Reached) -> Self {
         Point {
@@ -158,6 +170,33 @@ pub struct PathResult {
     pub transitions: Vec<Transition>,
     /// A description of the whole outcome.
     pub outcome: String,
+    #[serde(default)]
+    pub(crate) events: Vec<PathEvent>,
+}
+
+/// What the summary of upgrade paths counts.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum PathEvent {
+    FaultFired,
+    FaultUnfired,
+    /// The path has hit this known bug or finding, which was not injected.
+    Hazard(String),
+    /// The stored form of [`Self::rollback`].
+    Rollback(String, Option<String>),
+    /// `upgrade --release-version` has made a static quorum dynamic.
+    MadeDynamic,
+}
+
+impl PathEvent {
+    /// A rollback from this stage, with its outcome; `None` if Kafka supports none.
+    pub fn rollback(stage: Stage, outcome: Option<upgrade::Outcome>) -> Self {
+        PathEvent::Rollback(
+            stage.name().to_owned(),
+            outcome.map(|outcome| outcome.name().to_owned()),
+        )
+    }
 }
 
 /// The outcome of a path, and its first violation.
@@ -165,19 +204,31 @@ pub struct PathResult {
 #[non_exhaustive]
 pub struct PathFailure {
     pub invariant: Option<String>,
-    symptom: Option<String>,
+    pub symptom: Option<String>,
     exit: Option<String>,
     ending: String,
 }
 
 impl PathFailure {
     pub(crate) fn of(outcome: &Outcome) -> Self {
-        let first = outcome.violations().first().map(Failure::of);
+        Self::new(outcome.violations().first(), outcome.ending)
+    }
+
+    pub(crate) fn of_violation(violation: &Violation) -> Self {
+        Self::new(Some(violation), Ending::Violated)
+    }
+
+    fn new(violation: Option<&Violation>, ending: Ending) -> Self {
+        let first = violation.map(Failure::of);
         PathFailure {
-            invariant: first.as_ref().map(|it| it.id.to_owned()),
-            symptom: first.as_ref().map(|it| it.symptom.name().to_owned()),
-            exit: first.and_then(|it| it.exit).map(ExitReason::stored_name),
-            ending: outcome.ending.name().to_owned(),
+            invariant: first.as_ref().map(|failure| failure.id.to_owned()),
+            symptom: first
+                .as_ref()
+                .map(|failure| failure.symptom.name().to_owned()),
+            exit: first
+                .and_then(|failure| failure.exit)
+                .map(ExitReason::stored_name),
+            ending: ending.name().to_owned(),
         }
     }
 }
@@ -203,4 +254,23 @@ pub struct Transition {
     pub step: String,
     #[serde(rename = "trouble")]
     pub fault: Option<String>,
+}
+
+/// The complete run of a seed.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Replay {
+    pub seed: u64,
+    pub hash: u64,
+    /// A scenario that reproduces the run, with the same events and the same hash.
+    pub scenario: Scenario,
+    pub violations: Vec<Violation>,
+    /// A multi-line description of the run.
+    pub description: String,
+    /// The steps of an upgrade path.
+    pub steps: Vec<String>,
+}
+
+pub(crate) fn owned<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {
+    names.into_iter().map(str::to_owned).collect()
 }

@@ -6,7 +6,9 @@ use files::limits::MAX_FAILURES_KEPT;
 use serde::{Deserialize, Serialize};
 
 use crate::counts::Counts;
-use crate::result::{PathEnd, PathFailure, Point, SeedResult, Transition, ViolationRecord};
+use crate::result::{
+    PathEnd, PathEvent, PathFailure, Point, SeedResult, Transition, ViolationRecord,
+};
 use crate::runs_hash::RunsHash;
 use crate::stored_checks::StoredChecks;
 
@@ -44,6 +46,8 @@ pub struct Summary {
     pub transitions: Counts<Transition>,
     #[serde(default)]
     pub new_paths: Counts<PathFailure>,
+    #[serde(default)]
+    pub path_events: Counts<PathEvent>,
     /// The number of failed seeds for each combination of known causes.
     #[serde(default)]
     pub failed_for: Counts<Vec<String>>,
@@ -135,6 +139,7 @@ impl Summary {
             endings: Counts::of(seed, path.and_then(|path| path.ending.clone())),
             transitions: Counts::of(seed, path.iter().flat_map(|path| path.transitions.clone())),
             new_paths: Counts::of(seed, path.and_then(|path| path.new_failure.clone())),
+            path_events: Counts::of(seed, path.iter().flat_map(|path| path.events.clone())),
             failed_for: Counts::of(seed, failed_for.into_iter().cloned()),
             excused: Counts::of(seed, result.excused.iter().cloned()),
             skipped: Counts::of(seed, result.skipped.iter().cloned()),
@@ -191,6 +196,7 @@ impl Summary {
         self.endings.merge(other.endings);
         self.transitions.merge(other.transitions);
         self.new_paths.merge(other.new_paths);
+        self.path_events.merge(other.path_events);
         self.failed_for.merge(other.failed_for);
         self.excused.merge(other.excused);
         self.checks.merge(other.checks);

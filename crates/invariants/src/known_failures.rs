@@ -51,6 +51,8 @@ pub enum Circumstance {
     LeaderOutsideVoters,
     /// Releases of more than one line have run.
     MixedReleases,
+    /// A stopped controller that is no voter is still registered, and does not support an awaited feature level.
+    RetiredController,
 }
 
 /// A row of [`KNOWN_FAILURES`].
@@ -145,6 +147,9 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
         .outside_version_1(&[&[DynamicVoters]]),
     finding("batch-larger-than-a-segment", "With the small segments of some random runs, a process exits on a batch that does not fit.")
         .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).outside_version_1(&[&[SmallSegments]]),
+    finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
+                   that it did not support is refused (KAFKA-20295).")
+        .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController]),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     bugs(&["ABORTED-RECORDS", "KAFKA-14104", "KAFKA-14275"]).symptoms(&[DIVERGED]).exits(&[Exit::Replay]),
     bugs(&["KAFKA-14618"]).symptoms(&[DIVERGED, &[SnapshotEpoch]]).exits(&[Exit::Replay]),
@@ -160,7 +165,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["TIMED-OUT-REMOVAL"]).symptoms(&[&[NodeBehind]]).exits(&[Exit::BrokerRegistration]),
     bugs(&["LATE-REGISTRATION"]).symptoms(&[&[NoProgress]]),
     bugs(&["STALE-ELR-INDEX"]).symptoms(&[&[UnexpectedError, OtherEffect]]),
-    bugs(&["REFUSED-UPGRADE"]).symptoms(&[&[WrongResponse, WrongResult]]),
+    bugs(&["REFUSED-UPGRADE"]).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending]]),
     // The fix adds a sync to every start, and so changes every run.
     bugs(&["UNSYNCED-TAIL"]).symptoms(&[LOST, DIVERGED]).needs(&[LostUnsyncedTail]),
     bugs(&["KAFKA-12619"]).symptoms(&[LOST, DIVERGED, &[HighWatermarkDecreased]]),

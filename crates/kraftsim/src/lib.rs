@@ -3,10 +3,9 @@
 //! For Rust code there are five things:
 //!
 //! * [`Cluster`]: controllers that are formatted, started, killed, rolled to other releases and sent requests, while simulated time passes.
-//! * [`upgrade::Path`]: a whole upgrade as a value. [`upgrade`] generates such paths and checks their outcomes; a property test takes
-//!   ten lines.
+//! * [`property`]: upgrade paths, which are generated, checked and shrunk. A property test takes ten lines.
 //! * [`Invariants`]: what must hold after every event; an [`Invariant`] of your own is added with [`Cluster::must_hold`]
-//!   or [`upgrade::run_with_invariants`], and finds the types of records in [`metadata`].
+//!   or [`property::Checker::with_invariant`], and finds the types of records in [`metadata`].
 //! * [`Scenario`]: a text file that says what happens and carries its own expected output; [`play`] runs one, and
 //!   [`judge()`] gives the verdict of `kraftsim run`.
 //! * [`Release`]: what runs. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
@@ -15,11 +14,12 @@
 //! each of the last four.
 //!
 //! ```
-//! use kraftsim::upgrade::{Ending, Path, Scope, run};
+//! use kraftsim::Release;
+//! use kraftsim::property::{Checker, Generator};
 //!
-//! let path = Path::drawn(2, Scope::Supported);
-//! let outcome = run(&path, 7);
-//! assert_eq!(outcome.ending, Ending::AsAsked, "{outcome}");
+//! let path = Generator::new([Release::V3_9_2], [Release::V4_4_0]).generate(1)?;
+//! println!("{}", Checker::accepting_known_hazards().check(&path)?);
+//! # Ok::<(), kraftsim::property::Error>(())
 //! ```
 //!
 //! # Features
@@ -28,10 +28,11 @@
 //!   library needs no
 //!   crate for terminals, archives or JSON.
 //! * `mutants` (on as well): the injected bugs that test the invariants. Without it, their names are refused.
-//! * `proptest` (on as well): the strategies of [`upgrade`].
+//! * `proptest` (on as well): the strategies of [`property`] and [`upgrade`].
 
 mod cluster;
 pub mod metadata;
+pub mod property;
 mod scenario;
 pub mod upgrade;
 

@@ -1,14 +1,15 @@
-//! Upgrade paths as properties: `paths`, `any_paths` and `broker_paths` (feature `proptest`) generate them, [`run`] runs one with a seed.
+//! The paths of `kraftsim explore --profile upgrade`. New tests should use [`property`](crate::property), unless they need unsupported steps.
 //!
-//! A path that fails is shrunk to few nodes and few steps, and [`write_scenario`] writes its run as a scenario file.
+//! `paths`, `any_paths` and `broker_paths` (feature `proptest`) generate them. [`run`] checks neither the audit nor the strict
+//! properties, and [`Outcome::causes`] also lists an injected bug. [`Path::verify`] gives the verdict of the program:
 //!
 //! ```
-//! use kraftsim::upgrade::{paths, run};
+//! use kraftsim::property::Checker;
+//! use kraftsim::upgrade::paths;
 //! use proptest::prelude::*;
 //!
 //! proptest!(ProptestConfig::with_cases(4), |(path in paths(), seed: u64)| {
-//!     let outcome = run(&path, seed);
-//!     prop_assert!(outcome.is_as_asked() || !outcome.causes().is_empty(), "{outcome}");
+//!     path.verify(seed, &Checker::accepting_known_hazards())?;
 //! });
 //! ```
 

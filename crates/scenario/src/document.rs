@@ -54,13 +54,20 @@ impl Scenario {
     /// The same commands in version 2, which reports every exit of a process. None of them has to have its effect.
     #[must_use]
     pub fn reporting_all_exits(&self) -> Self {
+        self.in_version(2)
+    }
+
+    /// The same commands with the defaults of another version. None of them has to have its effect.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_version(&self, new: u32) -> Self {
         let mut scenario = self.without_demands();
         for line in &mut scenario.lines {
             if let ScenarioLine::Statement(statement) = line
                 && let Command::Declaration(Declaration::Version(version)) =
                     &mut statement.command.value
             {
-                *version = 2;
+                *version = new;
             }
         }
         scenario

@@ -43,6 +43,7 @@ mod sweep;
 #[cfg(test)]
 mod tests;
 mod timeouts;
+pub mod upgrade;
 
 pub use attribution::{
     Evidence, Subject, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,

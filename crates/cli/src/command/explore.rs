@@ -11,6 +11,7 @@ mod failures;
 mod jars;
 pub mod merge;
 mod page;
+mod path_failures;
 mod profile_parser;
 mod release_set;
 mod report;
@@ -18,6 +19,8 @@ mod rule_sets;
 mod shard;
 mod table;
 mod upgrade;
+mod upgrade_args;
+mod upgrade_table;
 mod verdict;
 
 pub(crate) use chosen::exploration_of;
@@ -61,12 +64,13 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         let what = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
         return Err(Diagnosis::new(what).advice("leave out --resume"));
     }
-    if args.writes_failures() {
+    let is_upgrade = args.profile == SeedKind::UpgradePath;
+    // That profile was released without failure folders, so it must still pass in a read-only directory.
+    if args.writes_failures() && !is_upgrade {
         check_folder(&args.failures, "--failures").map_err(|error| {
             error.advice("name another folder, or write no failures with --no-failures")
         })?;
     }
-    let is_upgrade = args.profile == SeedKind::UpgradePath;
     if is_upgrade && (args.voters.is_some() || args.quorum.is_some() || args.counting.rules) {
         let what = "--voters, --quorum and --rules are not for --profile upgrade";
         return Err(Diagnosis::new(what).advice("each path generates its own cluster"));
@@ -74,9 +78,11 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     if args.beyond && !is_upgrade {
         return Err(Diagnosis::new("--beyond is for --profile upgrade"));
     }
-    if args.brokers && !is_upgrade {
-        return Err(Diagnosis::new("--brokers is for --profile upgrade")
-            .advice("for faults with brokers, use --profile brokers"));
+    if args.brokers && !args.runs_paths() {
+        return Err(
+            Diagnosis::new("--brokers is for --profile upgrade, --from and --to")
+                .advice("for faults with brokers, use --profile brokers"),
+        );
     }
     let files = [("--write", &args.write), ("--report", &args.report)];
     check_different(&[

@@ -80,6 +80,11 @@ impl Checks {
         self.checked.iter().copied()
     }
 
+    /// The reasons why invariants did not apply to a part of the runs.
+    pub fn skipped(&self) -> impl Iterator<Item = Skip> {
+        self.skipped.iter().copied()
+    }
+
     /// Records violations of an invariant, with the known causes of each.
     pub fn add_violated(
         &mut self,

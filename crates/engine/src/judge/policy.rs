@@ -140,11 +140,6 @@ impl Policy {
         }
     }
 
-    /// Whether a failed upgrade path with these known causes passes. `injected` names the bugs that were added to the run.
-    pub fn accepts_path(&self, causes: &[&str], injected: &[String]) -> bool {
-        self.accepts(causes, injected, true)
-    }
-
     /// `is_usual` says whether [`Accepted::Usual`] includes the failure.
     pub(super) fn accepts(&self, causes: &[&str], injected: &[String], is_usual: bool) -> bool {
         let is_injected = |cause| injected.iter().any(|id| Rules::known_bug(id) == Ok(cause));

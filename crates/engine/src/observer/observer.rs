@@ -73,6 +73,16 @@ impl Observer {
         }
     }
 
+    /// Records a precondition of known failures for this moment only.
+    pub(crate) fn circumstance_holds(
+        &mut self,
+        now: Time,
+        circumstance: invariants::known_failures::Circumstance,
+    ) {
+        self.notes.invariants.circumstance_begins(now, circumstance);
+        self.notes.invariants.circumstance_ends(now, circumstance);
+    }
+
     /// Records that the quorum is unavailable to a broker.
     pub(crate) fn outage(&mut self, now: Time, broker: NodeId) {
         self.notes.history.outages.insert(broker, now);

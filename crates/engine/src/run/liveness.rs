@@ -6,6 +6,8 @@ use node::ExitReason;
 use super::{Agent, Run};
 use crate::observer::EventData;
 use invariants::Breach;
+use invariants::known_failures::Circumstance;
+use records::NodeId;
 use scenario::condition::{Clause, Condition, Fact, Sense};
 use scenario::{Problem, duration};
 use world::Machine;
@@ -27,20 +29,29 @@ impl Run {
         broken: Option<&str>,
         agent: &mut (impl Agent + ?Sized),
     ) -> Result<Result<(), String>, Problem> {
+        let is_met = self.advance(self.now() + within, agent, |run| run.holds(condition))?;
+        Ok(self.conclude_wait(condition, within, broken, is_met))
+    }
+
+    /// The result of [`Self::wait`], for a caller that has advanced the time itself.
+    #[doc(hidden)]
+    pub fn conclude_wait(
+        &mut self,
+        condition: &Condition,
+        within: Time,
+        broken: Option<&str>,
+        is_met: bool,
+    ) -> Result<(), String> {
         self.observer.awaited(broken);
-        let deadline = self.now() + within;
-        if self.advance(deadline, agent, |run| run.holds(condition))? {
-            return Ok(Ok(()));
+        if is_met {
+            return Ok(());
         }
         let (named, found) = (self.named(condition, broken), self.found(condition));
-        Ok(Err(self.broken(
-            broken,
-            condition,
-            format!(
-                "`{named}` did not hold within {}: {found}",
-                duration::print(within)
-            ),
-        )))
+        let what = format!(
+            "`{named}` did not hold within {}: {found}",
+            duration::print(within)
+        );
+        Err(self.broken(broken, condition, what))
     }
 
     /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
@@ -132,9 +143,34 @@ impl Run {
     fn broken(&mut self, id: Option<&str>, condition: &Condition, what: String) -> String {
         if let Some(id) = id {
             let (now, breach) = (self.now(), self.stall(condition, what.clone()));
+            if condition
+                .clauses
+                .iter()
+                .any(|clause| self.is_blocked_by_retired_controller(&clause.fact))
+            {
+                self.observer
+                    .circumstance_holds(now, Circumstance::RetiredController);
+            }
             self.observer_mut().report_breach(now, id, breach);
         }
         what
+    }
+
+    /// Whether the fact needs a feature level that the registration of a stopped controller, which is no voter, does not support.
+    fn is_blocked_by_retired_controller(&self, fact: &Fact) -> bool {
+        let (Fact::Feature(name, level @ 1.., _), Some(active)) = (fact, self.active_process())
+        else {
+            return false;
+        };
+        active.image().cluster().controllers().any(|registration| {
+            let id = NodeId(registration.controller_id);
+            let is_supported = registration.features.iter().any(|feature| {
+                feature.name == *name
+                    && (feature.min_supported_version..=feature.max_supported_version)
+                        .contains(level)
+            });
+            !is_supported && !self.is_up(id) && active.voters().voter(id).is_none()
+        })
     }
 
     fn stall(&self, condition: &Condition, unmet: String) -> Breach {

@@ -5,7 +5,8 @@ use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 use simulator::upgrade::{BrokerPath, Path, Scope, Topology};
 
-/// Generates paths that Kafka's documentation supports.
+/// Generates paths that Kafka's documentation supports. They have no past and change only two features, and about half of their faults
+/// never fire: prefer [`upgrade_paths`](crate::property::upgrade_paths).
 pub fn paths() -> Paths {
     Paths(Scope::Supported)
 }
@@ -37,25 +38,31 @@ impl Strategy for Paths {
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let seed = any::<u64>().new_tree(runner)?.current();
         let path = Path::drawn(seed, self.0);
-        Ok(Shrinking {
-            shortest: path.clone(),
-            current: path,
-            untried: Vec::new(),
-        })
+        Ok(Shrinking::new(path, Path::simpler))
     }
 }
 
 /// The state of shrinking a failing path.
 #[derive(Clone, Debug)]
-pub struct Shrinking {
+pub struct Shrinking<P = Path> {
     /// The shortest path that has failed so far.
-    shortest: Path,
-    current: Path,
+    shortest: P,
+    current: P,
     /// Simplifications of the shortest path. The last one is tried next.
-    untried: Vec<Path>,
+    untried: Vec<P>,
+    simpler: fn(&P) -> Vec<P>,
 }
 
-impl Shrinking {
+impl<P: Clone> Shrinking<P> {
+    pub(crate) fn new(path: P, simpler: fn(&P) -> Vec<P>) -> Self {
+        Shrinking {
+            shortest: path.clone(),
+            current: path,
+            untried: Vec::new(),
+            simpler,
+        }
+    }
+
     fn next(&mut self) -> bool {
         let next = self.untried.pop();
         let is_new = next.is_some();
@@ -64,17 +71,17 @@ impl Shrinking {
     }
 }
 
-impl ValueTree for Shrinking {
-    type Value = Path;
+impl<P: Clone + std::fmt::Debug> ValueTree for Shrinking<P> {
+    type Value = P;
 
-    fn current(&self) -> Path {
+    fn current(&self) -> P {
         self.current.clone()
     }
 
     /// The current path fails: it is the shortest so far.
     fn simplify(&mut self) -> bool {
         self.shortest = self.current.clone();
-        self.untried = self.shortest.simpler();
+        self.untried = (self.simpler)(&self.shortest);
         self.untried.reverse();
         self.next()
     }

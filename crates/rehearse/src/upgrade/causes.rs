@@ -26,7 +26,8 @@ fn is_bug(cause: &str) -> bool {
 
 impl Outcome {
     /// Whether the outcome is expected. That means as requested or, for a path with an unsupported step, one that [`Beyond::may_end`]
-    /// allows, if the cluster was healthy before that step and the step explains every exit.
+    /// allows, if the cluster was healthy before that step and the step explains every exit. It does not include the audit: see
+    /// [`Path::verify`](super::Path::verify).
     pub fn is_stated(&self) -> bool {
         self.failures().is_empty()
     }
@@ -164,6 +165,8 @@ impl Outcome {
     /// A bug counts if its [`Signature`](search::Signature) matches, and the failure disappears when only this bug is fixed. The path
     /// must then have an expected outcome, or fail for known causes. A finding counts if its exit reason or symptom matches, its
     /// preconditions held at that failure, and the releases fail in the same way without the injected bugs.
+    ///
+    /// A bug that the caller has injected is listed too, so a cause is no excuse. For a verdict, use [`Path::verify`](super::Path::verify).
     pub fn causes(&self) -> Vec<&'static str> {
         // The runs that look for a cause lack the caller's invariants, so any change would seem to fix their violation.
         if self.own_violations().next().is_some() {

@@ -62,8 +62,7 @@ impl Path {
 
 /// Every release except the KIP-1170 draft, which was never released.
 pub fn published() -> Vec<Release> {
-    let published = Release::ALL.into_iter();
-    published.filter(|one| one.published() == *one).collect()
+    search::upgrade::Generator::all_releases()
 }
 
 struct Generator<'a> {

@@ -3,7 +3,6 @@ use std::fmt;
 use node::ExitReason;
 
 use super::beyond::Beyond;
-use super::custom_invariant::CustomInvariant;
 use super::path::Path;
 use super::standing::Standing;
 use super::topology::Topology;
@@ -183,11 +182,14 @@ impl Beyond {
 }
 
 /// Runs a path with a seed, which determines delays, elections and pauses between starts.
+///
+/// It writes no metadata, and checks neither the audit nor the strict properties. [`Path::verify`] does, and `kraftsim::property` has
+/// paths with more steps and faults.
 pub fn run(path: &Path, seed: u64) -> Outcome {
     run_with(path, seed, &Quirks::default())
 }
 
-/// Like [`run`], with known bugs injected or fixed.
+/// Like [`run`], with known bugs injected or fixed. It misses those that only the audit shows: see [`Path::verify`].
 ///
 /// # Panics
 ///
@@ -223,11 +225,7 @@ pub(super) fn run_in(
         panic!("{error}");
     }
     let mut cluster = path.cluster(topology, seed, quirks);
-    for invariant in invariants {
-        cluster
-            .run
-            .add_invariant(CustomInvariant(invariant.copied()));
-    }
+    cluster.add_invariants(invariants);
     let has_brokers = topology.brokers > 0 || topology.is_combined;
     let audit = topology
         .is_audited
@@ -245,6 +243,7 @@ pub(super) fn run_in(
 
 impl Outcome {
     /// Whether the cluster ended as requested. This does not imply that its faults fired: see [`Self::unfired_faults`].
+    /// Nor does it include the audit: see [`Path::verify`].
     pub fn is_as_asked(&self) -> bool {
         self.ending == Ending::AsAsked
     }

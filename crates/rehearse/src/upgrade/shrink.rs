@@ -8,6 +8,15 @@ use super::path::{Checkpoints, Leg, Path};
 use crate::{PhaseFault, Step};
 
 impl Path {
+    /// Takes the first [simpler](Self::simpler) path for which `fails` is true, until there is none.
+    #[must_use]
+    pub fn shrink(mut self, mut fails: impl FnMut(&Path) -> bool) -> Path {
+        while let Some(simpler) = self.simpler().into_iter().find(&mut fails) {
+            self = simpler;
+        }
+        self
+    }
+
     /// The paths that are simpler in one respect, the largest reduction first. If this path is supported, so are all of them.
     pub fn simpler(&self) -> Vec<Path> {
         let changed = |change: &dyn Fn(&mut Path)| {

@@ -4,6 +4,7 @@ use determinism::Time;
 use records::NodeId;
 use releases::Release;
 
+use super::custom_invariant::CustomInvariant;
 use super::director::{Director, Supervision};
 use engine::run::Run;
 use invariants::Skip;
@@ -36,6 +37,13 @@ impl Cluster {
             director: Director::new(releases, supervision, supervisor),
             run,
             preamble,
+        }
+    }
+
+    /// Checks a copy of each of these invariants from now on.
+    pub fn add_invariants(&mut self, invariants: &[&dyn invariants::OwnInvariant]) {
+        for invariant in invariants {
+            self.run.add_invariant(CustomInvariant(invariant.copied()));
         }
     }
 

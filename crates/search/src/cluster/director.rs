@@ -72,6 +72,7 @@ pub struct Director {
     restart_pause: Time,
     script: Vec<Command>,
     faults_done: u64,
+    pauses: u64,
     /// Number of journal entries that were already read.
     journal_read: usize,
 }
@@ -97,6 +98,7 @@ impl Director {
             restart_pause: Time::from_secs(1),
             script: Vec::new(),
             faults_done: 0,
+            pauses: 0,
             journal_read: 0,
         }
     }
@@ -128,6 +130,21 @@ impl Director {
     /// Sets the release for the next process of a node.
     pub fn next_runs(&mut self, id: NodeId, release: Release) {
         self.nodes.insert(id, release);
+    }
+
+    /// Lets the supervisor restart a node on this release, without planning a start.
+    pub(super) fn supervise(&mut self, id: NodeId, release: Release) {
+        self.next_runs(id, release);
+        self.held_down.remove(&id);
+    }
+
+    pub(crate) fn release_of(&self, id: NodeId) -> Option<Release> {
+        self.nodes.get(&id).copied()
+    }
+
+    /// The number of pauses after which a process was suspended.
+    pub(crate) fn pauses(&self) -> u64 {
+        self.pauses
     }
 
     /// Allows the supervisor to start a node again.
@@ -243,11 +260,19 @@ impl Director {
         if run.needs_model(&action).is_some() {
             return run.observer_mut().skip(invariants::Skip::RealFault);
         }
-        let done = run.perform(&action, &(0..0));
-        done.expect("a director performs only valid actions");
-        run.take_said();
+        self.apply(run, &action);
         let command = Box::new(Command::Action(action));
         self.script.push(Timing::At(run.now(), command).into());
+    }
+
+    /// Performs an action, which the caller records.
+    pub(super) fn apply(&mut self, run: &mut Run, action: &Action) {
+        let done = run.perform(action, &(0..0));
+        done.expect("a director performs only valid actions");
+        run.take_said();
+        if let Action::Process(ProcessAction::Pause(..)) = action {
+            self.pauses += u64::from(run.world().machines().any(Machine::is_paused));
+        }
         for id in self.nodes.keys().copied().collect::<Vec<_>>() {
             self.check_node(run, id);
         }

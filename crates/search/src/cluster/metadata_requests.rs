@@ -75,6 +75,8 @@ impl<'a> MetadataRequests<'a> {
     /// The kinds of requests that [`Self::drawn`] knows.
     pub(crate) const KINDS: u64 = 16;
     pub(crate) const TOPIC: u64 = 3;
+    /// The kinds that do not play the part of a broker.
+    pub(crate) const OF_ADMIN_CLIENTS: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
     pub(crate) const PLAIN_HEARTBEAT: u64 = Self::KINDS - 1;
 
     pub(crate) fn drawn(&mut self, kind: u64) -> ClientAction {

@@ -14,6 +14,7 @@ mod clients;
     reason = "the main type's file bears its name"
 )]
 mod cluster;
+mod custom_invariant;
 mod director;
 mod fault_kind;
 mod faults;
@@ -22,6 +23,7 @@ mod metadata_changes;
 mod metadata_requests;
 mod preamble;
 mod requests;
+mod sequential;
 mod shape;
 
 pub(crate) use administration::{Administration, add, leader_voters, non_voters, remove, supports};

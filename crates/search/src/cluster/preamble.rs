@@ -165,6 +165,18 @@ impl ClusterShape {
     }
 }
 
+impl Cluster {
+    /// The cluster after these declarations and formats. A node is supervised from its first [start](Self::start) on.
+    pub(crate) fn prepared_by(preamble: Vec<Command>) -> Self {
+        Cluster::over(
+            formatted(&preamble),
+            preamble,
+            [].into(),
+            Supervision::OfTheKilled,
+        )
+    }
+}
+
 /// Performs declarations and disk actions.
 fn formatted(preamble: &[Command]) -> Run {
     let mut setting = Setting::default();

@@ -28,16 +28,17 @@ with brokers and topics that are upgraded under faults; combined, the same with 
 and configurations; admin, valid and invalid requests under faults; storage, snapshots, retention and damaged files; metadata, \
 requests about brokers, partitions, configs and security, one at a time; voters, voter changes, each with a fault; directories, a \
 first start with directories in all states of KIP-1170. After these faults comes a phase without any, in which a controller must \
-become active and every node must catch up. Profile upgrade, upgrade paths through all releases, with a crash or a network partition \
-at most steps, must end as requested, or with a known cause; with --beyond, each has one unsupported step.\n\n\
+become active and every node must catch up.\n\n\
+--from and --to test the upgrades between releases, with rollbacks, feature changes and faults: see docs/upgrade-properties.md. Profile \
+upgrade, an older generator, has fewer steps and faults; with --beyond, each of its paths has one unsupported step.\n\n\
 Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. Profile all, the \
 default with --for, rotates through those with faults except directories, and profile full, which is otherwise the same, through all \
 of them. docs/random-testing.md explains them.\n\n\
 --table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, static and \
 dynamic quorums, and the releases; those options leave out what is not named. Its column of times is the only thing printed that is \
 not the same at every run.\n\n\
-Each violation is compared with the known bugs when it is found, and new failures come first. Known causes are excused in profile \
-upgrade and with --new-only, and so are the documented exits of Kafka in every profile; --accept replaces these defaults.\n\n\
+Each violation is compared with the known bugs when it is found, and new failures come first. Known causes are excused in upgrade \
+paths and with --new-only, and so are the documented exits of Kafka in every profile; --accept replaces these defaults.\n\n\
 Exit status: 0 every seed passed; 1 some failed, and that is not excused (see --accept); 2 bad usage; 130 interrupted, and the seeds \
 that ran passed. Ctrl-C stops with a summary of what ran; a second one exits at once.";
 
@@ -78,6 +79,8 @@ pub struct ExploreArgs {
         default_value_if("length", ArgPredicate::IsPresent, Some("all"))
     )]
     pub profile: SeedKind,
+    #[command(flatten)]
+    pub(super) upgrade: super::upgrade_args::UpgradeArgs,
     /// The seeds: A..B without B, A..=B with it, or a number, which is one seed and not a count
     #[arg(
         long,
@@ -135,7 +138,7 @@ pub struct ExploreArgs {
     /// older than the tool that formatted its directory. Without this option, paths have supported steps only
     #[arg(long, conflicts_with = "table")]
     pub beyond: bool,
-    /// Give the clusters of profile upgrade brokers or combined nodes, and roll the brokers before or after the controllers
+    /// Give every cluster of an upgrade path brokers or combined nodes, and roll the brokers before or after the controllers
     #[arg(long, conflicts_with_all = ["table", "beyond"])]
     pub brokers: bool,
     /// Write each distinct failure (an invariant, violated at one place) to a new folder in DIR: the shortest scenario that
@@ -195,24 +198,53 @@ impl ExploreArgs {
             || !self.log.is_empty()
     }
 
-    /// The file for a page about several seeds.
+    /// The file for a page about the whole result.
     pub(super) fn report_of_several(&self) -> Option<&PathBuf> {
-        self.report.as_ref().filter(|_| !self.shows_one_seed())
+        self.report
+            .as_ref()
+            .filter(|_| !self.shows_one_seed() || self.upgrade.lists().is_some())
     }
 
     /// Whether distinct failures are written to folders.
     pub(super) fn writes_failures(&self) -> bool {
         !self.no_failures
-            && !self.shows_one_seed()
             && !self.table
             && self.shard.is_none()
-            && self.profile != SeedKind::UpgradePath
+            && (self.runs_paths() || !self.shows_one_seed())
+    }
+
+    pub(super) fn runs_paths(&self) -> bool {
+        self.profile == SeedKind::UpgradePath || self.upgrade.lists().is_some()
+    }
+
+    /// What the first line of the result begins with.
+    pub(super) fn subject(&self) -> String {
+        self.upgrade.lists().map_or_else(
+            || self.profile.to_string(),
+            |(from, to)| format!("upgrade from {from} to {to}"),
+        )
+    }
+
+    /// The arguments for a run that the page in a failure folder shows.
+    pub(super) fn for_page(&self) -> Self {
+        ExploreArgs {
+            report: Some(self.failures.clone()),
+            log: LogArgs::default(),
+            ..self.clone()
+        }
     }
 
     /// These arguments with the newest release, if none is named and the profile does not use all of them. The releases get the changes of
     /// `--rule`.
     pub(super) fn with_default_release(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
+        if let Some((_, mut to)) = self.upgrade.lists() {
+            for release in &mut to.0 {
+                *release = self.quirks.changed(*release)?;
+            }
+            (args.profile, args.upgrade.to) = (SeedKind::UpgradePath, Some(to));
+            args.quirks.rules.clear();
+        }
         if args.kafka.is_empty() && !args.table && args.profile != SeedKind::UpgradePath {
             args.kafka
                 .push(ReleaseSet(published().pop().into_iter().collect()));
@@ -260,10 +292,18 @@ impl ExploreArgs {
 
     /// The command that repeats one seed.
     pub(super) fn again(&self, releases: &str, selection: &Selection, seed: u64) -> String {
-        let mut words = vec![format!(
-            "kraftsim explore --profile {}",
-            engine::describe::shell::path(self.profile.name())
-        )];
+        let quoted = |word: String| engine::describe::shell::path(word);
+        let mut words = vec![match self.upgrade.lists() {
+            Some((from, to)) => format!(
+                "kraftsim explore --from {} --to {}",
+                quoted(from.to_string()),
+                quoted(to.to_string())
+            ),
+            None => format!(
+                "kraftsim explore --profile {}",
+                quoted(self.profile.name().to_owned())
+            ),
+        }];
         if !selection.situations.is_empty() {
             let names: Vec<&str> = selection.situations.iter().map(|one| one.name()).collect();
             words.push(format!("--situation {}", names.join(",")));

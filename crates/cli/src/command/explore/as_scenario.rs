@@ -13,7 +13,7 @@ use crate::command::run::{self, keep, viewed};
 use files::scenarios::{ScenarioText, write_new};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-const UNSTATED_FAILURE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
+pub(super) const UNSTATED_FAILURE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
 
 /// Runs a seed once more, as a scenario, and writes the requested files.
 pub(super) fn report(
@@ -32,7 +32,11 @@ pub(super) fn report(
         }
         write_new(path, &text, "--write")?;
     }
-    if let Some(path) = &args.report {
+    if let Some(path) = args
+        .report
+        .as_ref()
+        .filter(|_| args.report_of_several().is_none())
+    {
         let details = outcome.description.lines().filter(|_| is_hidden);
         let page = viewed::PageOptions {
             typed: Some(typed),
@@ -50,7 +54,7 @@ pub(super) fn report(
 pub(super) fn save_page(
     path: &Path,
     runs: &[RunReport],
-    exit: Exit,
+    page: viewed::PageOptions<'_>,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     if runs.is_empty() {
@@ -58,7 +62,7 @@ pub(super) fn save_page(
     } else {
         let page = viewed::PageOptions {
             typed: Some(&console.typed),
-            ..viewed::PageOptions::new(exit, Vec::new())
+            ..page
         };
         page.save(path, runs)?;
     }
@@ -82,7 +86,10 @@ pub(super) fn run_without_causes(
     outcome: &Replay,
 ) -> Result<RunReport, Diagnosis> {
     let seed = outcome.seed;
-    let mut title = format!("Seed {seed} of profile {}", args.profile);
+    let mut title = match args.upgrade.lists() {
+        Some(_) => format!("Seed {seed} of the {}", args.subject()),
+        None => format!("Seed {seed} of profile {}", args.profile),
+    };
     let releases = args.releases();
     if !releases.is_empty() {
         title = format!("{title} on {releases}");

@@ -6,6 +6,7 @@ use rehearse::upgrade::Scope;
 use releases::raft::VoterRecords;
 use releases::{Quirk, Release};
 use search::explore::{Exploration, Profile, QuorumKind, Selection};
+use search::upgrade::{Brokers, Error, Generator};
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
@@ -47,6 +48,9 @@ impl ExploreArgs {
     }
 
     fn runs(&self, releases: &[Release], selection: &Selection) -> Result<Campaign, Diagnosis> {
+        if let Some((from, to)) = self.upgrade.lists() {
+            return self.upgrades(from.0, to.0);
+        }
         let releases = if releases.is_empty() {
             &Release::DRAWN
         } else {
@@ -94,6 +98,33 @@ impl ExploreArgs {
             }
             profile => Ok(Campaign::of_faults(exploration(profile)?, self.new_only)),
         }
+    }
+
+    fn upgrades(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
+        let quirks = self.quirks_on(&[&from[..], &to].concat())?;
+        let mut generator = self
+            .quorum
+            .into_iter()
+            .fold(Generator::new(from, to), Generator::quorum);
+        if let Some(voters) = self.voters {
+            generator = generator.voters([voters as usize]);
+        }
+        if self.brokers {
+            generator = generator.brokers([
+                Brokers::Separate(1),
+                Brokers::Separate(3),
+                Brokers::Combined,
+            ]);
+        }
+        Campaign::of_upgrades(generator, quirks).map_err(|error| {
+            let diagnosis = Diagnosis::new(error.to_string()).at(self.subject());
+            match error {
+                Error::UnsupportedCluster(_) => {
+                    diagnosis.advice("leave out --quorum dynamic, or begin on 3.9 or later")
+                }
+                _ => diagnosis,
+            }
+        })
     }
 
     /// The bugs that are added to these releases, and removed from them.

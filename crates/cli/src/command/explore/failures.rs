@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
-use super::page::MAX_PRINTED;
 use crate::command::run::report::RunReport;
 use crate::command::run::viewed::{PAGE_NAME, PageOptions};
 use crate::command::shrink::{Shrinking, report_of};
@@ -19,13 +18,12 @@ use campaign::{Campaign, DistinctFailure, Runner, Summary};
 use engine::describe::shell;
 use files::format_version;
 use files::limits::MAX_CONFIG_BYTES;
-use files::new_folder::{NewFolder, WriteError};
-use std::collections::BTreeSet;
+use files::new_folder::NewFolder;
 use terminal::Diagnosis;
 
 const SUMMARY_NAME: &str = "failure.json";
 /// The name of the shortest scenario.
-const SHRUNK_NAME: &str = "shrunk.scenario";
+pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 /// The longest name of a folder.
 const MAX_NAME: usize = 60;
 
@@ -213,7 +211,7 @@ fn shortened(
     Ok((original, shrunk, report))
 }
 
-/// The runs for a page: the shortest scenario of each distinct failure, or the paths that the summary names, or else the last seed.
+/// The runs for a page: the shortest scenario of each distinct failure, or else the last seed.
 pub(super) fn runs_to_show(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -222,18 +220,8 @@ pub(super) fn runs_to_show(
     runner: &Runner,
 ) -> Result<Vec<RunReport>, Diagnosis> {
     if summary.distinct.is_empty() {
-        let failed = summary
-            .failures
-            .iter()
-            .take(MAX_PRINTED)
-            .map(|one| one.seed);
-        let mut seeds: BTreeSet<u64> = failed
-            .chain(summary.causes.each().map(|(_, count)| count.first_seed))
-            .collect();
-        if seeds.is_empty() {
-            seeds.extend(summary.last_seed());
-        }
-        return seeds
+        return summary
+            .last_seed()
             .into_iter()
             .map(|seed| as_scenario::run_as_scenario(args, &campaign.replay(seed)))
             .collect();
@@ -281,22 +269,17 @@ fn write(
         run: None,
     };
     let summary = document(args, seeds, &shrunk);
-    write_files(&args.failures, name, (&original, &report), &summary).map_err(|error| {
-        Diagnosis::new("a failure cannot be written")
-            .at(args.failures.display().to_string())
-            .found(error.to_string())
-            .advice("name another folder with --failures, or write none with --no-failures")
-    })?;
+    write_folder(&args.failures, name, (&original, &report), &summary)?;
     written.run = args.report.is_some().then_some(report);
     Ok(written)
 }
 
-fn write_files(
+pub(super) fn write_folder(
     parent: &Path,
     name: &str,
     (original, shrunk): (&RunReport, &RunReport),
     summary: &Value,
-) -> Result<(), WriteError> {
+) -> Result<(), Diagnosis> {
     NewFolder::create_filled(parent, name, |folder| {
         folder.file("original.scenario", original.written().as_bytes())?;
         folder.file(SHRUNK_NAME, shrunk.written().as_bytes())?;
@@ -304,6 +287,12 @@ fn write_files(
         let page = PageOptions::new(terminal::Exit::Failed, Vec::new());
         folder.file(PAGE_NAME, &page.render(std::slice::from_ref(shrunk)))?;
         folder.file(SUMMARY_NAME, format!("{summary:#}\n").as_bytes())
+    })
+    .map_err(|error: files::new_folder::WriteError| {
+        Diagnosis::new("a failure cannot be written")
+            .at(parent.display().to_string())
+            .found(error.to_string())
+            .advice("name another folder with --failures, or write none with --no-failures")
     })
 }
 

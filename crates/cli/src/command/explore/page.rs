@@ -12,7 +12,7 @@ use super::coverage::saturation;
 use super::document::by_invariant;
 
 /// How many failing seeds are printed in full.
-pub(super) const MAX_PRINTED: usize = 10;
+const MAX_PRINTED: usize = 10;
 
 /// A bar on standard error, if that is a terminal. If the number of seeds is unknown, it only counts them.
 pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
@@ -59,12 +59,16 @@ pub(super) fn new_findings(
         .map(|one| format!("{found} ({}): {one}", args.describe_causes(&one.known_bugs)))
         .collect();
     if let Some(path) = &result.path {
-        let first = path.outcome.lines().next().filter(|_| {
-            path.new_failure
-                .as_ref()
-                .is_some_and(|it| before.new_paths.times(it) == 0)
-        });
-        lines.extend(first.map(|line| format!("{found} (no known bug): {line}")));
+        let new = path
+            .new_failure
+            .iter()
+            .filter(|failure| before.new_paths.times(failure) == 0);
+        lines.extend(new.map(|failure| {
+            format!(
+                "{found} (no known bug): {}",
+                failure.invariant.as_deref().unwrap_or("upgrade path")
+            )
+        }));
         let causes = path
             .causes
             .iter()
@@ -102,15 +106,12 @@ pub(super) fn failures(
                 args.describe_causes(&violation.known_bugs)
             )?;
         }
-        match &result.path {
-            Some(path) => write!(console.out, "{bad}: {}", path.outcome)?,
-            None => writeln!(
-                console.out,
-                "  generated: {}\n  hash {:016x}",
-                campaign::standard_description(&result.drawn),
-                result.hash
-            )?,
-        }
+        let drawn = campaign::standard_description(&result.drawn);
+        writeln!(
+            console.out,
+            "  generated: {drawn}\n  hash {:016x}",
+            result.hash
+        )?;
         let again = args.again(&args.releases(), &args.selection(), result.seed);
         writeln!(console.out, "  again: {again}\n")?;
     }

@@ -6,6 +6,7 @@ use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
 use super::failures::{self, KeptFailure};
+use super::path_failures::{self, FailedPath};
 use super::{as_scenario, coverage, document, jars, page, upgrade, verdict};
 use crate::command::run;
 use crate::output_args::OutputForm;
@@ -20,7 +21,16 @@ pub(super) fn conclude(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     // If something cannot be written, the results are printed first.
-    let kept = failures::keep(args, campaign, summary, runner);
+    let mut paths = if args.runs_paths() {
+        path_failures::shrunk(args, campaign, summary, runner)
+    } else {
+        Vec::new()
+    };
+    let kept = paths
+        .iter_mut()
+        .filter(|_| args.writes_failures())
+        .try_for_each(|path| path.write(args, campaign))
+        .and_then(|()| failures::keep(args, campaign, summary, runner));
     args.check_jars()?;
     let is_written =
         |all: &Vec<KeptFailure>| !args.writes_failures() || all.iter().all(KeptFailure::has_folder);
@@ -31,15 +41,25 @@ pub(super) fn conclude(
         campaign,
         (summary, ended, earlier),
         &ledger,
-        failures,
+        (failures, &paths),
         console,
     )?;
     let kept = kept?;
     noted?;
     let exit = exit(summary, ended, earlier);
     if let Some(path) = args.report_of_several() {
-        let runs = failures::runs_to_show(args, campaign, summary, kept, runner)?;
-        as_scenario::save_page(path, &runs, exit, console)?;
+        let mut page = run::viewed::PageOptions::new(exit, Vec::new());
+        let runs = if args.runs_paths() {
+            page.verdict = Some(upgrade::page_verdict(args, (summary, ended), &paths));
+            let replays = upgrade::replays(campaign, summary, paths);
+            replays
+                .iter()
+                .map(|replay| as_scenario::run_as_scenario(args, replay))
+                .collect()
+        } else {
+            failures::runs_to_show(args, campaign, summary, kept, runner)
+        };
+        as_scenario::save_page(path, &runs?, page, console)?;
     }
     Ok(exit)
 }
@@ -54,7 +74,7 @@ fn print(
     campaign: &Campaign,
     (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
     ledger: &Ledger,
-    failures: &[KeptFailure],
+    (failures, paths): (&[KeptFailure], &[FailedPath]),
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let is_text = args.output.form() == OutputForm::Text;
@@ -85,9 +105,11 @@ fn print(
         jars::document(args, summary, &mut document);
         document["failed_earlier"] = json!(earlier);
         document["passed"] = (exit == Exit::Held).into();
-        if !is_upgrade {
-            document["distinct"] = failures.iter().map(KeptFailure::document).collect();
-        }
+        document["distinct"] = if is_upgrade {
+            json!(paths)
+        } else {
+            failures.iter().map(KeptFailure::document).collect()
+        };
         document["coverage"] = coverage::document(summary, ledger.to_reach());
         if let Some(report) = traced {
             document["trace"] = json!(run::document::journal(&report.outcome));
@@ -98,7 +120,7 @@ fn print(
         run::page::trace_of(console, report)?;
     }
     if is_upgrade {
-        upgrade::verdict(console, args, summary, ended)?;
+        upgrade::verdict(console, args, (summary, ended), paths)?;
     } else {
         page::verdict(console, args, summary, ended)?;
     }
@@ -107,8 +129,10 @@ fn print(
     let is_detailed = args.verbose || one.is_some();
     if is_detailed {
         writeln!(console.out)?;
-        page::failures(console, args, summary)?;
-        if let Some(replay) = &one {
+        if !is_upgrade {
+            page::failures(console, args, summary)?;
+        }
+        if let Some(replay) = one.filter(|_| paths.is_empty()) {
             writeln!(console.out, "{}", replay.description)?;
         }
         if is_upgrade {

@@ -18,7 +18,9 @@ use super::page;
 /// How often the file is saved. A killed shard loses at most this much work.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 const FLAGS: [&str; 3] = ["new-only", "beyond", "brokers"];
-const VALUES: [&str; 7] = [
+const VALUES: [&str; 9] = [
+    "from",
+    "to",
     "accept",
     "kafka",
     "situation",
@@ -53,6 +55,9 @@ fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     // Shards of earlier versions lack the key.
     if !args.accept.is_empty() {
         options["accept"] = json!(args.accept);
+    }
+    if let Some((from, to)) = args.upgrade.lists() {
+        (options["from"], options["to"]) = (json!([from.to_string()]), json!([to.to_string()]));
     }
     Ok(options)
 }

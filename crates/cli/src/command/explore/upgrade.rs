@@ -1,10 +1,11 @@
-//! The totals of profile `upgrade`: the outcomes of the paths, their causes, and the steps taken.
+//! The result of upgrade paths: their outcomes, their causes, and the steps taken.
 
 mod grid;
 
+use std::collections::BTreeSet;
 use std::io;
 
-use campaign::{Ended, PathEnd, Summary};
+use campaign::{Campaign, Ended, PathEnd, Replay, Summary};
 use rehearse::upgrade::{Beyond, Ending, Table};
 use serde_json::{Value, json};
 use terminal::Console;
@@ -12,6 +13,8 @@ use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;
+use super::path_failures::FailedPath;
+use super::upgrade_table::{FaultCounts, UpgradeTable};
 
 const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
     (PathEnd::AsAsked, "as requested"),
@@ -40,6 +43,17 @@ pub(super) fn tables(
     args: &ExploreArgs,
     summary: &Summary,
 ) -> io::Result<()> {
+    if summary.ran() > 1 && summary.failed > 0 {
+        let seeds: Vec<String> = summary
+            .failures
+            .iter()
+            .map(|result| result.seed.to_string())
+            .collect();
+        writeln!(console.out, "failing seeds: {}\n", seeds.join(" "))?;
+    }
+    if args.upgrade.lists().is_some() {
+        return Ok(());
+    }
     if summary.ran() > 1 {
         grid::print(console, &summary.transitions)?;
     }
@@ -56,76 +70,119 @@ pub(super) fn tables(
     Ok(())
 }
 
+/// The first line of the result.
+fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
+    let (paths, failed) = (
+        super::page::extent(args, summary, ended, "path"),
+        summary.failed,
+    );
+    let result = if summary.ran() == 0 {
+        "nothing was checked".to_owned()
+    } else if args.upgrade.lists().is_some() {
+        let table = UpgradeTable::of(summary);
+        format!(
+            "{} passed, {} hit a known hazard, {failed} failed",
+            table.passed_count, table.hazard_count
+        )
+    } else {
+        let counts = OUTCOME_LABELS
+            .into_iter()
+            .map(|(end, words)| (summary.ends.times(&end), words));
+        let ends: Vec<String> = counts
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, words)| format!("{count} {words}"))
+            .collect();
+        let verdict = if failed == 0 {
+            "passed".to_owned()
+        } else {
+            format!("{failed} failed")
+        };
+        format!(
+            "{}; {verdict}; hash {:016x}",
+            ends.join(", "),
+            summary.hash()
+        )
+    };
+    format!("{}: {paths}: {result}", args.subject())
+}
+
+/// The lines below the headline, in the terminal and on the page.
+fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Vec<String> {
+    let mut sections: Vec<Vec<String>> =
+        failures.iter().map(|failure| failure.lines(args)).collect();
+    if args.upgrade.lists().is_some() {
+        let table = UpgradeTable::of(summary);
+        sections.push(table.hazard_lines());
+        sections.extend((summary.ran() > 1).then(|| table.rollback_lines()));
+    }
+    sections.push(FaultCounts::of(summary).line().into_iter().collect());
+    sections.retain(|lines| !lines.is_empty());
+    sections.join(&String::new())
+}
+
 pub(super) fn verdict(
     console: &mut Console,
     args: &ExploreArgs,
-    summary: &Summary,
-    ended: Ended,
+    (summary, ended): (&Summary, Ended),
+    failures: &[FailedPath],
 ) -> io::Result<()> {
-    let ends = OUTCOME_LABELS.into_iter().filter_map(|(end, words)| {
-        let count = summary.ends.times(&end);
-        let text = format!("{count} {words}");
-        match end {
-            _ if count == 0 => None,
-            PathEnd::Unknown => Some(console.paint(Tone::Bad, &text)),
-            _ => Some(text),
-        }
-    });
-    let ends = ends.collect::<Vec<_>>().join(", ");
-    let ends = if ends.is_empty() { ends } else { ends + "; " };
-    let (paths, hash) = (
-        super::page::extent(args, summary, ended, "path"),
-        summary.hash(),
-    );
-    let verdict = match summary.failed {
-        _ if summary.ran() == 0 => "nothing was checked".to_owned(),
-        0 => console.paint(Tone::Good, "passed"),
-        failed => console.paint(Tone::Bad, &format!("{failed} failed")),
+    let tone = if summary.failed > 0 {
+        Tone::Bad
+    } else {
+        Tone::Strong
     };
     writeln!(
         console.out,
-        "{}: {paths}: {ends}{verdict}; hash {hash:016x}",
-        args.profile
+        "{}",
+        console.paint(tone, &headline(args, summary, ended))
     )?;
     if args.counting.until_saturated {
         writeln!(console.out, "{}", saturation(summary))?;
     }
-    Ok(())
+    if args.upgrade.lists().is_some() {
+        writeln!(console.out)?;
+    }
+    details(args, summary, failures)
+        .iter()
+        .try_for_each(|line| writeln!(console.out, "{line}"))
 }
 
-/// The distinct failures, the new ones first, with the keys of the other profiles. No folder is written for a path.
-fn distinct(summary: &Summary) -> Vec<Value> {
-    let entry = |failure: Value, (seeds, first_seed): (u64, u64), causes: &[String]| {
-        json!({
-            "id": failure["invariant"].as_str().unwrap_or("upgrade path"),
-            "place": "",
-            "seeds": seeds,
-            "symptom": failure["symptom"],
-            "first_seeds": [first_seed],
-            "folder": null,
-            "existed": false,
-            "commands": null,
-            "known_bugs": causes,
-        })
+/// The top of the page. A known hazard is a warning, so that the page is green only if every path has passed.
+pub(super) fn page_verdict(
+    args: &ExploreArgs,
+    (summary, ended): (&Summary, Ended),
+    failures: &[FailedPath],
+) -> viewer::Verdict {
+    let status = match summary.failed {
+        0 if ended == Ended::Interrupted || summary.ends.times(&PathEnd::KnownCause) > 0 => {
+            viewer::Status::Warning
+        }
+        0 => viewer::Status::Passed,
+        _ => viewer::Status::Failed,
     };
-    let new = summary
-        .new_paths
+    viewer::Verdict::new(status, headline(args, summary, ended))
+        .details(details(args, summary, failures))
+        .not_checked(summary.checks().gaps())
+}
+
+/// The runs for a page: each failure, and a path for each accepted cause, or else the last path.
+pub(super) fn replays(
+    campaign: &Campaign,
+    summary: &Summary,
+    failures: Vec<FailedPath>,
+) -> Vec<Replay> {
+    let mut seeds: BTreeSet<u64> = summary
+        .excused
         .each()
-        .map(|(failure, count)| entry(json!(failure), (count.times, count.first_seed), &[]));
-    // The shards of earlier versions do not say which paths have the same failure.
-    let single = summary.failures.iter().filter(|result| {
-        result.is_new()
-            && result
-                .path
-                .as_ref()
-                .is_some_and(|path| path.new_failure.is_none())
-    });
-    let single = single.map(|result| entry(Value::Null, (1, result.seed), &[]));
-    let known = summary
-        .failed_for
-        .each()
-        .map(|(causes, count)| entry(Value::Null, (count.times, count.first_seed), causes));
-    new.chain(single).chain(known).collect()
+        .map(|(_, count)| count.first_seed)
+        .collect();
+    if seeds.is_empty() && failures.is_empty() {
+        seeds.extend(summary.last_seed());
+    }
+    let shrunk = failures.into_iter().map(|failure| failure.replay);
+    shrunk
+        .chain(seeds.into_iter().map(|seed| campaign.replay(seed)))
+        .collect()
 }
 
 pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> Value {
@@ -148,7 +205,7 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> V
         let causes = result.path.as_ref().map(|path| &path.causes);
         json!({ "seed": result.seed, "outcome": outcome, "causes": causes, "command": command })
     });
-    json!({
+    let mut document = json!({
         "profile": args.profile.name(),
         "beyond": args.beyond,
         "with": args.quirks.planted,
@@ -169,6 +226,34 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> V
         "reached": reached.collect::<Vec<Value>>(),
         "hash": format!("{:016x}", summary.hash()),
         "failures": failures.collect::<Vec<Value>>(),
-        "distinct": distinct(summary),
-    })
+        "faults": FaultCounts::of(summary),
+    });
+    if let (Some((from, to)), Value::Object(table), Some(keys)) = (
+        args.upgrade.lists(),
+        json!(UpgradeTable::of(summary)),
+        document.as_object_mut(),
+    ) {
+        // These describe the outcomes of the profile, and the table takes their place.
+        for key in [
+            "beyond",
+            "as_asked",
+            "as_requested",
+            "stated",
+            "known_cause",
+            "causes",
+            "endings",
+            "outcomes",
+            "reached",
+        ] {
+            keys.shift_remove(key);
+        }
+        for (key, releases) in [("from", from), ("to", to)] {
+            keys.insert(
+                key.to_owned(),
+                releases.0.iter().map(|release| release.name()).collect(),
+            );
+        }
+        keys.extend(table);
+    }
+    document
 }

@@ -17,7 +17,7 @@ const MAX_LINES: usize = 20;
 
 /// A new failure, or all failures with the same known causes.
 struct Entry<'a> {
-    /// The ids of the invariants, or the outcome of a path.
+    /// The ids of the invariants.
     subjects: Vec<&'a str>,
     seeds: u64,
     causes: &'a [String],
@@ -38,7 +38,7 @@ impl Entry<'_> {
             .subjects
             .iter()
             .copied()
-            .filter(|id| self.causes.is_empty() && *id != PATH);
+            .filter(|_| self.causes.is_empty());
         let explain: Vec<String> = explained
             .chain(invariant)
             .map(|name| format!("kraftsim explain {name}"))
@@ -57,8 +57,6 @@ impl Entry<'_> {
             .collect()
     }
 }
-
-const PATH: &str = "upgrade path";
 
 fn entries<'a>(
     args: &ExploreArgs,
@@ -93,51 +91,7 @@ fn entries<'a>(
             }),
         }
     }
-    entries.extend(new_paths(summary, again));
-    if summary.distinct.is_empty() {
-        entries.extend(summary.failed_for.each().map(|(causes, count)| Entry {
-            subjects: vec![PATH],
-            seeds: count.times,
-            causes,
-            example: None,
-            repeat: again(count.first_seed),
-        }));
-    }
     entries
-}
-
-fn new_paths(summary: &Summary, again: impl Fn(u64) -> String) -> Vec<Entry<'_>> {
-    let paths = || {
-        summary
-            .failures
-            .iter()
-            .filter(|result| result.is_new())
-            .filter_map(|result| Some((result.seed, result.path.as_ref()?)))
-    };
-    let counted = summary
-        .new_paths
-        .each()
-        .map(|(failure, count)| (failure.invariant.as_deref(), count.times, count.first_seed));
-    // The shards of earlier versions do not say which paths have the same failure.
-    let single = paths()
-        .filter(|(_, path)| path.new_failure.is_none())
-        .map(|(seed, _)| (None, 1, seed));
-    let entry = |(invariant, seeds, first): (_, u64, u64)| {
-        let outcome = paths()
-            .find(|(seed, _)| *seed == first)
-            .map(|(_, path)| path.outcome.as_str());
-        Entry {
-            subjects: vec![Option::unwrap_or(invariant, PATH)],
-            seeds,
-            causes: &[],
-            // The first line has the whole path, and the second one says what went wrong.
-            example: outcome
-                .and_then(|text| text.lines().nth(1).or(text.split(':').next()))
-                .map(str::trim),
-            repeat: again(first),
-        }
-    };
-    counted.chain(single).map(entry).collect()
 }
 
 pub(super) fn print(
@@ -176,10 +130,14 @@ pub(super) fn print(
             parts.join(", ")
         )?;
     }
+    let has_hazard_table = args.upgrade.lists().is_some();
     for (heading, counts) in [
         ("excused", &summary.excused),
         ("checks skipped", &summary.skipped),
-    ] {
+    ]
+    .into_iter()
+    .skip(usize::from(has_hazard_table))
+    {
         let each: Vec<String> = counts
             .each()
             .map(|(name, count)| format!("{name} in {}", count.times))

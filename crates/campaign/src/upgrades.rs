@@ -1,0 +1,152 @@
+//! The seeds of `explore --from … --to …`.
+
+use std::collections::BTreeSet;
+
+use engine::judge::{Accepted, Status};
+use engine::run::Quirks;
+use search::upgrade::{Checker, Generator, Outcome, Verdict};
+
+use crate::result::{
+    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, owned,
+};
+use crate::stored_checks::StoredChecks;
+
+#[derive(Clone, Debug)]
+pub(crate) struct Upgrades {
+    pub(crate) generator: Generator,
+    pub(crate) quirks: Quirks,
+}
+
+impl Upgrades {
+    fn checker(&self, accepted: &Accepted) -> Checker {
+        Checker::of(accepted.clone(), self.quirks.clone())
+    }
+
+    pub(crate) fn verdict(&self, seed: u64, accepted: &Accepted) -> Verdict {
+        let verdict = self
+            .generator
+            .generate(seed)
+            .and_then(|path| self.checker(accepted).verdict(&path));
+        verdict.expect("the campaign has validated its arguments")
+    }
+
+    pub(crate) fn shrunk(
+        &self,
+        seed: u64,
+        accepted: &Accepted,
+        effort: u64,
+        is_over: &dyn Fn() -> bool,
+    ) -> Replay {
+        let verdict = self
+            .checker(accepted)
+            .shrink(self.verdict(seed, accepted), effort, is_over);
+        Replay {
+            seed,
+            hash: verdict.hash,
+            scenario: verdict.scenario(),
+            violations: verdict
+                .judgement
+                .violations()
+                .map(|judged| judged.violation.clone())
+                .collect(),
+            description: format!("{verdict}\n"),
+            steps: verdict
+                .path
+                .steps()
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
+        }
+    }
+
+    pub(crate) fn result(&self, seed: u64, accepted: &Accepted) -> SeedResult {
+        let verdict = self.verdict(seed, accepted);
+        let (judgement, decisive) = (&verdict.judgement, verdict.decisive_violation());
+        let causes = owned(
+            decisive
+                .and_then(|judged| judged.causes.clone())
+                .unwrap_or_default(),
+        );
+        let end = match decisive {
+            None => PathEnd::AsAsked,
+            Some(_) if causes.is_empty() => PathEnd::Unknown,
+            Some(_) => PathEnd::KnownCause,
+        };
+        let excused = judgement
+            .with_status(Status::Accepted)
+            .flat_map(|judged| judged.causes.iter().flatten().copied());
+        let points = verdict.steps.iter().map(|report| {
+            Point::of_step(
+                &report.step.kind(),
+                report
+                    .fault
+                    .filter(|fault| fault.has_fired)
+                    .map(|fault| fault.kind.name()),
+            )
+        });
+        SeedResult {
+            seed,
+            hash: verdict.hash,
+            drawn: verdict.path.to_string(),
+            reached: points.collect::<BTreeSet<_>>().into_iter().collect(),
+            path: Some(PathResult {
+                end,
+                is_rejected: end == PathEnd::KnownCause && !judgement.passed(),
+                new_failure: decisive
+                    .filter(|_| end == PathEnd::Unknown)
+                    .map(|judged| PathFailure::of_violation(&judged.violation)),
+                causes,
+                ending: None,
+                transitions: Vec::new(),
+                outcome: format!("{verdict}\n"),
+                events: self.events(&verdict),
+            }),
+            excused: owned(excused.collect::<BTreeSet<_>>()),
+            skipped: owned(judgement.checks().skipped().map(invariants::Skip::name)),
+            checks: StoredChecks::of(&judgement.checks()),
+            events: verdict.events,
+            ..SeedResult::default()
+        }
+    }
+
+    fn events(&self, verdict: &Verdict) -> Vec<PathEvent> {
+        let hazards = verdict
+            .hazards()
+            .into_iter()
+            .map(|hazard| hazard.name.to_owned());
+        let mut once: BTreeSet<_> = hazards
+            .filter(|name| !self.quirks.with.contains(name))
+            .map(PathEvent::Hazard)
+            .collect();
+        let (mut events, mut is_intact) = (Vec::new(), true);
+        for report in &verdict.steps {
+            events.extend(report.fault.map(|fault| {
+                if fault.has_fired {
+                    PathEvent::FaultFired
+                } else {
+                    PathEvent::FaultUnfired
+                }
+            }));
+            // An invariant that is violated already cannot report again, so a later rollback proves nothing by passing.
+            if is_intact || report.outcome != Outcome::Passed {
+                events.extend(
+                    report
+                        .rolls_back
+                        .map(|stage| PathEvent::rollback(stage, Some(report.outcome))),
+                );
+            }
+            is_intact &= report.outcome == Outcome::Passed;
+            once.extend(
+                report
+                    .prevents_rollback
+                    .map(|stage| PathEvent::rollback(stage, None)),
+            );
+            once.extend(
+                (report.makes_quorum_dynamic && report.outcome == Outcome::Passed)
+                    .then_some(PathEvent::MadeDynamic),
+            );
+        }
+        events.extend(once);
+        events
+    }
+}

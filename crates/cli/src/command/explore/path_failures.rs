@@ -1,0 +1,193 @@
+//! The distinct failures of upgrade paths: each is shrunk by its steps, and gets a folder.
+
+use std::path::PathBuf;
+use std::time::Instant;
+
+use campaign::{Campaign, PathFailure, Replay, Runner, Summary};
+use engine::describe::{counted, shell};
+use files::format_version;
+use serde::Serialize;
+use serde_json::json;
+use terminal::Diagnosis;
+
+use super::arguments::ExploreArgs;
+use super::as_scenario::{run_as_scenario, run_without_causes};
+use super::failures::{SHRUNK_NAME, write_folder};
+use crate::command::run::report::RunStatus;
+
+/// The paths that fail in the same way. Its JSON has the keys of the other profiles.
+#[derive(Serialize)]
+pub(super) struct FailedPath {
+    id: String,
+    place: &'static str,
+    seeds: u64,
+    symptom: Option<String>,
+    first_seeds: [u64; 1],
+    folder: Option<String>,
+    existed: bool,
+    commands: Option<usize>,
+    known_bugs: Vec<String>,
+    steps: Vec<String>,
+    /// Whether Ctrl-C or `--for` ended the shrinking.
+    cut_short: bool,
+    /// The shortest path.
+    #[serde(skip)]
+    pub(super) replay: Replay,
+}
+
+/// The distinct failures, the new ones first. They are shrunk if folders are to be written.
+pub(super) fn shrunk(
+    args: &ExploreArgs,
+    campaign: &Campaign,
+    summary: &Summary,
+    runner: &Runner,
+) -> Vec<FailedPath> {
+    let none: &[String] = &[];
+    let new = summary
+        .new_paths
+        .each()
+        .map(|(failure, count)| (Some(failure), none, count.times, count.first_seed));
+    // The shards of earlier versions do not say which paths have the same failure.
+    let single = summary.failures.iter().filter(|result| {
+        result.is_new()
+            && result
+                .path
+                .as_ref()
+                .is_some_and(|path| path.new_failure.is_none())
+    });
+    let known = summary
+        .failed_for
+        .each()
+        .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
+    let groups: Vec<_> = new
+        .chain(single.map(|result| (None, none, 1, result.seed)))
+        .chain(known)
+        .collect();
+    let effort = if args.writes_failures() {
+        args.effort.effort
+    } else {
+        0
+    };
+    let remaining = (1..=groups.len() as u32).rev();
+    let each = groups.into_iter().zip(remaining).map(
+        |((failure, causes, seeds, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
+            let now = Instant::now();
+            let until = runner
+                .until
+                .map(|until| now + until.saturating_duration_since(now) / remaining);
+            let is_over =
+                || runner.jobs.interrupted() || until.is_some_and(|until| Instant::now() >= until);
+            let replay = campaign.shrunk_path(seed, effort, &is_over);
+            FailedPath {
+                id: failure
+                    .and_then(|failure| failure.invariant.clone())
+                    .unwrap_or_else(|| "upgrade path".to_owned()),
+                place: "",
+                seeds,
+                symptom: failure.and_then(|failure| failure.symptom.clone()),
+                first_seeds: [seed],
+                folder: None,
+                existed: false,
+                commands: None,
+                known_bugs: causes.to_vec(),
+                steps: replay.steps.clone(),
+                cut_short: effort > 0 && is_over(),
+                replay,
+            }
+        },
+    );
+    each.collect()
+}
+
+impl FailedPath {
+    /// The name of the folder has the hash of the run, so an existing folder has this very path.
+    pub(super) fn write(
+        &mut self,
+        args: &ExploreArgs,
+        campaign: &Campaign,
+    ) -> Result<(), Diagnosis> {
+        let (seed, subject) = (
+            self.replay.seed,
+            self.known_bugs.first().unwrap_or(&self.id),
+        );
+        let name = format!(
+            "{}-{:08x}",
+            subject.replace(' ', "-"),
+            self.replay.hash >> 32
+        );
+        let folder = args.failures.join(&name);
+        self.existed = folder.join(SHRUNK_NAME).is_file();
+        if !self.existed {
+            let (original, mut shrunk) = (
+                campaign.replay(seed),
+                run_as_scenario(&args.for_page(), &self.replay)?,
+            );
+            SHRUNK_NAME.clone_into(&mut shrunk.source.name);
+            if shrunk.status() != RunStatus::Failed {
+                shrunk
+                    .source
+                    .text
+                    .push_str(super::as_scenario::UNSTATED_FAILURE);
+            }
+            self.commands = Some(self.replay.scenario.statements().count());
+            let violations = &self.replay.violations;
+            let violation = violations
+                .iter()
+                .find(|violation| violation.id == self.id)
+                .or(violations.first());
+            let summary = json!({
+                "version": format_version::CURRENT,
+                "violation": violation.map(files::json::violation),
+                "known_bugs": self.known_bugs,
+                "profile": args.profile.name(),
+                "kafka": args.releases(),
+                "failing_seeds": self.seeds,
+                "seeds": self.first_seeds,
+                "original_seed": seed,
+                "commands_before": original.scenario.statements().count(),
+                "commands": self.commands,
+                "steps": self.steps,
+                "again": [args.again(&args.releases(), &args.selection(), seed)],
+            });
+            write_folder(
+                &args.failures,
+                &name,
+                (&run_without_causes(&args.for_page(), &original)?, &shrunk),
+                &summary,
+            )?;
+        }
+        self.folder = Some(folder.display().to_string());
+        Ok(())
+    }
+
+    /// A heading, the path, and the commands that repeat it.
+    pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
+        let mut lines = vec![format!(
+            "{}, {}: {}",
+            self.id,
+            counted(self.seeds, "seed"),
+            args.describe_causes(&self.known_bugs)
+        )];
+        lines.extend(
+            self.replay
+                .description
+                .lines()
+                .map(|line| format!("  {line}")),
+        );
+        let file = self
+            .folder
+            .as_ref()
+            .map(|folder| shell::path(PathBuf::from(folder).join(SHRUNK_NAME)));
+        lines.extend(file.map(|file| format!("  kraftsim run {file}")));
+        let note = if self.cut_short {
+            "  # shrinking was cut short, and this completes it"
+        } else {
+            ""
+        };
+        lines.push(format!(
+            "  {}{note}",
+            args.again(&args.releases(), &args.selection(), self.replay.seed)
+        ));
+        lines
+    }
+}

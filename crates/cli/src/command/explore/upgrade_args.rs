@@ -1,0 +1,80 @@
+//! `--from` and `--to`, which select the generator of upgrade paths.
+
+use std::fmt;
+
+use clap::Args;
+use releases::Release;
+use search::upgrade::Generator;
+
+use crate::jars_args::PREFIX;
+
+const ANY: &str = "any";
+const OF_OTHER_RUNS: [&str; 7] = [
+    "profile",
+    "kafka",
+    "baseline",
+    "situations",
+    "table",
+    "beyond",
+    "rules",
+];
+
+#[derive(Clone, Debug, Args)]
+pub(super) struct UpgradeArgs {
+    /// Test upgrade paths that begin on these releases or rule sets, or on `any`, which is the default with --to
+    #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = OF_OTHER_RUNS)]
+    pub(super) from: Option<ReleaseList>,
+    /// The releases or rule sets to upgrade to, or `any`; the default with --from is the newest release
+    #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = OF_OTHER_RUNS)]
+    pub(super) to: Option<ReleaseList>,
+}
+
+impl UpgradeArgs {
+    /// Both lists with their defaults; `None` if neither option is given.
+    pub(super) fn lists(&self) -> Option<(ReleaseList, ReleaseList)> {
+        self.from.as_ref().or(self.to.as_ref())?;
+        let all = Generator::all_releases();
+        let newest = ReleaseList(all.last().copied().into_iter().collect());
+        Some((
+            self.from.clone().unwrap_or(ReleaseList(all)),
+            self.to.clone().unwrap_or(newest),
+        ))
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct ReleaseList(pub(super) Vec<Release>);
+
+impl ReleaseList {
+    fn parse(text: &str) -> Result<Self, String> {
+        let mut releases = Vec::new();
+        for name in text.split(',').map(str::trim) {
+            if name.eq_ignore_ascii_case(ANY) {
+                releases.extend(Generator::all_releases());
+            } else if name.starts_with(PREFIX) {
+                return Err(
+                    "upgrade paths run on the model; name a release or a rule set".to_owned(),
+                );
+            } else {
+                releases.push(files::rule_files::release(name)?);
+            }
+        }
+        Ok(ReleaseList(releases))
+    }
+}
+
+impl fmt::Display for ReleaseList {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.0 == Generator::all_releases() {
+            return f.write_str(ANY);
+        }
+        f.write_str(
+            &self
+                .0
+                .iter()
+                .map(|release| release.name())
+                .collect::<Vec<_>>()
+                .join(","),
+        )
+    }
+}

@@ -1,0 +1,208 @@
+//! The result of `--from` and `--to`: the paths that passed, the known hazards, and the rollbacks.
+
+use std::cmp::Reverse;
+
+use campaign::{Count, PathEnd, PathEvent, Summary};
+use engine::describe::counted;
+use search::upgrade::{Hazard, Outcome, Stage};
+use serde::Serialize;
+
+const WIDTH: usize = 110;
+
+#[derive(Serialize)]
+pub(super) struct UpgradeTable {
+    pub(super) passed_count: u64,
+    /// The paths that went wrong only for accepted causes.
+    pub(super) hazard_count: u64,
+    hazards: Vec<HazardRow>,
+    rollbacks: Vec<RollbackRow>,
+    /// `None` if the runs do not show that any step can be rolled back.
+    last_reversible_step: Option<&'static str>,
+    /// The paths in which `upgrade --release-version` made a static quorum dynamic.
+    made_dynamic: u64,
+}
+
+#[derive(Serialize)]
+struct HazardRow {
+    name: &'static str,
+    paths: u64,
+    first_seed: u64,
+    precondition: &'static str,
+    workaround: Option<&'static str>,
+}
+
+#[derive(Serialize)]
+struct RollbackRow {
+    #[serde(skip)]
+    stage: Stage,
+    after: &'static str,
+    passed: u64,
+    known_hazard: u64,
+    failed: u64,
+    unsupported: u64,
+}
+
+#[derive(Serialize)]
+pub(super) struct FaultCounts {
+    fired: u64,
+    unfired: u64,
+}
+
+impl FaultCounts {
+    pub(super) fn of(summary: &Summary) -> Self {
+        let [fired, unfired] = [PathEvent::FaultFired, PathEvent::FaultUnfired]
+            .map(|event| summary.path_events.times(&event));
+        FaultCounts { fired, unfired }
+    }
+
+    pub(super) fn line(&self) -> Option<String> {
+        let FaultCounts { fired, unfired } = self;
+        (fired + unfired > 0).then(|| format!("faults: {fired} fired, {unfired} did not"))
+    }
+}
+
+impl RollbackRow {
+    fn of(summary: &Summary, stage: Stage) -> Self {
+        let count = |outcome| {
+            summary
+                .path_events
+                .times(&PathEvent::rollback(stage, outcome))
+        };
+        RollbackRow {
+            stage,
+            after: stage.name(),
+            passed: count(Some(Outcome::Passed)),
+            known_hazard: count(Some(Outcome::KnownHazard)),
+            failed: count(Some(Outcome::Failed)),
+            unsupported: count(None),
+        }
+    }
+
+    fn label(&self) -> &'static str {
+        match self.stage {
+            Stage::PartialRoll => "a part of the roll",
+            Stage::Roll => "the roll",
+            Stage::FeatureUpgrade => "upgrading single features",
+            _ => "finalizing the release version",
+        }
+    }
+}
+
+impl UpgradeTable {
+    pub(super) fn of(summary: &Summary) -> Self {
+        let hazards = summary.path_events.each().filter_map(
+            |(
+                event,
+                Count {
+                    times, first_seed, ..
+                },
+            )| {
+                let PathEvent::Hazard(name) = event else {
+                    return None;
+                };
+                let Hazard {
+                    name,
+                    precondition,
+                    workaround,
+                    ..
+                } = Hazard::named(name)?;
+                Some(HazardRow {
+                    name,
+                    paths: times,
+                    first_seed,
+                    precondition,
+                    workaround,
+                })
+            },
+        );
+        let mut hazards: Vec<_> = hazards.collect();
+        hazards.sort_by_key(|row| Reverse(row.paths));
+        let rollbacks: Vec<_> = Stage::ALL
+            .iter()
+            .map(|stage| RollbackRow::of(summary, *stage))
+            .collect();
+        let reversible = rollbacks
+            .iter()
+            .take_while(|row| row.failed + row.unsupported == 0);
+        // Single features are no step of the guide, and the result for one says nothing about another.
+        let shown = reversible.filter(|row| row.passed > 0 && row.stage != Stage::FeatureUpgrade);
+        let passed_count = summary.ends.times(&PathEnd::AsAsked);
+        UpgradeTable {
+            passed_count,
+            hazard_count: summary.ran() - passed_count - summary.failed,
+            hazards,
+            last_reversible_step: shown.last().map(|row| row.after),
+            rollbacks,
+            made_dynamic: summary.path_events.times(&PathEvent::MadeDynamic),
+        }
+    }
+
+    pub(super) fn hazard_lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for row in &self.hazards {
+            lines.push(format!(
+                "{}: {}, such as --seeds {}",
+                row.name,
+                counted(row.paths, "path"),
+                row.first_seed
+            ));
+            lines.extend(wrapped("  when:        ", row.precondition));
+            lines.extend(wrapped(
+                "  workaround:  ",
+                row.workaround.unwrap_or("None is recorded."),
+            ));
+        }
+        lines
+    }
+
+    pub(super) fn rollback_lines(&self) -> Vec<String> {
+        let mut lines = vec![format!(
+            "{:32}passed  known hazard  failed  not supported",
+            "rollback after"
+        )];
+        lines.extend(self.rollbacks.iter().map(|row| {
+            format!(
+                "{:32}{:>6}{:>14}{:>8}{:>15}",
+                row.label(),
+                row.passed,
+                row.known_hazard,
+                row.failed,
+                row.unsupported
+            )
+        }));
+        let last = match self
+            .rollbacks
+            .iter()
+            .find(|row| Some(row.after) == self.last_reversible_step)
+        {
+            Some(row) if row.known_hazard > 0 => {
+                format!("{}, apart from the known hazards", row.label())
+            }
+            Some(row) => row.label().to_owned(),
+            None if self.rollbacks.iter().any(|row| row.failed > 0) => {
+                "none, because a rollback failed".to_owned()
+            }
+            None => "unknown, because no path shows one".to_owned(),
+        };
+        lines.push(format!("last step that can be rolled back: {last}"));
+        if self.made_dynamic > 0 {
+            let paths = counted(self.made_dynamic, "path");
+            lines.push(format!("`upgrade --release-version` made a static quorum dynamic in {paths}, which cannot be undone (KAFKA-21426)"));
+        }
+        lines
+    }
+}
+
+fn wrapped(label: &str, text: &str) -> Vec<String> {
+    let indent = " ".repeat(label.len());
+    let options = textwrap::Options::new(WIDTH)
+        .initial_indent(label)
+        .subsequent_indent(&indent);
+    textwrap::wrap(
+        text,
+        options.word_splitter(textwrap::WordSplitter::NoHyphenation),
+    )
+    .into_iter()
+    .map(String::from)
+    .collect()
+}

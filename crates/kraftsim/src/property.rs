@@ -1,0 +1,31 @@
+//! Property tests of upgrades: is every way from one release to another safe?
+//!
+//! A [`Generator`] draws an [`UpgradePath`], or [`UpgradePath::builder`] makes one. A [`Checker`] runs it, and returns the
+//! [`Verdict`] of `kraftsim explore --from … --to …`. With the feature `proptest`, `upgrade_paths` is a strategy that shrinks.
+//!
+//! ```
+//! use kraftsim::Release;
+//! use kraftsim::property::{Checker, Fault, UpgradePath};
+//!
+//! let path = UpgradePath::builder(Release::V3_9_2)
+//!     .roll(Release::V4_4_0)
+//!     .with_fault(Fault::Crash)
+//!     .finalize()
+//!     .build()?;
+//! let verdict = Checker::strict().check(&path)?;
+//! assert!(verdict.steps[2].makes_quorum_dynamic);
+//! # Ok::<(), kraftsim::property::Error>(())
+//! ```
+
+#[cfg(feature = "proptest")]
+mod strategy;
+
+#[cfg(feature = "proptest")]
+pub use strategy::upgrade_paths;
+
+#[doc(inline)]
+pub use simulator::search::upgrade::{
+    Brokers, Checker, Error, Fault, FeatureLevel, Generator, Hazard, History, InjectedFault,
+    Outcome, RollOrder, Setup, Stage, Step, StepReport, Unsupported, UpgradePath,
+    UpgradePathBuilder, Verdict,
+};

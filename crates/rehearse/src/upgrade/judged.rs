@@ -1,0 +1,126 @@
+//! Gives a path of the profile `upgrade` to the judge, for the program and for the library.
+
+use determinism::Time;
+use engine::judge::{Checks, Judgement, Status};
+use invariants::{Breach, LIVENESS_PROPERTIES, Violation};
+use search::upgrade::{Checker, Error};
+
+use super::broker_path::BrokerPath;
+use super::outcome::{Outcome, run_with_invariants};
+use super::path::Path;
+
+/// A path with its audited run, and the verdict on both.
+#[derive(Clone, Debug)]
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct JudgedOutcome {
+    pub outcome: Outcome,
+    pub audited: Option<Outcome>,
+    pub causes: Vec<&'static str>,
+    pub judgement: Judgement,
+}
+
+impl JudgedOutcome {
+    /// Runs the audit, and searches for the causes.
+    pub fn of(outcome: Outcome, checker: &Checker) -> Self {
+        let mut judged = JudgedOutcome {
+            audited: outcome.audited(),
+            outcome,
+            causes: Vec::new(),
+            judgement: Judgement::default(),
+        };
+        let decisive = judged.decisive();
+        let mut violations = decisive.violations().to_vec();
+        if !decisive.is_stated() {
+            violations.extend(violations.is_empty().then(|| wrong_ending(decisive)));
+            judged.causes = decisive.causes();
+        }
+        let mut remarks = judged
+            .audited
+            .as_ref()
+            .unwrap_or(&judged.outcome)
+            .rehearsal
+            .remarks
+            .clone();
+        // An unsupported step can make exits expected, so they count through the ending.
+        remarks.exits.clear();
+        remarks.process_exits.clear();
+        judged.judgement = Judgement::of(&violations, remarks, checker.policy());
+        judged
+            .judgement
+            .attribute(Status::Failed, &judged.outcome.quirks.with, |all| {
+                vec![judged.causes.clone(); all.len()]
+            });
+        judged
+    }
+
+    /// The audited run if it has failed, and otherwise the plain one.
+    pub fn decisive(&self) -> &Outcome {
+        self.audited
+            .as_ref()
+            .filter(|audited| !audited.is_stated())
+            .unwrap_or(&self.outcome)
+    }
+
+    fn into_result(self) -> Result<Checks, Error> {
+        if self.judgement.passed() {
+            Ok(self.judgement.checks())
+        } else {
+            Err(Error::ProfilePathFailed(Box::new(self.judgement)))
+        }
+    }
+}
+
+fn wrong_ending(outcome: &Outcome) -> Violation {
+    let property = LIVENESS_PROPERTIES
+        .iter()
+        .find(|property| property.id == "LIVE-1")
+        .expect("it is built in");
+    let what = format!(
+        "the path ends with the outcome `{}`",
+        outcome.ending.label()
+    );
+    Violation {
+        id: property.id,
+        at: outcome
+            .rehearsal
+            .phases
+            .iter()
+            .fold(Time::ZERO, |sum, phase| sum + phase.took),
+        node: None,
+        breach: Breach::NoProgress {
+            unmet: what.clone(),
+        },
+        what,
+        sentence: property.sentence,
+        source: property.source,
+    }
+}
+
+impl Path {
+    /// Runs the path, and returns the verdict of `kraftsim explore --profile upgrade`. Unlike [`run`](super::run), it includes the
+    /// audit, and never excuses an injected bug.
+    pub fn verify(&self, seed: u64, checker: &Checker) -> Result<Checks, Error> {
+        self.check()
+            .map_err(|error| Error::InvalidArgument(error.to_string()))?;
+        JudgedOutcome::of(
+            run_with_invariants(self, seed, checker.bugs()?, &checker.invariants()),
+            checker,
+        )
+        .into_result()
+    }
+}
+
+impl BrokerPath {
+    /// Like [`Path::verify`].
+    pub fn verify(&self, seed: u64, checker: &Checker) -> Result<Checks, Error> {
+        self.path
+            .check()
+            .map_err(|error| Error::InvalidArgument(error.to_string()))?;
+        JudgedOutcome::of(
+            self.run_with_invariants(seed, checker.bugs()?, &checker.invariants()),
+            checker,
+        )
+        .into_result()
+    }
+}

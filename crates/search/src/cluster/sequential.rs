@@ -1,0 +1,82 @@
+//! Commands that are recorded without a time, as a person writes them. Their scenario stays valid if a fix changes its timing.
+
+use determinism::Time;
+use engine::run::Run;
+use invariants::ExitExcuse;
+use records::NodeId;
+use releases::Release;
+use scenario::action::{Nodes, ProcessAction};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Condition, Spanned};
+use world::STOP_LIMIT;
+
+use super::cluster::Cluster;
+
+/// Whether a process has exited in a way that fails a scenario of version 3.
+fn has_exit(run: &Run) -> bool {
+    let mut exits = run.observer().invariants().process_exits().iter();
+    exits.any(|exit| {
+        exit.excuse
+            .is_none_or(|excuse| excuse != ExitExcuse::DiskFault && !exit.is_refused_start)
+    })
+}
+
+impl Cluster {
+    /// Performs an action at once.
+    pub(crate) fn perform(&mut self, action: impl Into<Action>) {
+        let action = action.into();
+        self.director.apply(&mut self.run, &action);
+        self.director.record(Command::Action(action));
+    }
+
+    /// Starts a node, which the supervisor restarts on this release from now on.
+    pub(crate) fn start(&mut self, id: NodeId, release: Release) {
+        self.director.supervise(id, release);
+        self.perform(ProcessAction::Start(Nodes::one(id), Some(release)));
+    }
+
+    /// Shuts down those of the nodes that run, and keeps all of them down.
+    pub(crate) fn stop(&mut self, ids: &[NodeId]) {
+        for id in ids {
+            self.director.hold(*id);
+        }
+        let running: Vec<NodeId> = ids
+            .iter()
+            .copied()
+            .filter(|id| self.run.is_up(*id))
+            .collect();
+        if !running.is_empty() {
+            let stop = ProcessAction::Stop(Nodes::some(running), None).into();
+            self.director.apply(&mut self.run, &stop);
+            self.advance(self.run.now() + STOP_LIMIT, |run| {
+                ids.iter().all(|id| !run.is_up(*id))
+            });
+            self.director.record(Command::Action(stop));
+        }
+    }
+
+    /// Waits until a condition holds, and returns whether it does. A timeout violates `invariant`. The exit of a process ends the wait
+    /// without that, because it is the failure itself.
+    pub(crate) fn wait_unless_exited(
+        &mut self,
+        condition: Condition,
+        within: Time,
+        invariant: &str,
+    ) -> bool {
+        let began = self.run.now();
+        let is_in_time = self.advance(began + within, |run| has_exit(run) || run.holds(&condition));
+        if has_exit(&self.run) {
+            self.advance(self.run.now(), |_| false);
+            self.director
+                .record(Timing::RunFor(self.run.now().since(began)).into());
+            return false;
+        }
+        self.run
+            .conclude_wait(&condition, within, Some(invariant), is_in_time)
+            .ok();
+        self.director.record(
+            Timing::RunUntil(condition, within, Some(Spanned::made(invariant.to_owned()))).into(),
+        );
+        is_in_time
+    }
+}

@@ -1,0 +1,184 @@
+//! [`Checker`]: runs a path, and gives it to the judge.
+
+use std::sync::Arc;
+
+use engine::judge::{Accepted, Policy, Status};
+use engine::run::Quirks;
+use invariants::OwnInvariant;
+use releases::Rules;
+
+use super::error::Error;
+use super::execution::Execution;
+use super::hazard::Hazard;
+use super::path::UpgradePath;
+use super::verdict::Verdict;
+use crate::attribution::causes;
+use crate::known_bugs::evidence;
+
+/// Checks paths, with every built-in invariant and an audit of all metadata after each step. A misspelled name is an error of
+/// [`Self::check`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+#[must_use]
+pub struct Checker {
+    accepted: Accepted,
+    bugs: Quirks,
+    invariants: Vec<Arc<dyn OwnInvariant>>,
+    error: Option<Error>,
+}
+
+impl Checker {
+    /// Fails every path that goes wrong, even for a known bug of Kafka. This is `explore --accept none`.
+    pub fn strict() -> Self {
+        Checker::of(Accepted::Only([].into()), Quirks::default())
+    }
+
+    /// Fails a path only for a cause that is new or injected. This is the default of `explore`.
+    pub fn accepting_known_hazards() -> Self {
+        Checker::of(Accepted::All, Quirks::default())
+    }
+
+    /// For the program, which has validated the names.
+    #[doc(hidden)]
+    pub fn of(accepted: Accepted, bugs: Quirks) -> Self {
+        let accepted = if accepted == Accepted::Usual {
+            Accepted::All
+        } else {
+            accepted
+        };
+        Checker {
+            accepted,
+            bugs,
+            invariants: Vec::new(),
+            error: None,
+        }
+    }
+
+    /// Also accepts the known bug or finding of this name, such as `first-level-too-old`.
+    pub fn accept(mut self, hazard: &str) -> Self {
+        match (Hazard::named(hazard), &mut self.accepted) {
+            (Some(known), Accepted::Only(names)) => names.extend([known.name.to_owned()]),
+            (Some(_), _) => {}
+            (None, _) => self.reject(format!(
+                "`{hazard}` is no known bug or finding; `kraftsim explain` lists them"
+            )),
+        }
+        self
+    }
+
+    /// Injects a known bug or a mutant into every release. A failure that it causes is never accepted.
+    pub fn with_bug(mut self, bug: &str) -> Self {
+        let id = self.new_bug(bug);
+        self.bugs.with.extend(id);
+        self
+    }
+
+    /// Fixes a known bug in every release.
+    pub fn without_bug(mut self, bug: &str) -> Self {
+        let id = self.new_bug(bug);
+        self.bugs.without.extend(id);
+        self
+    }
+
+    /// Checks a fresh copy of this invariant on each path. Its violation is never accepted.
+    pub fn with_invariant(mut self, invariant: impl OwnInvariant + 'static) -> Self {
+        if invariants::Invariants::input_of(invariant.id()).is_some() {
+            self.reject(format!(
+                "{} is a built-in invariant; give yours another id",
+                invariant.id()
+            ));
+        }
+        self.invariants.push(Arc::new(invariant));
+        self
+    }
+
+    /// Runs a path. The result is [`Error::Failed`] unless it has passed, or hit only hazards that are accepted.
+    pub fn check(&self, path: &UpgradePath) -> Result<Verdict, Error> {
+        let verdict = self.verdict(path)?;
+        if verdict.judgement.passed() {
+            Ok(verdict)
+        } else {
+            Err(Error::Failed(Box::new(verdict)))
+        }
+    }
+
+    /// Like [`Self::check`], but a failed path is no error.
+    #[doc(hidden)]
+    pub fn verdict(&self, path: &UpgradePath) -> Result<Verdict, Error> {
+        Ok(self.judge(self.execute(path)?))
+    }
+
+    /// The injected and fixed bugs, or the first invalid argument.
+    #[doc(hidden)]
+    pub fn bugs(&self) -> Result<&Quirks, Error> {
+        self.error.clone().map_or(Ok(&self.bugs), Err)
+    }
+
+    /// The caller's invariants.
+    #[doc(hidden)]
+    pub fn invariants(&self) -> Vec<&dyn OwnInvariant> {
+        self.invariants
+            .iter()
+            .map(|invariant| &**invariant)
+            .collect()
+    }
+
+    /// What fails a path: the policy of `kraftsim run`, with the accepted hazards.
+    pub fn policy(&self) -> Policy {
+        let mut policy = Policy::default();
+        policy.accepted = self.accepted.clone();
+        policy
+    }
+
+    pub(super) fn execute<'a>(&'a self, path: &'a UpgradePath) -> Result<Execution<'a>, Error> {
+        self.validate(path.releases())?;
+        Ok(Execution::of(path, &self.bugs, &self.invariants()))
+    }
+
+    /// Checks that the bugs and changed rules fit these releases.
+    #[doc(hidden)]
+    pub fn validate(
+        &self,
+        releases: impl IntoIterator<Item = releases::Release>,
+    ) -> Result<(), Error> {
+        let bugs = self.bugs()?;
+        for release in releases {
+            let rules = bugs
+                .rules(release)
+                .map_err(|error| Error::InvalidArgument(error.to_string()))?;
+            if bugs.with.iter().any(|id| id.contains('=')) {
+                rules
+                    .check()
+                    .map_err(|error| Error::InvalidArgument(error.to_string()))?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) fn judge(&self, execution: Execution<'_>) -> Verdict {
+        let mut judgement = execution.judge(self.policy());
+        judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
+            causes(&execution, &evidence(violations, execution.events()))
+        });
+        Verdict::of(execution, judgement)
+    }
+
+    fn new_bug(&mut self, name: &str) -> Option<String> {
+        match Rules::known_bug(name).map(str::to_owned) {
+            Ok(id) if self.bugs.with.contains(&id) || self.bugs.without.contains(&id) => {
+                self.reject(format!("{id} is named twice; either inject it or fix it"));
+            }
+            Ok(id) => return Some(id),
+            Err(error) => self.reject(
+                error
+                    .hint()
+                    .map_or(error.to_string(), |hint| format!("{error}; {hint}")),
+            ),
+        }
+        None
+    }
+
+    fn reject(&mut self, what: String) {
+        self.error.get_or_insert(Error::InvalidArgument(what));
+    }
+}

@@ -1,0 +1,43 @@
+use std::fmt;
+
+use engine::judge::Judgement;
+
+use super::expected::Unsupported;
+use super::verdict::Verdict;
+
+/// The only error type of upgrade properties. `Debug` prints the message, so that `?` and `unwrap` in a test are readable.
+#[derive(Clone, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The path has run, and failed.
+    #[error("{0}")]
+    Failed(Box<Verdict>),
+    /// A path of the profile `upgrade` has run, and failed.
+    #[error("{0}")]
+    ProfilePathFailed(Box<Judgement>),
+    /// Kafka's documentation does not support a step.
+    #[error("step {step} is not supported: {reason}")]
+    UnsupportedStep {
+        /// The number of the step, from 1.
+        step: usize,
+        /// What is wrong with it.
+        reason: Unsupported,
+    },
+    /// There can be no such cluster.
+    #[error("this cluster is not supported: {0}")]
+    UnsupportedCluster(Unsupported),
+    /// No release to upgrade to is at least as new as a release to upgrade from.
+    #[error(
+        "there is no upgrade between these releases; begin with the older one, because its paths include the rollbacks"
+    )]
+    NoUpgrade,
+    /// A name, a level or a list is not valid. The text says which, and what to write instead.
+    #[error("{0}")]
+    InvalidArgument(String),
+}
+
+impl fmt::Debug for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}

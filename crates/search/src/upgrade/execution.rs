@@ -1,0 +1,184 @@
+//! One run of a path, and the reruns that find the causes of its failures.
+
+use std::collections::BTreeSet;
+
+use determinism::Time;
+use engine::judge::{Judgement, Policy};
+use engine::run::Quirks;
+use invariants::known_failures::Circumstance;
+use invariants::{OwnInvariant, Remarks};
+use releases::{Quirk, Rules};
+
+use super::expected::Expected;
+use super::fault::{InjectedFault, effects};
+use super::operator::Operator;
+use super::path::{PlannedStep, UpgradePath};
+use super::preamble;
+use super::step::Step;
+use crate::attribution::{Evidence, Subject};
+use crate::cluster::Cluster;
+use crate::failure::Failure;
+use crate::known_bugs::evidence;
+
+/// A finished run. It ends with the first step that cannot be completed.
+pub(super) struct Execution<'a> {
+    pub(super) path: &'a UpgradePath,
+    bugs: &'a Quirks,
+    /// The state that each step of the path promises.
+    pub(super) states: Vec<Expected>,
+    /// The end and the fault of each step that was begun.
+    pub(super) taken: Vec<(Time, Option<InjectedFault>)>,
+    pub(super) cluster: Cluster,
+    remarks: Remarks,
+}
+
+impl<'a> Execution<'a> {
+    pub(super) fn of(
+        path: &'a UpgradePath,
+        bugs: &'a Quirks,
+        invariants: &[&dyn OwnInvariant],
+    ) -> Self {
+        Self::up_to(usize::MAX, path, bugs, invariants)
+    }
+
+    fn up_to(
+        steps: usize,
+        path: &'a UpgradePath,
+        bugs: &'a Quirks,
+        invariants: &[&dyn OwnInvariant],
+    ) -> Self {
+        let states = Expected::along(path).expect("only supported paths can be built");
+        let mut cluster = preamble::cluster(path, &states[0], bugs);
+        cluster.add_invariants(invariants);
+        let mut taken = Vec::new();
+        for (planned, goal) in path.steps.iter().zip(&states).take(steps) {
+            let (mut operator, mut fault) = (
+                Operator {
+                    cluster,
+                    goal,
+                    rng: path.rng(*planned),
+                },
+                None,
+            );
+            let effects_before = effects(&operator.cluster);
+            let is_complete = take(&mut operator, *planned, &mut fault).is_some();
+            cluster = operator.cluster;
+            if let Some(fault) = &mut fault {
+                fault.has_fired = effects(&cluster) > effects_before;
+            }
+            taken.push((cluster.run.now(), fault));
+            if !is_complete {
+                break;
+            }
+        }
+        Execution {
+            path,
+            bugs,
+            states,
+            taken,
+            remarks: cluster.run.remarks(),
+            cluster,
+        }
+    }
+
+    /// The judgement without the causes.
+    pub(super) fn judge(&self, policy: Policy) -> Judgement {
+        Judgement::of(self.cluster.violations(), self.remarks.clone(), policy)
+    }
+
+    pub(super) fn events(&self) -> u64 {
+        self.cluster.run.world().events()
+    }
+
+    pub(super) fn evidence(&self) -> Evidence {
+        evidence(
+            self.judge(Policy::default())
+                .violations()
+                .map(|judged| &judged.violation),
+            self.events(),
+        )
+    }
+
+    /// The injected bugs, and everything that a rule set changes. A failure that needs one of them is never excused.
+    pub(super) fn injected(&self) -> Vec<&'static str> {
+        let changes = self
+            .path
+            .releases()
+            .into_iter()
+            .flat_map(|release| release.changes())
+            .map(|change| change.id());
+        self.bugs
+            .with
+            .iter()
+            .filter_map(|id| Rules::known_bug(id).ok())
+            .chain(changes)
+            .collect()
+    }
+}
+
+fn take(
+    operator: &mut Operator<'_>,
+    planned: PlannedStep,
+    injected: &mut Option<InjectedFault>,
+) -> Option<()> {
+    operator.prepare(planned.step)?;
+    if let Some(kind) = planned.fault {
+        let mut trial = operator.clone();
+        // A fault could hide the failure of a step that fails without it.
+        if trial.execute(planned.step).is_none() {
+            *operator = trial;
+            return None;
+        }
+        let mut rng = operator.rng.fork("fault");
+        let fault = InjectedFault::draw(kind, &operator.cluster.run, &trial.cluster.run, &mut rng);
+        injected.insert(fault).begin(&mut operator.cluster);
+    }
+    operator.execute(planned.step)?;
+    if let Some(fault) = injected {
+        fault.end(&mut operator.cluster);
+    }
+    if planned.step == Step::Start {
+        operator.age()?;
+    }
+    operator.verify()
+}
+
+impl Subject for Execution<'_> {
+    fn may_reach(&self, bug: &Quirk) -> bool {
+        let names = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
+        let is_released = self
+            .path
+            .releases()
+            .into_iter()
+            .any(|release| bug.is_in(release));
+        (is_released || names(&self.bugs.with)) && !names(&self.bugs.without)
+    }
+
+    fn loses_unsynced_tail(&self) -> bool {
+        self.cluster.run.world().has_lost_unsynced_tail()
+    }
+
+    fn mutants(&self) -> Vec<&'static str> {
+        let mut injected = self.injected();
+        injected.retain(|id| Quirk::named(id).is_err());
+        injected
+    }
+
+    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+        let (mut path, mut bugs) = (self.path.clone(), self.bugs.clone());
+        path.seed = path.seed.wrapping_add(schedule.unwrap_or(0));
+        bugs.without
+            .extend(without.iter().map(|id| (*id).to_owned()));
+        Some(Execution::up_to(self.taken.len(), &path, &bugs, &[]).evidence())
+    }
+
+    fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
+        self.remarks.circumstances_at(at, failure.exit)
+    }
+
+    fn as_released(&self) -> Option<Evidence> {
+        Some(self.injected())
+            .filter(|ids| !ids.is_empty())
+            .and_then(|ids| self.rerun(&ids, None))
+    }
+}

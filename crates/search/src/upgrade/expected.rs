@@ -1,0 +1,425 @@
+//! The steps that Kafka's documentation supports, and the state that it promises after them
+//! (`4.4:docs/getting-started/upgrade.md`, `4.4:docs/operations/kraft.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use records::NodeId;
+use records::feature::{
+    Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
+};
+use releases::Release;
+use releases::controller::FeatureUpdates;
+use releases::raft::KRaftVersionUpgrade;
+use releases::storage::BootstrapFile;
+use scenario::action::{QuorumKind, RELEASE_VERSION};
+
+use super::path::{Brokers, Setup, UpgradePath};
+use super::step::{FeatureLevel, RollOrder, Step};
+use crate::cluster::supports;
+
+/// The ids of controllers stay below those of the brokers.
+const MAX_CONTROLLERS: usize = 10;
+const MAX_BROKERS: usize = 30;
+
+/// Why a cluster or a step is not one that Kafka's documentation supports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Unsupported {
+    /// The cluster is empty or too large.
+    #[error(
+        "a cluster has 1 to {MAX_CONTROLLERS} controllers, and 1 to {MAX_BROKERS} separate brokers if it has any"
+    )]
+    Size,
+    /// The release does not support a level that is finalized or requested.
+    #[error("{0} does not support {feature} {level}", feature = .1.feature, level = .1.level_name())]
+    Level(Release, FeatureLevel),
+    /// A level depends on this one, which is not finalized.
+    #[error("it needs {feature} {level} or higher", feature = .0.feature, level = .0.level_name())]
+    Dependency(FeatureLevel),
+    /// The tool or the server of this release cannot do it.
+    #[error("{0} cannot do this; roll to a newer release first")]
+    ReleaseTooOld(Release),
+    /// A directory was formatted by a release, or at a level, that an older server cannot read.
+    #[error("a directory was formatted for a newer release")]
+    NewerFormat,
+    /// An upgrade lowers a level, or a downgrade raises one.
+    #[error("an upgrade cannot lower a level, and a downgrade cannot raise one")]
+    WrongDirection,
+    /// The levels in between change the metadata records, or the feature is `kraft.version`.
+    #[error("Kafka refuses this downgrade, because it could lose metadata")]
+    LossyDowngrade,
+    /// The nodes run different releases.
+    #[error("complete the roll first, or roll back")]
+    RollIncomplete,
+    /// Voters can change only in a dynamic quorum.
+    #[error("it needs kraft.version 1 and a configuration with bootstrap servers")]
+    StaticQuorum,
+    /// Only a separate controller among at least three voters can be retired or replaced.
+    #[error("node {0} must be one of at least three voters, and no broker")]
+    Indispensable(NodeId),
+    /// The step contradicts itself here, such as a partial roll of all nodes, or a refused update that is valid.
+    #[error("it does not apply to the cluster in this state")]
+    NotApplicable,
+}
+
+/// How far an upgrade has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Stage {
+    /// Some nodes run the new release.
+    PartialRoll,
+    /// All nodes run it.
+    Roll,
+    /// Single features were upgraded on it.
+    FeatureUpgrade,
+    /// The last step of the guide was taken: `upgrade --release-version`, or before 4.0 `upgrade --metadata`.
+    Finalization,
+}
+
+impl Stage {
+    /// Every stage, in the order of an upgrade.
+    pub const ALL: &[Stage] = &[
+        Stage::PartialRoll,
+        Stage::Roll,
+        Stage::FeatureUpgrade,
+        Stage::Finalization,
+    ];
+
+    /// The name in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Stage::PartialRoll => "partial-roll",
+            Stage::Roll => "roll",
+            Stage::FeatureUpgrade => "feature-upgrade",
+            Stage::Finalization => "finalization",
+        }
+    }
+}
+
+/// The state of a cluster in which every step so far had its documented effect.
+#[derive(Clone, Debug)]
+pub(super) struct Expected {
+    pub(super) setup: Setup,
+    /// The release of the last complete roll.
+    pub(super) release: Release,
+    /// The release of the nodes that an incomplete roll has reached.
+    partial: Option<Release>,
+    /// Every feature that was ever finalized, metadata.version included.
+    pub(super) levels: BTreeMap<&'static str, i16>,
+    pub(super) voters: BTreeSet<NodeId>,
+    /// The highest id of any controller so far.
+    pub(super) controllers: usize,
+    pub(super) has_bootstrap_servers: bool,
+    /// The tool and the metadata.version of each format.
+    formats: Vec<(Release, i16)>,
+    /// `None` while all nodes run the first release.
+    pub(super) stage: Option<Stage>,
+}
+
+pub(super) fn table(release: Release) -> &'static FeatureTable {
+    FeatureTable::of(release.rule_set().line())
+}
+
+/// The last step of the upgrade guide of a release. `--release-version` came with the updates that are all or nothing.
+pub(super) fn finalization(release: Release) -> FeatureLevel {
+    let feature = match release.rules().controller.feature_updates {
+        FeatureUpdates::AllOrNothing => RELEASE_VERSION,
+        FeatureUpdates::EachForItself => METADATA_VERSION,
+    };
+    FeatureLevel::new(feature, table(release).latest_production.0)
+}
+
+fn require(holds: bool, otherwise: Unsupported) -> Result<(), Unsupported> {
+    holds.then_some(()).ok_or(otherwise)
+}
+
+fn check_level(release: Release, feature: &'static str, level: i16) -> Result<(), Unsupported> {
+    require(
+        supports(release, feature, level),
+        Unsupported::Level(release, FeatureLevel::new(feature, level)),
+    )
+}
+
+impl Expected {
+    pub(super) fn new(setup: Setup) -> Result<Self, Unsupported> {
+        let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count) if !(1..=MAX_BROKERS).contains(&count));
+        require(
+            (1..=MAX_CONTROLLERS).contains(&setup.voters) && has_valid_brokers,
+            Unsupported::Size,
+        )?;
+        let (features, version) = (table(setup.release), setup.metadata_version);
+        let too_old =
+            Unsupported::Level(setup.release, FeatureLevel::new(METADATA_VERSION, version));
+        require(version >= features.minimum_bootstrap.0, too_old)?;
+        let is_dynamic = setup.quorum == QuorumKind::Dynamic;
+        let mut levels: BTreeMap<_, _> =
+            features.default_levels(MetadataVersion(version)).collect();
+        levels.extend([
+            (METADATA_VERSION, version),
+            (KRAFT_VERSION, is_dynamic.into()),
+        ]);
+        let expected = Expected {
+            setup,
+            release: setup.release,
+            partial: None,
+            levels,
+            voters: setup.voter_ids().into_iter().collect(),
+            controllers: setup.voters,
+            has_bootstrap_servers: is_dynamic,
+            formats: vec![(setup.release, version)],
+            stage: None,
+        };
+        expected.can_run(setup.release)?;
+        expected.check_dependencies()?;
+        Ok(expected)
+    }
+
+    /// The state after each step of a path, or the number of its first unsupported step.
+    pub(super) fn along(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
+        let mut states = vec![Expected::new(path.setup).map_err(|reason| (0, reason))?];
+        for (before, step) in path.steps().into_iter().enumerate() {
+            states.push(
+                states[before]
+                    .after(step)
+                    .map_err(|reason| (before + 1, reason))?,
+            );
+        }
+        Ok(states)
+    }
+
+    pub(super) fn level(&self, feature: &str) -> i16 {
+        let feature = if feature == RELEASE_VERSION {
+            METADATA_VERSION
+        } else {
+            feature
+        };
+        self.levels.get(feature).copied().unwrap_or(0)
+    }
+
+    pub(super) fn has(&self, capability: Capability) -> bool {
+        table(self.release).supports(MetadataVersion(self.level(METADATA_VERSION)), capability)
+    }
+
+    /// The nodes that run, by id.
+    pub(super) fn nodes(&self) -> Vec<NodeId> {
+        let mut nodes = self.voters.clone();
+        nodes.extend(self.setup.broker_ids());
+        nodes.into_iter().collect()
+    }
+
+    pub(super) fn after(&self, step: Step) -> Result<Self, Unsupported> {
+        let allows_mix = matches!(
+            step,
+            Step::Roll(..) | Step::Restart(_) | Step::RefusedUpdate(_)
+        );
+        require(
+            allows_mix || self.partial.is_none(),
+            Unsupported::RollIncomplete,
+        )?;
+        let mut next = self.clone();
+        match step {
+            Step::Start => return Err(Unsupported::NotApplicable),
+            Step::Roll(release, _) | Step::Restart(release) => {
+                self.can_run(release)?;
+                (next.release, next.partial) = (release, None);
+                next.stage = self
+                    .stage
+                    .max(Some(Stage::Roll))
+                    .filter(|_| release != self.setup.release);
+            }
+            Step::PartialRoll(release, _, nodes) => {
+                self.can_run(release)?;
+                require(
+                    release != self.release && (1..self.nodes().len()).contains(&nodes),
+                    Unsupported::NotApplicable,
+                )?;
+                (next.partial, next.stage) =
+                    (Some(release), self.stage.max(Some(Stage::PartialRoll)));
+            }
+            Step::Upgrade(update) => {
+                next.update(update, true)?;
+                let is_final = update == finalization(self.release);
+                next.stage = self.stage.map(|stage| {
+                    stage.max(if is_final {
+                        Stage::Finalization
+                    } else {
+                        Stage::FeatureUpgrade
+                    })
+                });
+            }
+            Step::Downgrade(update) => next.update(update, false)?,
+            Step::RefusedUpdate(update) => {
+                require(self.refuses(update), Unsupported::NotApplicable)?
+            }
+            Step::UseBootstrapServers => {
+                require(
+                    self.level(KRAFT_VERSION) > 0,
+                    Unsupported::Dependency(FeatureLevel::new(KRAFT_VERSION, 1)),
+                )?;
+                require(
+                    !self.has_bootstrap_servers && !self.setup.has_wildcard_listener,
+                    Unsupported::NotApplicable,
+                )?;
+                next.has_bootstrap_servers = true;
+            }
+            Step::AddController => {
+                require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
+                require(self.controllers < MAX_CONTROLLERS, Unsupported::Size)?;
+                next.controllers += 1;
+                next.voters.insert(NodeId(next.controllers as i32));
+                next.formats
+                    .push((self.release, self.level(METADATA_VERSION)));
+            }
+            Step::RetireController(id) => {
+                require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
+                self.can_spare(id)?;
+                next.voters.remove(&id);
+            }
+            Step::ReplaceController(id) => {
+                require(
+                    self.has_bootstrap_servers || self.level(KRAFT_VERSION) == 0,
+                    Unsupported::StaticQuorum,
+                )?;
+                self.can_spare(id)?;
+                next.formats
+                    .push((self.release, self.level(METADATA_VERSION)));
+            }
+        }
+        Ok(next)
+    }
+
+    /// The downgrades after which the first release can run again; `None` if Kafka supports no rollback.
+    pub(super) fn downgrades_for_rollback(&self) -> Option<Vec<Step>> {
+        let first = self.setup.release;
+        let mut too_new: Vec<_> = self
+            .levels
+            .iter()
+            .filter(|(feature, level)| check_level(first, feature, **level).is_err())
+            .collect();
+        // The other features can depend on metadata.version.
+        too_new.sort_by_key(|(feature, _)| **feature == METADATA_VERSION);
+        let downgrades = too_new.into_iter().map(|(feature, level)| {
+            let highest = (1..*level).rfind(|level| supports(first, feature, *level));
+            Step::Downgrade(FeatureLevel::new(feature, highest.unwrap_or(0)))
+        });
+        let downgrades: Vec<Step> = downgrades.collect();
+        let mut steps = downgrades
+            .iter()
+            .copied()
+            .chain([Step::Roll(first, RollOrder::LeaderLast)]);
+        steps
+            .try_fold(self.clone(), |state, step| state.after(step))
+            .ok()?;
+        Some(downgrades)
+    }
+
+    fn can_run(&self, release: Release) -> Result<(), Unsupported> {
+        self.levels
+            .iter()
+            .try_for_each(|(feature, level)| check_level(release, feature, *level))?;
+        let is_readable = |(tool, version): &(Release, i16)| {
+            *version <= table(release).latest_production.0
+                && (release.base() >= tool.base()
+                    || tool.rules().storage.bootstrap_file == BootstrapFile::LegacyFile)
+        };
+        require(
+            self.formats.iter().all(is_readable),
+            Unsupported::NewerFormat,
+        )
+    }
+
+    fn can_spare(&self, id: NodeId) -> Result<(), Unsupported> {
+        let is_separate = self.voters.contains(&id) && !self.setup.broker_ids().contains(&id);
+        require(
+            is_separate && self.voters.len() >= 3,
+            Unsupported::Indispensable(id),
+        )
+    }
+
+    fn update(&mut self, update: FeatureLevel, is_upgrade: bool) -> Result<(), Unsupported> {
+        let (features, too_old) = (
+            table(self.release),
+            Unsupported::ReleaseTooOld(self.release),
+        );
+        let keeps_kraft_version =
+            self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent;
+        let mut wanted = vec![(update.feature, update.level)];
+        if update.feature == RELEASE_VERSION {
+            require(
+                finalization(self.release).feature == RELEASE_VERSION,
+                too_old,
+            )?;
+            wanted = features
+                .default_levels(MetadataVersion(update.level))
+                .collect();
+            // The tool requests no upgrade to level 0, and before 4.1 an upgrade of kraft.version has no effect.
+            wanted.retain(|(feature, level)| {
+                !is_upgrade || *level > 0 && !(keeps_kraft_version && *feature == KRAFT_VERSION)
+            });
+            wanted.insert(0, (METADATA_VERSION, update.level));
+        }
+        for (feature, level) in wanted {
+            check_level(self.release, feature, level)?;
+            require(
+                feature == METADATA_VERSION || features.feature(feature).is_some(),
+                too_old,
+            )?;
+            require(feature != KRAFT_VERSION || !keeps_kraft_version, too_old)?;
+            let before = self.level(feature);
+            require(
+                level == before || (level > before) == is_upgrade,
+                Unsupported::WrongDirection,
+            )?;
+            require(!self.is_lossy(feature, level), Unsupported::LossyDowngrade)?;
+            self.levels.insert(feature, level);
+        }
+        self.check_dependencies()
+    }
+
+    fn is_lossy(&self, feature: &str, level: i16) -> bool {
+        let (features, current) = (table(self.release), self.level(feature));
+        let mut between = features
+            .metadata_versions
+            .iter()
+            .filter(|info| level < info.version.0 && info.version.0 <= current);
+        match feature {
+            METADATA_VERSION => {
+                level < features.minimum_bootstrap.0
+                    || between.any(|info| info.changes_metadata == MetadataChange::Changed)
+            }
+            KRAFT_VERSION => level < current,
+            _ => false,
+        }
+    }
+
+    fn check_dependencies(&self) -> Result<(), Unsupported> {
+        let features = table(self.release);
+        let finalized = self
+            .levels
+            .iter()
+            .filter_map(|(name, level)| features.feature(name)?.level(*level));
+        finalized
+            .flat_map(|level| level.dependencies)
+            .try_for_each(|(feature, needed)| {
+                require(
+                    self.level(feature) >= *needed,
+                    Unsupported::Dependency(FeatureLevel::new(feature, *needed)),
+                )
+            })
+    }
+
+    /// The active controller knows the releases of the others only from their registrations.
+    fn refuses(&self, update: FeatureLevel) -> bool {
+        let feature = if update.sets_metadata_version() {
+            METADATA_VERSION
+        } else {
+            update.feature
+        };
+        let is_lacking = |release| check_level(release, feature, update.level).is_err();
+        let is_early = self
+            .partial
+            .is_some_and(|other| is_lacking(other) || is_lacking(self.release));
+        is_early && self.has(Capability::ControllerRegistration)
+            || update.feature == METADATA_VERSION && self.is_lossy(feature, update.level)
+    }
+}

@@ -1,0 +1,153 @@
+//! Draws a fault from what a step does without it. Runs are deterministic, so the step reaches that point again.
+
+use std::fmt;
+
+use determinism::{Rng, Time};
+use engine::run::Run;
+use records::NodeId;
+use scenario::action::{DiskPoint, NetworkAction, Nodes, ProcessAction};
+use scenario::duration;
+use world::{Direction, Machine};
+
+use super::step::Fault;
+use crate::cluster::Cluster;
+
+/// A fault as it was injected. `Display` gives its moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct InjectedFault {
+    /// What was injected.
+    pub kind: Fault,
+    /// Whether it had an effect: the process was killed or suspended, or the partition dropped a message.
+    pub has_fired: bool,
+    /// `None` if the step has nothing that this kind could hit.
+    target: Option<(NodeId, Moment)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Moment {
+    /// Counted from the beginning of the step.
+    DiskOperation(u32),
+    Period {
+        start: Time,
+        length: Time,
+    },
+}
+
+impl InjectedFault {
+    /// `after` is a copy of `before` that has taken the step.
+    pub(super) fn draw(kind: Fault, before: &Run, after: &Run, rng: &mut Rng) -> Self {
+        let mut targets = Vec::new();
+        if kind == Fault::Crash {
+            for (old, new) in before.world().machines().zip(after.world().machines()) {
+                let count = new
+                    .disk()
+                    .operations()
+                    .saturating_sub(old.disk().operations());
+                targets
+                    .extend((1..=count as u32).map(|nth| (old.id(), Moment::DiskOperation(nth))));
+            }
+        } else {
+            // The journal has the starts, elections, activations and responses, around which a fault does the most harm.
+            let entries = &after.observer().journal()[before.observer().journal().len()..];
+            let length = Time::from_millis(rng.range(1_000, 8_000));
+            let (lead, lag) = (
+                Time::from_millis(rng.below(2) * 30),
+                Time::from_millis(rng.below(30)),
+            );
+            let of_running = entries
+                .iter()
+                .filter(|entry| !matches!(entry.data, engine::observer::EventData::Exit(_)));
+            targets.extend(of_running.filter_map(|entry| {
+                let lead = if kind == Fault::Pause {
+                    Time::ZERO
+                } else {
+                    lead
+                };
+                let start = (entry.at + lag)
+                    .max(lead)
+                    .since(lead)
+                    .clamp(before.now(), after.now());
+                Some((entry.node?, Moment::Period { start, length }))
+            }));
+        }
+        InjectedFault {
+            kind,
+            has_fired: false,
+            target: rng.pick(&targets).copied(),
+        }
+    }
+
+    /// The node that it was meant for.
+    pub fn node(&self) -> Option<NodeId> {
+        self.target.map(|(node, _)| node)
+    }
+
+    pub(super) fn begin(&self, cluster: &mut Cluster) {
+        let Some((node, moment)) = self.target else {
+            return;
+        };
+        let nodes = Nodes::one(node);
+        match moment {
+            Moment::DiskOperation(nth) => {
+                cluster.perform(ProcessAction::CrashAt(nodes, DiskPoint { what: None, nth }))
+            }
+            Moment::Period { start, length } if self.kind == Fault::Pause => {
+                cluster
+                    .director
+                    .act_at(start, ProcessAction::Pause(nodes, Some(length)));
+            }
+            Moment::Period { start, length } => {
+                cluster
+                    .director
+                    .act_at(start, NetworkAction::Isolate(nodes));
+                cluster.director.act_at(start + length, NetworkAction::Heal);
+            }
+        }
+    }
+
+    /// Waits until the fault is over, so that it cannot overlap with that of the next step.
+    pub(super) fn end(&self, cluster: &mut Cluster) {
+        match self.target {
+            Some((_, Moment::Period { start, length })) if start + length >= cluster.run.now() => {
+                cluster.run_for((start + length).since(cluster.run.now()));
+            }
+            Some((node, _)) if !cluster.run.in_vain().is_empty() => {
+                cluster.perform(ProcessAction::Disarm(Nodes::one(node)))
+            }
+            _ => {}
+        }
+    }
+}
+
+/// A number that grows whenever a fault has an effect.
+pub(super) fn effects(cluster: &Cluster) -> u64 {
+    let world = cluster.run.world();
+    let ids = || world.machines().map(Machine::id);
+    let links = ids().flat_map(|from| ids().map(move |to| Direction { from, to }));
+    let dropped: u64 = links.map(|link| world.network().traffic(link).cut).sum();
+    dropped + cluster.run.observer().crashes_at_disk() + cluster.director.pauses()
+}
+
+impl fmt::Display for InjectedFault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.target.filter(|_| self.has_fired) {
+            None => write!(f, "a {} did not fire", self.kind.name()),
+            Some((node, Moment::DiskOperation(nth))) => {
+                write!(f, "node {node} crashes at disk operation {nth}")
+            }
+            Some((node, Moment::Period { start, length })) => {
+                let state = if self.kind == Fault::Pause {
+                    "paused"
+                } else {
+                    "partitioned"
+                };
+                write!(
+                    f,
+                    "node {node} is {state} at {start} for {}",
+                    duration::print(length)
+                )
+            }
+        }
+    }
+}

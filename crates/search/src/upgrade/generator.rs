@@ -1,0 +1,357 @@
+//! Draws paths: the steps of Kafka's upgrade guide, with rollbacks and maintenance in between.
+
+use determinism::Rng;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use releases::Release;
+use scenario::action::{QuorumKind, RELEASE_VERSION};
+
+use super::error::Error;
+use super::expected::{Expected, finalization, table};
+use super::path::{Brokers, History, Setup, UpgradePath};
+use super::step::{Fault, FeatureLevel, RollOrder, Step};
+use crate::cluster::supports;
+
+/// Generates a path from a seed. Each list is a choice, in which a repeated value is more likely.
+///
+/// The defaults are those of `kraftsim explore --from … --to …`, so a seed has the same path there.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+#[must_use]
+pub struct Generator {
+    from: Vec<Release>,
+    to: Vec<Release>,
+    voters: Vec<usize>,
+    quorum: Option<QuorumKind>,
+    brokers: Vec<Brokers>,
+    faults: Vec<Fault>,
+    max_steps: usize,
+}
+
+impl Generator {
+    /// Paths from one of the releases `from` to one of `to`, and back. They can pass through a second release of `to`.
+    pub fn new(
+        from: impl IntoIterator<Item = Release>,
+        to: impl IntoIterator<Item = Release>,
+    ) -> Self {
+        let with_brokers = [
+            Brokers::Separate(1),
+            Brokers::Separate(3),
+            Brokers::Combined,
+        ];
+        Generator {
+            from: from.into_iter().collect(),
+            to: to.into_iter().collect(),
+            voters: vec![1, 1, 3, 3, 3, 3, 3, 3, 3, 5],
+            quorum: None,
+            brokers: [&[Brokers::None; 7][..], &with_brokers].concat(),
+            faults: Fault::ALL.to_vec(),
+            max_steps: usize::MAX,
+        }
+    }
+
+    /// Every published release, which the program calls `any`.
+    pub fn all_releases() -> Vec<Release> {
+        Release::ALL
+            .into_iter()
+            .filter(|release| release.published() == *release)
+            .collect()
+    }
+
+    /// The numbers of initial voters. The default is mostly 3, and sometimes 1 or 5.
+    pub fn voters(self, voters: impl IntoIterator<Item = usize>) -> Self {
+        Generator {
+            voters: voters.into_iter().collect(),
+            ..self
+        }
+    }
+
+    /// The kind of quorum at the first start. The default is both.
+    pub fn quorum(self, quorum: QuorumKind) -> Self {
+        Generator {
+            quorum: Some(quorum),
+            ..self
+        }
+    }
+
+    /// The brokers. By default, three of ten clusters have some.
+    pub fn brokers(self, brokers: impl IntoIterator<Item = Brokers>) -> Self {
+        Generator {
+            brokers: brokers.into_iter().collect(),
+            ..self
+        }
+    }
+
+    /// The kinds of faults, of which every fourth step gets one. The default is all, and an empty list means none.
+    pub fn faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        Generator {
+            faults: faults.into_iter().collect(),
+            ..self
+        }
+    }
+
+    /// Generates only paths with at most this number of steps. Each still reaches a release of `to`.
+    pub fn max_steps(self, max_steps: usize) -> Self {
+        Generator { max_steps, ..self }
+    }
+
+    /// The pairs of releases that paths connect. A release is paired with itself only if there is no other pair.
+    pub fn pairs(&self) -> Result<Vec<(Release, Release)>, Error> {
+        if self.voters.is_empty() || self.brokers.is_empty() || self.max_steps == 0 {
+            let what =
+                "`voters` and `brokers` need at least one value, and `max_steps` must be above 0";
+            return Err(Error::InvalidArgument(what.to_owned()));
+        }
+        let all = self
+            .from
+            .iter()
+            .flat_map(|from| self.to.iter().map(move |to| (*from, *to)));
+        let mut pairs: Vec<_> = all.filter(|(from, to)| from.base() <= to.base()).collect();
+        if pairs.iter().any(|(from, to)| from != to) {
+            pairs.retain(|(from, to)| from != to);
+        }
+        let (first, _) = *pairs.first().ok_or(Error::NoUpgrade)?;
+        pairs.retain(|(from, _)| {
+            self.quorum != Some(QuorumKind::Dynamic) || supports(*from, KRAFT_VERSION, 1)
+        });
+        let usual = Setup {
+            quorum: self.quorum.unwrap_or(QuorumKind::Static),
+            ..Setup::new(pairs.first().map_or(first, |(from, _)| *from))
+        };
+        let sizes = self.voters.iter().map(|&voters| Setup { voters, ..usual });
+        for setup in sizes.chain(
+            self.brokers
+                .iter()
+                .map(|&brokers| Setup { brokers, ..usual }),
+        ) {
+            Expected::new(setup).map_err(Error::UnsupportedCluster)?;
+        }
+        Ok(pairs)
+    }
+
+    /// The path of a seed. If the configuration is not valid, every seed has the same error.
+    pub fn generate(&self, seed: u64) -> Result<UpgradePath, Error> {
+        let mut rng = Rng::from_seed(seed).fork("operator");
+        let (from, to) = pick(&mut rng, &self.pairs()?);
+        let mut between = self.to.clone();
+        between.retain(|release| from.base() < release.base() && release.base() < to.base());
+        // Few draws are rejected: most of those are dynamic quorums at an old metadata.version.
+        for _ in 0..10_000 {
+            let Ok(state) = Expected::new(self.setup(from, &mut rng)) else {
+                continue;
+            };
+            let stopover = rng.pick(&between).copied().filter(|_| rng.chance(1, 4));
+            let mut draft = Draft {
+                path: UpgradePath::new(seed, state.setup),
+                state,
+                rng: &mut rng,
+            };
+            draft.upgrade(stopover, to);
+            let mut path = draft.path;
+            path.steps.truncate(self.max_steps.saturating_add(1));
+            let mut faults = self.faults.clone();
+            let is_single_node =
+                path.setup.voters == 1 && !matches!(path.setup.brokers, Brokers::Separate(_));
+            faults.retain(|fault| *fault != Fault::Partition || !is_single_node);
+            for planned in &mut path.steps {
+                planned.fault = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
+            }
+            if path.steps().iter().any(|step| step.release() == Some(to)) {
+                return Ok(path);
+            }
+        }
+        Err(Error::NoUpgrade)
+    }
+
+    fn setup(&self, release: Release, rng: &mut Rng) -> Setup {
+        use History::{DeletedLogStart, Metadata, Snapshots};
+        let features = table(release);
+        let (oldest, latest) = (features.minimum_bootstrap.0, features.latest_production.0);
+        let older = rng.range(oldest as u64, latest as u64) as i16;
+        let mut setup = Setup {
+            metadata_version: pick(
+                rng,
+                &[
+                    oldest, older, older, latest, latest, latest, latest, latest, latest, latest,
+                ],
+            ),
+            quorum: self.quorum.unwrap_or(pick(rng, &QuorumKind::ALL)),
+            voters: pick(rng, &self.voters),
+            brokers: pick(rng, &self.brokers),
+            history: pick(
+                rng,
+                &[Metadata, Metadata, Snapshots, Snapshots, DeletedLogStart],
+            ),
+            ..Setup::new(release)
+        };
+        let is_single_node =
+            (setup.voters, setup.brokers, setup.quorum) == (1, Brokers::None, QuorumKind::Static);
+        setup.has_wildcard_listener =
+            is_single_node && !supports(release, KRAFT_VERSION, 1) && rng.chance(1, 2);
+        setup
+    }
+}
+
+fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
+    *rng.pick(choices).expect("no list of choices is empty")
+}
+
+/// A path that is being drawn.
+struct Draft<'a> {
+    path: UpgradePath,
+    state: Expected,
+    rng: &'a mut Rng,
+}
+
+impl Draft<'_> {
+    /// Adds a step if it is supported now, and returns whether it is.
+    fn add(&mut self, step: Step) -> bool {
+        let Ok(next) = self.state.after(step) else {
+            return false;
+        };
+        self.state = next;
+        self.path.push(step);
+        true
+    }
+
+    fn upgrade(&mut self, stopover: Option<Release>, to: Release) {
+        let (from, version) = (self.state.release, self.state.level(METADATA_VERSION));
+        let latest = table(from).latest_production.0;
+        if version < latest && (self.rng.chance(1, 3) || !supports(to, METADATA_VERSION, version)) {
+            self.add(Step::Upgrade(FeatureLevel::new(METADATA_VERSION, latest)));
+        }
+        self.maintain(1, 4);
+        if let Some(release) = stopover {
+            self.switch(release);
+            if self.rng.chance(1, 2) {
+                self.finalize();
+            }
+        }
+        if self.rng.chance(1, 3)
+            && self.roll_partly(to)
+            && self.rng.chance(1, 2)
+            && self.ends_with_rollback()
+        {
+            return;
+        }
+        self.switch(to);
+        self.maintain(1, 3);
+        if self.rng.chance(1, 4) && self.ends_with_rollback() {
+            return;
+        }
+        if self.state.release != to {
+            self.switch(to);
+        }
+        self.finalize();
+        self.maintain(1, 2);
+        let has_rolled_back = self.rng.chance(1, 2) && self.roll_back();
+        // Only a restart shows whether the nodes can read what they have written at the new levels.
+        if !has_rolled_back && self.rng.chance(1, 3) {
+            self.switch(to);
+        }
+    }
+
+    fn order(&mut self) -> RollOrder {
+        use RollOrder::{BrokersFirst, LeaderFirst, LeaderLast, Random};
+        let has_brokers = matches!(self.state.setup.brokers, Brokers::Separate(_));
+        pick(
+            self.rng,
+            &[
+                LeaderLast,
+                LeaderFirst,
+                Random,
+                if has_brokers {
+                    BrokersFirst
+                } else {
+                    LeaderLast
+                },
+            ],
+        )
+    }
+
+    fn switch(&mut self, release: Release) -> bool {
+        let step = if self.rng.chance(1, 6) {
+            Step::Restart(release)
+        } else {
+            Step::Roll(release, self.order())
+        };
+        self.add(step)
+    }
+
+    fn roll_partly(&mut self, to: Release) -> bool {
+        let nodes = self
+            .rng
+            .range(1, (self.state.nodes().len() as u64 - 1).max(1));
+        let step = Step::PartialRoll(to, self.order(), nodes as usize);
+        let is_added = self.add(step);
+        if self.rng.chance(1, 3) {
+            self.add(Step::RefusedUpdate(finalization(to)));
+        }
+        is_added
+    }
+
+    fn finalize(&mut self) {
+        let mut update = finalization(self.state.release);
+        if self.rng.chance(1, 3) {
+            update.feature = METADATA_VERSION;
+        }
+        self.add(Step::Upgrade(update));
+    }
+
+    fn roll_back(&mut self) -> bool {
+        let downgrades = self.state.downgrades_for_rollback();
+        downgrades.is_some_and(|steps| steps.into_iter().all(|step| self.add(step)))
+            && self.switch(self.state.setup.release)
+    }
+
+    /// After some rollbacks, the operator tries the upgrade again.
+    fn ends_with_rollback(&mut self) -> bool {
+        self.roll_back() && self.rng.chance(2, 3)
+    }
+
+    /// Adds up to three changes of features or voters, each with this probability after the one before it.
+    fn maintain(&mut self, numerator: u64, denominator: u64) {
+        for _ in 0..3 {
+            if !self.rng.chance(numerator, denominator) || !(0..10).any(|_| self.change()) {
+                break;
+            }
+        }
+    }
+
+    fn change(&mut self) -> bool {
+        let voters: Vec<NodeId> = self.state.voters.iter().copied().collect();
+        let voter = pick(self.rng, &voters);
+        match self.rng.below(12) {
+            0 | 1 => {
+                let is_upgraded = self.state.level(KRAFT_VERSION) == 0
+                    && self.add(Step::Upgrade(FeatureLevel::new(KRAFT_VERSION, 1)));
+                self.add(Step::UseBootstrapServers) || is_upgraded
+            }
+            2 => self.add(Step::AddController),
+            3 => self.add(Step::RetireController(voter)),
+            4 => self.add(Step::ReplaceController(voter)),
+            _ => self.change_feature(),
+        }
+    }
+
+    fn change_feature(&mut self) -> bool {
+        let features = table(self.state.release)
+            .features
+            .iter()
+            .map(|feature| feature.name);
+        let features: Vec<_> = features
+            .chain([METADATA_VERSION, METADATA_VERSION, RELEASE_VERSION])
+            .collect();
+        let (feature, difference) = (
+            pick(self.rng, &features),
+            pick(self.rng, &[-2, -1, -1, -1, 1, 1, 1, 2]),
+        );
+        let update = FeatureLevel::new(feature, self.state.level(feature) + difference);
+        if difference > 0 {
+            self.add(Step::Upgrade(update))
+        } else {
+            self.add(Step::Downgrade(update))
+                || self.rng.chance(1, 3) && self.add(Step::RefusedUpdate(update))
+        }
+    }
+}

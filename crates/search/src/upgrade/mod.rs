@@ -1,0 +1,31 @@
+//! Upgrade paths as operators take them: generated, run, judged and shrunk.
+//!
+//! Reading order: [`Step`] and [`UpgradePath`], `expected` (what Kafka's guide supports, and the state that it promises),
+//! [`Generator`], `operator` (carries out steps), `fault`, `execution` (one run), [`Checker`] and its [`Verdict`], `shrink`.
+
+mod builder;
+mod checker;
+mod error;
+mod execution;
+mod expected;
+mod fault;
+mod generator;
+mod hazard;
+mod operator;
+mod path;
+mod preamble;
+mod shrink;
+mod step;
+mod verdict;
+mod workload;
+
+pub use builder::UpgradePathBuilder;
+pub use checker::Checker;
+pub use error::Error;
+pub use expected::{Stage, Unsupported};
+pub use fault::InjectedFault;
+pub use generator::Generator;
+pub use hazard::Hazard;
+pub use path::{Brokers, History, Setup, UpgradePath};
+pub use step::{Fault, FeatureLevel, RollOrder, Step};
+pub use verdict::{Outcome, StepReport, Verdict};

@@ -1,0 +1,383 @@
+//! Carries out steps. Every wait is recorded with its invariant, so the scenario of a path fails wherever the path does.
+
+use std::convert::Infallible;
+
+use config::ProcessRole;
+use determinism::{Rng, Time};
+use engine::run::{RollingRestart, Run};
+use quorum_controller::request::Execution;
+use records::NodeId;
+use records::feature::Capability;
+use releases::Release;
+use scenario::action::{
+    Change, ClientAction, Declaration, DiskAction, Format, FormatVoters, Formatted, NodeSelector,
+    Nodes,
+};
+use scenario::condition::{Count, Fact, PartitionState};
+use scenario::{Condition, Spanned};
+
+use super::expected::Expected;
+use super::path::History;
+use super::step::{FeatureLevel, RollOrder, Step};
+use super::{preamble, workload};
+use crate::cluster::{Cluster, add, remove};
+
+/// The bound of the liveness properties, after the longest fault.
+const TIMEOUT: Time = Time::from_secs(70);
+const QUORUM_WORKS: &str = "LIVE-1";
+const BROKERS_SERVE: &str = "LIVE-2";
+const NODES_CATCH_UP: &str = "LIVE-3";
+/// The pauses in milliseconds before each repetition of a request. A leader refuses kraft.version 1 for some seconds after its election.
+const BACKOFFS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
+
+/// Its methods return `None` if the path cannot go on. The run then has a violation, or a process has exited.
+#[derive(Clone, Debug)]
+pub(super) struct Operator<'a> {
+    pub(super) cluster: Cluster,
+    /// The state that the current step must reach.
+    pub(super) goal: &'a Expected,
+    pub(super) rng: Rng,
+}
+
+fn selector(id: NodeId) -> Spanned<NodeSelector> {
+    Spanned::made(NodeSelector::Number(id))
+}
+
+fn response(code: &str) -> Fact {
+    Fact::Response(code.to_owned())
+}
+
+impl Operator<'_> {
+    /// The part of a step that has no faults. A disk may be erased only while the other voters have all that is committed.
+    pub(super) fn prepare(&mut self, step: Step) -> Option<()> {
+        match step {
+            Step::AddController => self.format(self.newest_controller(), None),
+            Step::ReplaceController(id) => {
+                self.cluster.stop(&[id]);
+                self.write()?;
+                let mut others = self.goal.nodes();
+                others.retain(|other| *other != id);
+                self.catch_up(&others)?;
+                self.format(id, Some(Formatted::Again));
+            }
+            Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) => {
+                for registration in workload::broker_upgrades(&self.cluster.run) {
+                    self.cluster.perform(registration);
+                }
+                self.wait([Fact::Answered], NODES_CATCH_UP)?;
+            }
+            _ => {}
+        }
+        Some(())
+    }
+
+    pub(super) fn execute(&mut self, step: Step) -> Option<()> {
+        let release = self.goal.release;
+        match step {
+            Step::Start => self.start_all(),
+            Step::Roll(release, order) => self.roll(release, order, usize::MAX),
+            Step::PartialRoll(release, order, nodes) => self.roll(release, order, nodes),
+            Step::Restart(_) => {
+                self.send_client_request();
+                // A controlled shutdown needs the quorum.
+                let (controllers, brokers): (Vec<_>, Vec<_>) = self
+                    .goal
+                    .nodes()
+                    .into_iter()
+                    .partition(|id| self.goal.voters.contains(id));
+                self.cluster.stop(&brokers);
+                self.cluster.stop(&controllers);
+                self.start_all()
+            }
+            Step::Upgrade(update) => self.update(update, Change::Upgrade, "NONE"),
+            Step::Downgrade(update) => self.update(update, Change::Downgrade, "NONE"),
+            Step::RefusedUpdate(update) => {
+                let is_lower = update.level < self.goal.level(update.feature);
+                self.update(
+                    update,
+                    if is_lower {
+                        Change::Downgrade
+                    } else {
+                        Change::Upgrade
+                    },
+                    "INVALID_UPDATE_VERSION",
+                )
+            }
+            Step::UseBootstrapServers => {
+                let controllers = self
+                    .cluster
+                    .ids()
+                    .into_iter()
+                    .filter(|id| self.cluster.run.has_role(*id, ProcessRole::Controller));
+                let servers = preamble::bootstrap_servers(controllers);
+                self.cluster.declare(servers);
+                let key = Spanned::made("controller.quorum.voters".to_owned());
+                self.cluster.declare(Declaration::Unset { node: None, key });
+                self.roll(release, RollOrder::LeaderLast, usize::MAX)
+            }
+            Step::AddController => self.join(self.newest_controller()),
+            Step::RetireController(id) => self.retire(id),
+            Step::ReplaceController(id) if self.goal.has_bootstrap_servers => {
+                self.change_voters(&remove(id), Fact::NonVoter(Spanned::made(id)))?;
+                self.join(id)
+            }
+            Step::ReplaceController(id) => {
+                self.cluster.start(id, release);
+                self.recover(&[id])
+            }
+        }
+    }
+
+    /// The evidence that a step has succeeded: a write commits, and every node has the promised state and passes the audit.
+    pub(super) fn verify(&mut self) -> Option<()> {
+        self.write()?;
+        self.recover(&self.goal.nodes())?;
+        if !self.goal.setup.broker_ids().is_empty() {
+            self.wait(
+                [Fact::Partitions(
+                    PartitionState::UnderReplicated,
+                    Count::Exactly(0),
+                )],
+                BROKERS_SERVE,
+            )?;
+        }
+        self.wait(self.levels(), QUORUM_WORKS)?;
+        let voters = &self.goal.voters;
+        let membership = (1..=self.newest_controller().0).map(NodeId).map(|id| {
+            if voters.contains(&id) {
+                Fact::Voter(Spanned::made(id))
+            } else {
+                Fact::NonVoter(Spanned::made(id))
+            }
+        });
+        self.wait(membership, QUORUM_WORKS)?;
+        self.cluster.audit();
+        Some(())
+    }
+
+    /// Gives the cluster its past.
+    pub(super) fn age(&mut self) -> Option<()> {
+        let (history, nodes) = (self.goal.setup.history, self.goal.nodes());
+        if history == History::None {
+            return Some(());
+        }
+        self.verify()?;
+        for request in workload::history(self.goal) {
+            self.repeat(&request, &response("NONE").into())?;
+            self.wait([response("NONE")], QUORUM_WORKS)?;
+        }
+        for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
+            self.send_client_request();
+            self.wait([Fact::Answered], NODES_CATCH_UP)?;
+        }
+        let is_old = |run: &Run, id: NodeId| {
+            let log = run
+                .world()
+                .machine(id)
+                .and_then(world::Machine::node)
+                .map(|node| node.replica().log());
+            log.is_none_or(|log| match history {
+                History::Snapshots => log.snapshot_ids().any(|snapshot| snapshot.offset > 0),
+                History::DeletedLogStart => log.start_offset() > 0,
+                _ => true,
+            })
+        };
+        self.cluster.run_until(TIMEOUT + TIMEOUT, |run| {
+            nodes.iter().all(|id| is_old(run, *id))
+        });
+        Some(())
+    }
+
+    fn newest_controller(&self) -> NodeId {
+        NodeId(self.goal.controllers as i32)
+    }
+
+    fn levels(&self) -> Vec<Fact> {
+        self.goal
+            .levels
+            .iter()
+            .map(|(feature, level)| Fact::Feature((*feature).to_owned(), *level, None))
+            .collect()
+    }
+
+    fn wait(&mut self, facts: impl IntoIterator<Item = Fact>, invariant: &str) -> Option<()> {
+        self.cluster
+            .wait_unless_exited(Condition::all(facts), TIMEOUT, invariant)
+            .then_some(())
+    }
+
+    fn format(&mut self, id: NodeId, formatted: Option<Formatted>) {
+        let format = preamble::format(
+            self.goal,
+            vec![id],
+            Some(FormatVoters::NoInitialControllers),
+        );
+        self.cluster.perform(DiskAction::Format(Format {
+            formatted,
+            ..format
+        }));
+    }
+
+    fn start_all(&mut self) -> Option<()> {
+        let mut nodes = self.goal.nodes();
+        self.rng.shuffle(&mut nodes);
+        for id in &nodes {
+            self.cluster.start(*id, self.goal.release);
+            if self.rng.chance(1, 2) {
+                self.cluster
+                    .run_for(Time::from_millis(self.rng.below(1_500)));
+            }
+        }
+        self.recover(&self.goal.nodes())
+    }
+
+    fn roll(&mut self, release: Release, order: RollOrder, limit: usize) -> Option<()> {
+        let mut nodes = self.goal.nodes();
+        let differs = |id: &NodeId| self.cluster.director.release_of(*id) != Some(release);
+        if nodes.iter().any(differs) {
+            nodes.retain(differs);
+        }
+        let leader = self.cluster.run.leader();
+        let is_controller = |id: &NodeId| self.goal.voters.contains(id);
+        match order {
+            RollOrder::LeaderLast => {
+                nodes.sort_by_key(|id| (!is_controller(id), Some(*id) == leader))
+            }
+            RollOrder::LeaderFirst => nodes.sort_by_key(|id| Some(*id) != leader),
+            RollOrder::BrokersFirst => {
+                nodes.sort_by_key(|id| (is_controller(id), Some(*id) == leader))
+            }
+            RollOrder::Random => self.rng.shuffle(&mut nodes),
+        }
+        nodes.truncate(limit);
+        let Ok(stopped_at) = RollingRestart::in_order(nodes).run::<_, Infallible>(
+            self,
+            |operator, id| Ok(operator.restart(id, release).is_some()),
+            |operator, id| Ok(operator.recover(&[id]).is_some()),
+        );
+        stopped_at.is_none().then_some(())
+    }
+
+    fn restart(&mut self, id: NodeId, release: Release) -> Option<()> {
+        if let Some(in_sync) = RollingRestart::lagging_brokers(&self.cluster.run, id) {
+            self.cluster
+                .wait_unless_exited(in_sync, TIMEOUT, BROKERS_SERVE)
+                .then_some(())?;
+        }
+        self.send_client_request();
+        self.cluster.stop(&[id]);
+        // A quorum of three or more must work while one node is down. Some restarts are too quick to show that.
+        if self.goal.voters.len() >= 3 && self.rng.chance(2, 3) {
+            self.wait([Fact::Writable], QUORUM_WORKS)?;
+            self.send_client_request();
+        }
+        self.cluster
+            .run_for(Time::from_millis(self.rng.range(50, 400)));
+        self.cluster.start(id, release);
+        Some(())
+    }
+
+    fn recover(&mut self, nodes: &[NodeId]) -> Option<()> {
+        self.wait([Fact::Writable], QUORUM_WORKS)?;
+        self.catch_up(nodes)?;
+        let brokers: Vec<Fact> = nodes
+            .iter()
+            .flat_map(|id| RollingRestart::broker_is_back(&self.cluster.run, *id))
+            .collect();
+        if brokers.is_empty() {
+            Some(())
+        } else {
+            self.wait(brokers, BROKERS_SERVE)
+        }
+    }
+
+    fn catch_up(&mut self, nodes: &[NodeId]) -> Option<()> {
+        let offset = Count::AtLeast(self.cluster.run.high_watermark());
+        let committed = nodes
+            .iter()
+            .map(|id| Fact::Committed(offset, Some(selector(*id))));
+        // The address that a wildcard listener registers is wrong with or without an upgrade (KAFKA-20380).
+        let is_ready = if self.goal.setup.has_wildcard_listener {
+            Fact::Quiet
+        } else {
+            Fact::CaughtUp(Nodes::some(nodes.to_vec()))
+        };
+        self.wait(committed.chain([is_ready]), NODES_CATCH_UP)
+    }
+
+    fn join(&mut self, id: NodeId) -> Option<()> {
+        self.cluster.start(id, self.goal.release);
+        self.recover(&[id])?;
+        self.change_voters(&add(id), Fact::Voter(Spanned::made(id)))
+    }
+
+    fn retire(&mut self, id: NodeId) -> Option<()> {
+        self.change_voters(&remove(id), Fact::NonVoter(Spanned::made(id)))?;
+        self.cluster.stop(&[id]);
+        if self.goal.has(Capability::ControllerUnregistration) {
+            self.repeat(
+                &ClientAction::UnregisterController(selector(id)),
+                &response("NONE").into(),
+            )?;
+        }
+        Some(())
+    }
+
+    fn change_voters(&mut self, request: &ClientAction, goal: Fact) -> Option<()> {
+        self.send_client_request();
+        self.repeat(request, &goal.clone().into())?;
+        self.wait([goal], QUORUM_WORKS)
+    }
+
+    fn update(&mut self, update: FeatureLevel, change: Change, code: &str) -> Option<()> {
+        let request = ClientAction::UpdateFeature {
+            feature: Spanned::made(update.feature.to_owned()),
+            level: Spanned::made(update.level_name()),
+            change,
+            execution: Execution::Apply,
+        };
+        self.send_client_request();
+        self.repeat(&request, &response(code).into())?;
+        self.wait(
+            self.levels().into_iter().chain([response(code)]),
+            QUORUM_WORKS,
+        )?;
+        self.send_client_request();
+        Some(())
+    }
+
+    fn write(&mut self) -> Option<()> {
+        self.wait([Fact::Writable], QUORUM_WORKS)?;
+        self.repeat(
+            &workload::probe(&self.cluster.run),
+            &response("NONE").into(),
+        )?;
+        self.wait([response("NONE")], QUORUM_WORKS)
+    }
+
+    /// Sends a request until it is granted or `goal` holds, but only a few times. The caller checks the result.
+    fn repeat(&mut self, request: &ClientAction, goal: &Condition) -> Option<()> {
+        for backoff in BACKOFFS {
+            if !self.cluster.run.holds(&Fact::Writable.into()) {
+                self.wait([Fact::Writable], QUORUM_WORKS)?;
+            }
+            self.cluster.perform(request.clone());
+            self.wait([Fact::Answered], NODES_CATCH_UP)?;
+            if self.cluster.run.holds(goal) || self.cluster.run.holds(&response("NONE").into()) {
+                break;
+            }
+            self.cluster.run_for(Time::from_millis(backoff));
+        }
+        Some(())
+    }
+
+    /// Nobody waits for the response, so the request overlaps with what the operator does next.
+    fn send_client_request(&mut self) {
+        if self.goal.setup.has_clients
+            && let Some(request) = workload::random(&self.cluster.run, &mut self.rng)
+        {
+            self.cluster.perform(request);
+            self.cluster.run_for(Time::from_millis(self.rng.below(50)));
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Shrinks a failed path by steps, then by faults and nodes.
+
+use records::NodeId;
+use scenario::action::QuorumKind;
+
+use super::checker::Checker;
+use super::error::Error;
+use super::expected::Expected;
+use super::path::{Brokers, History, Setup, UpgradePath};
+use super::step::{RollOrder, Step};
+use super::verdict::Verdict;
+use crate::failure::Failure;
+use crate::shrink::EFFORT;
+
+/// The number of other seeds with which a simpler path is tried, for a failure that depends on the timing.
+const OTHER_SEEDS: u64 = 8;
+/// A longer path gets further seeds, until the effort is spent.
+const SHORT: usize = 5;
+
+impl UpgradePath {
+    /// The supported paths that are simpler in one respect: fewer steps, then fewer faults, then a smaller cluster.
+    pub fn simpler(&self) -> Vec<UpgradePath> {
+        let mut paths: Vec<UpgradePath> = Vec::new();
+        let mut add = |change: &dyn Fn(&mut UpgradePath)| {
+            let mut path = self.clone();
+            change(&mut path);
+            if path != *self && !paths.contains(&path) && Expected::along(&path).is_ok() {
+                paths.push(path);
+            }
+        };
+        let count = self.steps.len();
+        (1..count).for_each(|kept| add(&|path| path.steps.truncate(kept)));
+        for length in [3, 2, 1] {
+            (1..=count.saturating_sub(length))
+                .for_each(|first| add(&|path| drop(path.steps.drain(first..first + length))));
+        }
+        // A quorum that is dynamic from the start needs no steps that make it so.
+        if self.steps().contains(&Step::UseBootstrapServers) {
+            add(&|path| {
+                path.setup.quorum = QuorumKind::Dynamic;
+                path.steps
+                    .retain(|planned| planned.step != Step::UseBootstrapServers);
+            });
+        }
+        add(&|path| {
+            path.steps
+                .iter_mut()
+                .for_each(|planned| planned.fault = None)
+        });
+        (0..count).for_each(|number| add(&|path| path.steps[number].fault = None));
+        for number in 1..count {
+            add(&|path| path.steps[number].step = plainer(path.steps[number].step));
+        }
+        add(&|path| path.setup.brokers = Brokers::None);
+        if let Brokers::Separate(_) = self.setup.brokers {
+            add(&|path| path.setup.brokers = Brokers::Separate(1));
+        }
+        for voters in [1, 3] {
+            add(&|path| path.setup.voters = voters.min(path.setup.voters));
+        }
+        add(&|path| path.setup.has_clients = false);
+        for history in [History::None, History::Metadata, History::Snapshots] {
+            add(&|path| path.setup.history = history.min(path.setup.history));
+        }
+        add(&|path| path.setup.has_wildcard_listener = false);
+        add(&|path| path.setup.metadata_version = Setup::new(path.setup.release).metadata_version);
+        paths
+    }
+}
+
+/// The same operation in a form that a smaller cluster can take.
+fn plainer(step: Step) -> Step {
+    match step {
+        Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
+            Step::Roll(release, RollOrder::LeaderLast)
+        }
+        Step::RetireController(_) => Step::RetireController(NodeId(1)),
+        Step::ReplaceController(_) => Step::ReplaceController(NodeId(1)),
+        _ => step,
+    }
+}
+
+fn signature(verdict: &Verdict) -> Option<(Failure, Option<Vec<&'static str>>)> {
+    verdict
+        .decisive_violation()
+        .map(|judged| (Failure::of(&judged.violation), judged.causes.clone()))
+}
+
+impl Checker {
+    /// Like [`Self::check`], but a failure has the verdict of the simplest path that was found to fail in the same way.
+    pub fn check_and_shrink(&self, path: &UpgradePath) -> Result<Verdict, Error> {
+        self.check(path).map_err(|error| match error {
+            Error::Failed(verdict) => {
+                Error::Failed(Box::new(self.shrink(*verdict, EFFORT, &|| false)))
+            }
+            error => error,
+        })
+    }
+
+    /// Shrinks until nothing simpler fails, `effort` events were simulated, or `is_over` says so.
+    #[doc(hidden)]
+    pub fn shrink(
+        &self,
+        mut best: Verdict,
+        mut effort: u64,
+        is_over: &dyn Fn() -> bool,
+    ) -> Verdict {
+        let Some(wanted) = signature(&best) else {
+            return best;
+        };
+        let mut attempt = 0;
+        'search: while attempt <= OTHER_SEEDS || best.path.steps().len() > SHORT {
+            let mut candidates = best.path.simpler();
+            candidates
+                .retain(|path| attempt <= OTHER_SEEDS || path.steps.len() < best.path.steps.len());
+            for mut path in candidates {
+                if effort == 0 || is_over() {
+                    break 'search;
+                }
+                path.seed = path.seed.wrapping_add(attempt);
+                let execution = self
+                    .execute(&path)
+                    .expect("the arguments were valid for the longer path");
+                effort = effort.saturating_sub(execution.events().max(1));
+                let verdict = execution
+                    .evidence()
+                    .has(&wanted.0)
+                    .then(|| self.judge(execution));
+                if let Some(simpler) = verdict
+                    .filter(|verdict| signature(verdict).as_ref() == Some(&wanted) && !is_over())
+                {
+                    (best, attempt) = (simpler, 0);
+                    continue 'search;
+                }
+            }
+            attempt += 1;
+        }
+        best
+    }
+}

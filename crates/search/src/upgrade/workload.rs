@@ -1,0 +1,90 @@
+//! What clients request, before and during an upgrade.
+
+use determinism::Rng;
+use engine::run::Run;
+use quorum_controller::request::Execution;
+use records::feature::Capability;
+use scenario::action::{ClientAction, Incarnation, MetadataRequest};
+use scenario::{Action, Command, parse_command};
+
+use super::expected::Expected;
+use super::path::Brokers;
+use crate::cluster::{MetadataRequests, SCRIPTED_BROKERS};
+
+const ENTITIES: [&str; 8] = [
+    "create-topic orders partitions 2 config retention.ms 86400000",
+    "create-topic obsolete config cleanup.policy compact",
+    "alter-config cluster set log.retention.ms 3600000",
+    "create-acl allow User:alice read topic orders",
+    "create-acl allow User:bob write topic obsolete",
+    "set-quota consumer_byte_rate 1024 for user alice",
+    "delete-topic obsolete",
+    "delete-acls principal User:bob",
+];
+const USERS: [&str; 3] = [
+    "set-credential alice SCRAM-SHA-256",
+    "set-credential bob SCRAM-SHA-512",
+    "delete-credential bob SCRAM-SHA-512",
+];
+
+/// The requests that give a cluster its past. Each of them must succeed.
+pub(super) fn history(state: &Expected) -> Vec<ClientAction> {
+    let is_scripted = state.setup.brokers == Brokers::None;
+    let brokers = SCRIPTED_BROKERS
+        .into_iter()
+        .filter(|_| is_scripted)
+        .flat_map(|broker| {
+            let registration = MetadataRequest::RegisterBroker {
+                broker,
+                directories: 2,
+                incarnation: Incarnation::AfterCrash,
+            };
+            [
+                ClientAction::Metadata(registration),
+                ClientAction::BrokerHeartbeat(broker),
+            ]
+        });
+    let lines = ENTITIES
+        .into_iter()
+        .chain(USERS.into_iter().filter(|_| state.has(Capability::Scram)));
+    let requests = lines.map(|line| match parse_command(line) {
+        Ok(Command::Action(Action::Client(request))) => request,
+        _ => unreachable!("`{line}` is a request"),
+    });
+    brokers.chain(requests).collect()
+}
+
+/// A write that every controller must accept, and that differs from all earlier ones.
+pub(super) fn probe(run: &Run) -> ClientAction {
+    ClientAction::Metadata(MetadataRequest::AlterQuota {
+        key: "producer_byte_rate".to_owned(),
+        value: Some(f64::from(run.high_watermark() as u32 + 1).into()),
+        entity: [("user".to_owned(), Some("probe".to_owned()))].into(),
+        execution: Execution::Apply,
+    })
+}
+
+/// A random request, which may be refused; `None` while there is no leader.
+pub(super) fn random(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
+    let image = run.leading_process()?.image();
+    let kind = if run.setting().brokers.is_empty() {
+        rng.below(MetadataRequests::KINDS)
+    } else {
+        *rng.pick(&MetadataRequests::OF_ADMIN_CLIENTS)?
+    };
+    Some(MetadataRequests { rng, image }.drawn(kind))
+}
+
+/// Brokers without a process take no part in a roll, so they announce the features of the leader before a feature update.
+pub(super) fn broker_upgrades(run: &Run) -> Vec<ClientAction> {
+    let upgrades = SCRIPTED_BROKERS.into_iter().filter_map(|broker| {
+        let known = run.leading_process()?.image().cluster().broker(broker)?;
+        let directories = known.log_dirs.len().max(1) as u32;
+        Some(MetadataRequest::RegisterBroker {
+            broker,
+            directories,
+            incarnation: Incarnation::Same,
+        })
+    });
+    upgrades.map(ClientAction::Metadata).collect()
+}
