@@ -105,6 +105,8 @@ impl Upgrades {
             skipped: owned(judgement.checks().skipped().map(invariants::Skip::name)),
             checks: StoredChecks::of(&judgement.checks()),
             events: verdict.events,
+            messages: verdict.messages,
+            simulated_us: verdict.duration.as_micros() as u64,
             ..SeedResult::default()
         }
     }

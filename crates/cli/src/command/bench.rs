@@ -8,6 +8,7 @@ use determinism::{Digest, Time};
 use engine::describe::counted;
 use releases::Release;
 use search::explore::{Exploration, Measured, Quirks, USUAL_VOTERS, Workload};
+use search::upgrade::{Brokers, Generator};
 use serde_json::{Value, json};
 
 use crate::output_args::{OutputArgs, OutputForm};
@@ -45,10 +46,12 @@ pub enum Work {
     Profile(&'static str),
     /// The seeds of `explore --profile all` on 4.4.0, with the attribution of their failures.
     All,
+    /// The paths of `explore --from 3.9.2 --to 4.4.0` with three controllers and no brokers, with the attribution of their hazards.
+    Upgrade,
 }
 
 /// All workloads, each with a default number of runs that takes a few seconds.
-const ALL: [(Work, u64); 7] = [
+const ALL: [(Work, u64); 8] = [
     (Work::Fixed(Workload::Activate3), 2_000),
     (Work::Fixed(Workload::Idle3), 50),
     (Work::Profile("chaos3"), 100),
@@ -56,6 +59,7 @@ const ALL: [(Work, u64); 7] = [
     (Work::Fixed(Workload::Long), 1),
     (Work::Fixed(Workload::Rig), 20),
     (Work::All, 200),
+    (Work::Upgrade, 100),
 ];
 
 impl Work {
@@ -64,6 +68,7 @@ impl Work {
             Work::Fixed(workload) => workload.name(),
             Work::Profile(name) => name,
             Work::All => "all",
+            Work::Upgrade => "upgrade",
         }
     }
 
@@ -91,8 +96,12 @@ impl Work {
                 let exploration = exploration.expect("the profile comes with the program");
                 (1..=runs).for_each(|seed| take(&Measured::of(&exploration.seed(seed))));
             }
-            Work::All => {
-                let campaign = all_profiles();
+            Work::All | Work::Upgrade => {
+                let campaign = if self == Work::All {
+                    all_profiles()
+                } else {
+                    upgrades()
+                };
                 for seed in 1..=runs {
                     let result = campaign.seed(seed, &[]);
                     take(&Measured {
@@ -105,6 +114,13 @@ impl Work {
             }
         }
     }
+}
+
+fn upgrades() -> Campaign {
+    let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0])
+        .voters([3])
+        .brokers([Brokers::None]);
+    Campaign::of_upgrades(generator, Quirks::default()).expect("this upgrade is supported")
 }
 
 fn all_profiles() -> Campaign {

@@ -158,7 +158,7 @@ impl Expected {
             (METADATA_VERSION, version),
             (KRAFT_VERSION, is_dynamic.into()),
         ]);
-        let expected = Expected {
+        let mut expected = Expected {
             setup,
             release: setup.release,
             partial: None,
@@ -166,11 +166,11 @@ impl Expected {
             voters: setup.voter_ids().into_iter().collect(),
             controllers: setup.voters,
             has_bootstrap_servers: is_dynamic,
-            formats: vec![(setup.release, version)],
+            formats: Vec::new(),
             stage: None,
         };
         expected.can_run(setup.release)?;
-        expected.check_dependencies()?;
+        expected.format()?;
         Ok(expected)
     }
 
@@ -267,8 +267,7 @@ impl Expected {
                 require(self.controllers < MAX_CONTROLLERS, Unsupported::Size)?;
                 next.controllers += 1;
                 next.voters.insert(NodeId(next.controllers as i32));
-                next.formats
-                    .push((self.release, self.level(METADATA_VERSION)));
+                next.format()?;
             }
             Step::RetireController(id) => {
                 require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
@@ -281,8 +280,7 @@ impl Expected {
                     Unsupported::StaticQuorum,
                 )?;
                 self.can_spare(id)?;
-                next.formats
-                    .push((self.release, self.level(METADATA_VERSION)));
+                next.format()?;
             }
         }
         Ok(next)
@@ -311,6 +309,22 @@ impl Expected {
             .try_fold(self.clone(), |state, step| state.after(step))
             .ok()?;
         Some(downgrades)
+    }
+
+    /// Some tools refuse to format a dynamic quorum at a metadata.version that is older than that feature (KAFKA-19719).
+    fn format(&mut self) -> Result<(), Unsupported> {
+        let dynamic = table(self.release)
+            .feature(KRAFT_VERSION)
+            .and_then(|feature| feature.level(1));
+        let needed = dynamic
+            .filter(|_| self.has_bootstrap_servers)
+            .map_or(0, |level| level.bootstrap_metadata_version.0);
+        let version = self.level(METADATA_VERSION);
+        self.formats.push((self.release, version));
+        require(
+            version >= needed,
+            Unsupported::Dependency(FeatureLevel::new(METADATA_VERSION, needed)),
+        )
     }
 
     fn can_run(&self, release: Release) -> Result<(), Unsupported> {

@@ -322,16 +322,23 @@ impl Draft<'_> {
         let voters: Vec<NodeId> = self.state.voters.iter().copied().collect();
         let voter = pick(self.rng, &voters);
         match self.rng.below(12) {
-            0 | 1 => {
-                let is_upgraded = self.state.level(KRAFT_VERSION) == 0
-                    && self.add(Step::Upgrade(FeatureLevel::new(KRAFT_VERSION, 1)));
-                self.add(Step::UseBootstrapServers) || is_upgraded
-            }
+            0 | 1 => self.make_dynamic(),
             2 => self.add(Step::AddController),
             3 => self.add(Step::RetireController(voter)),
-            4 => self.add(Step::ReplaceController(voter)),
+            4 if self.add(Step::ReplaceController(voter)) => {
+                if self.rng.chance(1, 2) {
+                    self.make_dynamic();
+                }
+                true
+            }
             _ => self.change_feature(),
         }
+    }
+
+    fn make_dynamic(&mut self) -> bool {
+        let is_upgraded = self.state.level(KRAFT_VERSION) == 0
+            && self.add(Step::Upgrade(FeatureLevel::new(KRAFT_VERSION, 1)));
+        self.add(Step::UseBootstrapServers) || is_upgraded
     }
 
     fn change_feature(&mut self) -> bool {

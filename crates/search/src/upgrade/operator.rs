@@ -53,7 +53,7 @@ impl Operator<'_> {
         match step {
             Step::AddController => self.format(self.newest_controller(), None),
             Step::ReplaceController(id) => {
-                self.cluster.stop(&[id]);
+                self.stop(&[id])?;
                 self.write()?;
                 let mut others = self.goal.nodes();
                 others.retain(|other| *other != id);
@@ -85,8 +85,8 @@ impl Operator<'_> {
                     .nodes()
                     .into_iter()
                     .partition(|id| self.goal.voters.contains(id));
-                self.cluster.stop(&brokers);
-                self.cluster.stop(&controllers);
+                self.stop(&brokers)?;
+                self.stop(&controllers)?;
                 self.start_all()
             }
             Step::Upgrade(update) => self.update(update, Change::Upgrade, "NONE"),
@@ -218,6 +218,23 @@ impl Operator<'_> {
         }));
     }
 
+    fn stop(&mut self, nodes: &[NodeId]) -> Option<()> {
+        // A suspended process ignores the signal.
+        let is_paused = |run: &Run| {
+            run.world()
+                .machines()
+                .any(|machine| machine.is_paused() && nodes.contains(&machine.id()))
+        };
+        if is_paused(&self.cluster.run) {
+            self.cluster.run_until(TIMEOUT, |run| !is_paused(run));
+        }
+        self.cluster.stop(nodes);
+        if nodes.iter().any(|id| self.cluster.run.is_up(*id)) {
+            self.wait([Fact::Down(Nodes::some(nodes.to_vec()))], NODES_CATCH_UP)?;
+        }
+        Some(())
+    }
+
     fn start_all(&mut self) -> Option<()> {
         let mut nodes = self.goal.nodes();
         self.rng.shuffle(&mut nodes);
@@ -265,7 +282,7 @@ impl Operator<'_> {
                 .then_some(())?;
         }
         self.send_client_request();
-        self.cluster.stop(&[id]);
+        self.stop(&[id])?;
         // A quorum of three or more must work while one node is down. Some restarts are too quick to show that.
         if self.goal.voters.len() >= 3 && self.rng.chance(2, 3) {
             self.wait([Fact::Writable], QUORUM_WORKS)?;
@@ -313,7 +330,7 @@ impl Operator<'_> {
 
     fn retire(&mut self, id: NodeId) -> Option<()> {
         self.change_voters(&remove(id), Fact::NonVoter(Spanned::made(id)))?;
-        self.cluster.stop(&[id]);
+        self.stop(&[id])?;
         if self.goal.has(Capability::ControllerUnregistration) {
             self.repeat(
                 &ClientAction::UnregisterController(selector(id)),
@@ -336,12 +353,11 @@ impl Operator<'_> {
             change,
             execution: Execution::Apply,
         };
+        let mut changes = self.levels();
+        changes.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
         self.repeat(&request, &response(code).into())?;
-        self.wait(
-            self.levels().into_iter().chain([response(code)]),
-            QUORUM_WORKS,
-        )?;
+        self.wait([response(code)].into_iter().chain(changes), QUORUM_WORKS)?;
         self.send_client_request();
         Some(())
     }

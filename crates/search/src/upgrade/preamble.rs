@@ -87,9 +87,10 @@ pub(super) fn cluster(path: &UpgradePath, first: &Expected, bugs: &Quirks) -> Cl
             "3000",
         ));
     }
+    // Each idle batch gets a segment, so that the files begin where the log does.
     if setup.history >= History::DeletedLogStart {
         declarations.extend([
-            set("metadata.log.segment.ms", "10000"),
+            set("metadata.log.segment.ms", "100"),
             set("metadata.max.retention.bytes", "1000"),
         ]);
     }

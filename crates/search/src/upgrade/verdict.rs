@@ -71,6 +71,10 @@ pub struct Verdict {
     pub hash: u64,
     /// The number of simulated events.
     pub events: u64,
+    /// The number of messages between nodes.
+    pub messages: u64,
+    /// The simulated time.
+    pub duration: std::time::Duration,
     script: Vec<Command>,
 }
 
@@ -112,6 +116,8 @@ impl Verdict {
             judgement,
             hash: execution.cluster.run.hash(),
             events: execution.events(),
+            messages: execution.cluster.run.world().messages_sent(),
+            duration: std::time::Duration::from_micros(execution.cluster.run.now().as_micros()),
             script: execution.cluster.into_script().0,
         }
     }
