@@ -100,10 +100,10 @@ const COMMANDS: [&str; 84] = [
     "expect bootstrap-records ",
     "expect running ",
     "expect no down ",
-    "expect working ",
+    "expect ready ",
     "expect voter ",
     "expect no non-voter ",
-    "expect moved-on ",
+    "expect advanced ",
 ];
 
 struct Block {
